@@ -1,6 +1,6 @@
 /*
  * A follower sends an unanswered batch again, and its write takes effect at most once. The rules are
- * those of raft-core's node/repeats.ts and node/forwarding.ts. Each `#ifndef` encloses one, and
+ * those of raft-core's node/retransmission.ts and node/forwarding.ts. Each `#ifndef` encloses one, and
  * check.sh shows that the write can take effect twice without it.
  *
  * Raft itself is taken for granted: there is one log, of which a new leader keeps at least what is

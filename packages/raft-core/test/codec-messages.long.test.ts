@@ -17,7 +17,7 @@ const id = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
 const position = fc.record({ term: integer, index: integer })
 
 /** Generates the fields with or without the sender's cluster id. */
-function perhapsNamed<Fields extends object>(
+function withOptionalClusterId<Fields extends object>(
   fields: fc.Arbitrary<Fields>,
 ): fc.Arbitrary<Fields | (Fields & { clusterId: number })> {
   const clusterId = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
@@ -80,9 +80,11 @@ interface Head {
 }
 
 const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: number }> } = {
-  'pre-vote': perhapsNamed(fc.record({ lastLog: position, address: fc.string({ maxLength: 80 }) })),
+  'pre-vote': withOptionalClusterId(
+    fc.record({ lastLog: position, address: fc.string({ maxLength: 80 }) }),
+  ),
   'pre-vote-reply': fc.record({ granted: fc.boolean() }),
-  'request-vote': perhapsNamed(
+  'request-vote': withOptionalClusterId(
     fc.record({
       lastLog: position,
       transfer: fc.boolean(),
@@ -90,7 +92,7 @@ const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: nu
     }),
   ),
   'request-vote-reply': fc.record({ granted: fc.boolean() }),
-  'append-entries': perhapsNamed(
+  'append-entries': withOptionalClusterId(
     fc
       .tuple(appended, fc.record({ commitIndex: integer, round: integer }))
       .map(([log, rest]) => ({ ...log, ...rest })),
@@ -102,11 +104,11 @@ const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: nu
     round: integer,
   }),
   commit: fc.record({ commitIndex: integer }),
-  heartbeat: perhapsNamed(
+  heartbeat: withOptionalClusterId(
     fc.record({ commitIndex: integer, round: integer, address: fc.string() }),
   ),
   'heartbeat-reply': fc.record({ round: integer, promiseMs: integer }),
-  'install-snapshot': perhapsNamed(
+  'install-snapshot': withOptionalClusterId(
     fc.record({
       meta: fc
         .record({ position, membership })

@@ -88,7 +88,7 @@ interface Kind {
   readonly encode: (value: unknown) => Uint8Array
   readonly decode: (bytes: Uint8Array) => unknown
   /** Whether the record is sent between nodes, so that an older node may receive it. */
-  readonly travels: boolean
+  readonly isReplicated: boolean
 }
 
 function kindOf<T>(
@@ -96,23 +96,23 @@ function kindOf<T>(
   values: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,
   decode: (bytes: Uint8Array) => T,
-  { travels }: { readonly travels: boolean } = { travels: false },
+  { isReplicated }: { readonly isReplicated: boolean } = { isReplicated: false },
 ): Kind {
-  return { name, values, encode: (value) => encode(value as T), decode, travels }
+  return { name, values, encode: (value) => encode(value as T), decode, isReplicated }
 }
 
 const KINDS: readonly Kind[] = [
   kindOf('an entry', entry, encodeEntry, decodeEntry),
   kindOf('a hard state', hardState, encodeHardState, decodeHardState),
-  kindOf('a membership', membership, encodeMembership, decodeMembership, { travels: true }),
+  kindOf('a membership', membership, encodeMembership, decodeMembership, { isReplicated: true }),
   kindOf('snapshot metadata', snapshotMeta, encodeSnapshotMeta, decodeSnapshotMeta, {
-    travels: true,
+    isReplicated: true,
   }),
   kindOf('a list of term runs', termRuns, encodeTermRuns, decodeTermRuns),
 ]
 
 /** Asserts that decoding either throws a CodecError or returns a value that can be re-encoded. */
-function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
+function checkDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
   let value: unknown
   try {
     value = decode(bytes)
@@ -163,7 +163,7 @@ describe.each(KINDS)('$name', (kind) => {
           const at = where % bytes.length
           bytes[at] = (bytes[at] ?? 0) ^ flip
         }
-        surviveDecoding(kind, bytes)
+        checkDecoding(kind, bytes)
       }),
       { numRuns: 500 },
     )
@@ -172,7 +172,7 @@ describe.each(KINDS)('$name', (kind) => {
   test('throws only CodecError for random input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (noise) => {
-        surviveDecoding(kind, new Uint8Array([1, ...noise]))
+        checkDecoding(kind, new Uint8Array([1, ...noise]))
       }),
       { numRuns: 500 },
     )
@@ -186,7 +186,7 @@ function ofLaterVersion(kind: Kind, value: unknown, added: Uint8Array): Uint8Arr
 }
 
 describe('records from a newer version', () => {
-  test.each(KINDS.filter((kind) => kind.travels))(
+  test.each(KINDS.filter((kind) => kind.isReplicated))(
     '$name is decoded without its unknown fields',
     (kind) => {
       fc.assert(
@@ -197,7 +197,7 @@ describe('records from a newer version', () => {
     },
   )
 
-  test.each(KINDS.filter((kind) => !kind.travels))(
+  test.each(KINDS.filter((kind) => !kind.isReplicated))(
     'decoding $name throws a CodecError that names both versions',
     (kind) => {
       fc.assert(

@@ -14,7 +14,7 @@ import { server } from './support/server.ts'
 type Damage = (raft: RaftState) => void
 
 /** Overrides log properties to simulate an invalid state. */
-function pretend(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
+function overrideLog(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
   for (const [name, value] of Object.entries(says)) Object.defineProperty(raft.log, name, { value })
 }
 
@@ -48,17 +48,26 @@ describe('an invalid state is detected', () => {
     ['only a leader has pending reads', (raft) => (follower(raft).reads.count = 1)],
     ['only a leader confirms its leadership', (raft) => (follower(raft).confirmingRound = 1)],
     ['a candidate has no leader', (raft) => (follower(raft).role = 'pre-candidate')],
-    ['the window starts after the compacted entries', (raft) => pretend(raft, { windowStart: 0 })],
-    ['unsaved entries are in the window', (raft) => pretend(raft, { unsavedFrom: 1 })],
-    ['unsaved entries are in the log', (raft) => pretend(raft, { unsavedFrom: 9 })],
-    ['durable entries were passed to the storage', (raft) => pretend(raft, { stableIndex: 9 })],
-    ['compacted entries are durable', (raft) => pretend(raft, { stableIndex: -1 })],
-    ['entries evicted from the window are durable', (raft) => pretend(raft, { stableIndex: 1 })],
+    [
+      'the window starts after the compacted entries',
+      (raft) => overrideLog(raft, { windowStart: 0 }),
+    ],
+    ['unsaved entries are in the window', (raft) => overrideLog(raft, { unsavedFrom: 1 })],
+    ['unsaved entries are in the log', (raft) => overrideLog(raft, { unsavedFrom: 9 })],
+    ['durable entries were passed to the storage', (raft) => overrideLog(raft, { stableIndex: 9 })],
+    ['compacted entries are durable', (raft) => overrideLog(raft, { stableIndex: -1 })],
+    [
+      'entries evicted from the window are durable',
+      (raft) => overrideLog(raft, { stableIndex: 1 }),
+    ],
     [
       'a write covers only entries passed to the storage',
       ({ effects }) => Object.assign(effects, { writing: { lastIndex: 5 } }),
     ],
-    ['a leader appends only entries of its term', (raft) => pretend(raft, { last: BEFORE_ALL })],
+    [
+      'a leader appends only entries of its term',
+      (raft) => overrideLog(raft, { last: BEFORE_ALL }),
+    ],
     ['a leader is not its own peer', ({ peers }) => Object.assign(peers[0]!, { id: 'a' })],
     ['matchIndex is in the log', ({ peers }) => Object.assign(peers[0]!, BEYOND_THE_LOG)],
     [
@@ -131,7 +140,7 @@ describe('an invalid transition is detected', () => {
     ['a committed entry never changes', (raft) => raft.log.truncate(4)],
     ['rounds only increase', (raft) => (raft.reads.round = -1)],
     ['time never decreases', (raft) => (raft.now = -1)],
-    ['the compacted index never decreases', (raft) => pretend(raft, { compacted: BEFORE_ALL })],
+    ['the compacted index never decreases', (raft) => overrideLog(raft, { compacted: BEFORE_ALL })],
     ['a disabled lease stays disabled', (raft) => (raft.lease.isDisabled = false)],
     ['matchIndex never decreases', (raft) => (raft.peers[0]!.matchIndex = 1)],
     ['a leader leads only one term', (raft) => (raft.term = 3)],
@@ -186,7 +195,7 @@ describe('an invalid initial state is detected', () => {
 
 test('a snapshot beyond the commit index is detected', () => {
   const raft = leader()
-  pretend(raft, { compacted: { term: 2, index: 5 } })
+  overrideLog(raft, { compacted: { term: 2, index: 5 } })
   expect(() => summarize(raft)).toThrow('a snapshot covers only committed entries')
 })
 

@@ -18,7 +18,7 @@ const empty = (): Log =>
   })
 
 /** A simple array-based reference model of the log. */
-class SlowLog {
+class ReferenceLog {
   compacted: Position = ORIGIN
   entries: Entry[] = []
   stable = 0
@@ -85,7 +85,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 const place = (least: number, most: number, at: number): number =>
   least + Math.min(most - least, Math.floor(at * (most - least + 1)))
 
-function run(real: Log, slow: SlowLog, op: Operation): void {
+function run(real: Log, slow: ReferenceLog, op: Operation): void {
   switch (op.type) {
     case 'append': {
       const index = slow.last + 1
@@ -146,7 +146,7 @@ function run(real: Log, slow: SlowLog, op: Operation): void {
   }
 }
 
-function expectSame(real: Log, slow: SlowLog): void {
+function expectSame(real: Log, slow: ReferenceLog): void {
   expect(real.compacted).toEqual(slow.compacted)
   expect(real.firstIndex).toBe(slow.compacted.index + 1)
   expect(real.last).toEqual({ term: slow.termAt(slow.last), index: slow.last })
@@ -159,7 +159,7 @@ function expectSame(real: Log, slow: SlowLog): void {
     expect(real.termAt(index)).toBe(slow.termAt(index))
 }
 
-function expectSameSlices(real: Log, slow: SlowLog): void {
+function expectSameSlices(real: Log, slow: ReferenceLog): void {
   for (let from = slow.window; from <= slow.last + 1; from++)
     for (let to = from; to <= slow.last + 1; to++) {
       expect(real.bytesBetween(from, to)).toBe(slow.bytes(from, to))
@@ -183,7 +183,7 @@ describe('Log', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const real = empty()
-        const slow = new SlowLog()
+        const slow = new ReferenceLog()
         for (const op of operations) {
           run(real, slow, op)
           expectSame(real, slow)

@@ -62,7 +62,7 @@ const modelOf = (membership: Membership): Model => ({
  * Reference model that applies the changes sequentially to a role map. Returns null if any change
  * is invalid.
  */
-function slowly(membership: Membership, asked: readonly MembershipChange[]): Model | null {
+function applyToModel(membership: Membership, asked: readonly MembershipChange[]): Model | null {
   const { standing, address } = modelOf(membership)
   const names = asked.map((one) => ('peer' in one ? one.peer.id : one.id))
   if (new Set(names).size < names.length) return null
@@ -89,7 +89,7 @@ function slowly(membership: Membership, asked: readonly MembershipChange[]): Mod
 const caughtUp = (): boolean => true
 
 /** Returns every quorum of the membership. */
-function deciding(membership: Membership): readonly (readonly NodeId[])[] {
+function quorumsOf(membership: Membership): readonly (readonly NodeId[])[] {
   const subsets = ids.reduce<NodeId[][]>(
     (before, name) => [...before, ...before.map((subset) => [...subset, name])],
     [[]],
@@ -97,9 +97,9 @@ function deciding(membership: Membership): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => tally(membership, (name) => subset.includes(name)) === 'won')
 }
 
-function sharesDecisions(before: Membership, after: Membership): boolean {
-  const others = deciding(after)
-  return deciding(before).every((some) =>
+function quorumsOverlap(before: Membership, after: Membership): boolean {
+  const others = quorumsOf(after)
+  return quorumsOf(before).every((some) =>
     others.every((other) => some.some((name) => other.includes(name))),
   )
 }
@@ -109,7 +109,7 @@ describe('a membership change (§6)', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
-        const model = slowly(before, asked)
+        const model = applyToModel(before, asked)
         expect(typeof next === 'string').toBe(model === null)
         if (typeof next === 'string' || model === null) return
         const final = leaveJoint(next)
@@ -140,10 +140,10 @@ describe('a membership change (§6)', () => {
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
         fc.pre(typeof next !== 'string')
-        expect(sharesDecisions(before, next)).toBe(true)
-        expect(sharesDecisions(next, leaveJoint(next))).toBe(true)
+        expect(quorumsOverlap(before, next)).toBe(true)
+        expect(quorumsOverlap(next, leaveJoint(next))).toBe(true)
         // Quorums within the new membership must also overlap.
-        expect(sharesDecisions(next, next)).toBe(true)
+        expect(quorumsOverlap(next, next)).toBe(true)
       }),
       { numRuns: 100 },
     )

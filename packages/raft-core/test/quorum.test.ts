@@ -24,7 +24,7 @@ function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
 }
 
 /** Computes by brute force the highest value reached by every node in some majority. */
-function slowValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
+function referenceValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (of.length === 0) return Number.POSITIVE_INFINITY
   return Math.max(...majorities(of).map((majority) => Math.min(...majority.map(valueOf))))
 }
@@ -36,7 +36,10 @@ describe('quorumValue', () => {
     fc.assert(
       fc.property(half, half, values, (voters, outgoing, value) => {
         const valueOf = (id: NodeId) => value[id] as number
-        const expected = Math.min(slowValue(voters, valueOf), slowValue(outgoing, valueOf))
+        const expected = Math.min(
+          referenceValue(voters, valueOf),
+          referenceValue(outgoing, valueOf),
+        )
         expect(quorumValue(members(voters, outgoing), valueOf)).toBe(expected)
       }),
       { numRuns: 2000 },

@@ -61,7 +61,7 @@ function inRole(role: Role): Server {
   if (role === 'candidate' || role === 'pre-candidate') a.input((raft) => raft.campaign())
   if (role === 'candidate') a.receive(preVoteReply({ from: 'c', term: 4 }))
   expect([a.raft.role, a.raft.term]).toEqual([role, 5])
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 

@@ -5,7 +5,7 @@ import type { Term } from '../src/types.ts'
 import { share } from './support/share.ts'
 
 /** Reference model that stores one term per index, starting at the compacted index. */
-interface Slow {
+interface ReferenceModel {
   first: number
   terms: Term[]
 }
@@ -26,7 +26,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('reset' as const), at: fc.nat(40) }) },
 )
 
-function run(runs: TermRuns, slow: Slow, op: Operation): void {
+function run(runs: TermRuns, slow: ReferenceModel, op: Operation): void {
   const last = slow.first + slow.terms.length - 1
   const lastTerm = slow.terms.at(-1) as Term
   switch (op.type) {
@@ -55,7 +55,7 @@ function run(runs: TermRuns, slow: Slow, op: Operation): void {
   }
 }
 
-function expectSame(runs: TermRuns, { first, terms }: Slow): void {
+function expectSame(runs: TermRuns, { first, terms }: ReferenceModel): void {
   expect(runs.lastTerm).toBe(terms.at(-1))
   for (const [at, term] of terms.entries()) expect(runs.termAt(first + at)).toBe(term)
   const most = (terms.at(-1) as Term) + 1
@@ -71,7 +71,7 @@ describe('TermRuns', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
-        const slow: Slow = { first: 0, terms: [0] }
+        const slow: ReferenceModel = { first: 0, terms: [0] }
         for (const op of operations) run(runs, slow, op)
         expectSame(runs, slow)
       }),

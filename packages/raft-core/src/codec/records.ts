@@ -136,7 +136,7 @@ export function readOwner(reader: Reader): Owner {
 }
 
 export function writeMembership(writer: Writer, membership: Membership): void {
-  const fault = faultOf(membership)
+  const fault = validateMembership(membership)
   if (fault !== null) throw new RangeError(fault)
   writeIds(writer, membership.voters)
   writeIds(writer, membership.outgoing)
@@ -152,7 +152,7 @@ export function readMembership(reader: Reader): Membership {
   const peers = readPeers(reader)
   const removed = readPeers(reader)
   const membership = { voters, outgoing, learners, peers, removed }
-  const fault = faultOf(membership)
+  const fault = validateMembership(membership)
   if (fault !== null) throw new CodecError(fault)
   return membership
 }
@@ -246,7 +246,13 @@ function readIds(reader: Reader): readonly NodeId[] {
 }
 
 /** The reason why a {@link Membership} is invalid, or null. */
-function faultOf({ voters, outgoing, learners, peers, removed }: Membership): string | null {
+function validateMembership({
+  voters,
+  outgoing,
+  learners,
+  peers,
+  removed,
+}: Membership): string | null {
   const ids = peers.map((peer) => peer.id)
   if (![voters, outgoing, learners, ids].every(areSorted))
     return 'a list of a membership is not sorted or contains a duplicate'

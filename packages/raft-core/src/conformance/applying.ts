@@ -16,7 +16,7 @@ export interface ApplyBench<Machine extends Applying> {
    * Asserts that both machines have the same state and return the same results for the commands
    * starting at `from`. Log indexes continue after `last`, which defaults to index `from`.
    */
-  checkAlike(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
+  checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
 
 const LEAST_COMMANDS = 12
@@ -42,7 +42,7 @@ export function applyBench<Machine extends Applying>(suite: {
       await applyEach(machine, commands.slice(0, count))
       return machine
     },
-    checkAlike: async (actual, expected, from, last = { index: from, term: 1 }) => {
+    checkEquivalent: async (actual, expected, from, last = { index: from, term: 1 }) => {
       checkEqual(await observe(actual), await observe(expected), 'the observed state')
       const later = [...commands.slice(from), ...commands].map(({ data }, at) => ({
         index: last.index + 1 + at,
@@ -87,27 +87,27 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
         results.push(...(await machine.apply(commands.slice(at, at + size))))
       }
       checkEqual(results, expected, `the results in groups of ${size}`)
-      await bench.checkAlike(machine, await bench.after(commands.length), commands.length)
+      await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
     }
   })
 
   test('applying an empty batch is a no-op', async () => {
     const machine = await bench.after(bench.half)
     checkEqual(await machine.apply([]), [], 'the results')
-    await bench.checkAlike(machine, await bench.after(bench.half), bench.half)
+    await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
   test('applying the same commands produces the same state and results on every node', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')
-    await bench.checkAlike(a, b, commands.length)
+    await bench.checkEquivalent(a, b, commands.length)
   })
 
   test('state machines share no state', async () => {
     const a = await bench.after(bench.half)
     await bench.after(commands.length)
-    await bench.checkAlike(a, await bench.after(bench.half), bench.half)
+    await bench.checkEquivalent(a, await bench.after(bench.half), bench.half)
   })
 
   test('an invalid command returns a result', async () => {
@@ -120,7 +120,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
       checkEqual(results.length, 1, 'the number of results')
       checkEqual(results, await b.apply([command]), 'the result')
     }
-    await bench.checkAlike(a, b, bench.half, { index, term: 1 })
+    await bench.checkEquivalent(a, b, bench.half, { index, term: 1 })
   })
 
   test('the data of a command may be a view into a larger buffer', async () => {
@@ -128,7 +128,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     const expected = await bench.after(0)
     const views = commands.map((command) => ({ ...command, data: embedded(command.data) }))
     checkEqual(await applyEach(machine, views), await applyEach(expected, commands), 'the results')
-    await bench.checkAlike(machine, expected, commands.length)
+    await bench.checkEquivalent(machine, expected, commands.length)
   })
 
   test('commands are not modified', async () => {

@@ -141,13 +141,13 @@ class Node<Disk, Result> implements Member {
 }
 
 function persistTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
 
   test('an empty disk opens as an empty state, without a snapshot', async () => {
     const node = bench.create()
     checkEqual(await node.open(), null, 'the snapshot')
     checkEqual(await node.machine.readSnapshot(), null, 'the snapshot to read')
-    await checkAlike(node.machine, await after(0), 0)
+    await checkEquivalent(node.machine, await after(0), 0)
   })
 
   test('a persisted snapshot survives a restart or crash', async () => {
@@ -160,7 +160,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
       const snapshot = await (at % 2 === 0 ? node.crash() : node.open())
       checkEqual(snapshot, metaAt(at + 1), 'the snapshot')
     }
-    await checkAlike(node.machine, await after(commands.length), commands.length)
+    await checkEquivalent(node.machine, await after(commands.length), commands.length)
   })
 
   test('commands after the latest snapshot are discarded on restart and can be replayed', async () => {
@@ -172,7 +172,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
       await applyEach(node.machine, commands.slice(half, half + count))
       checkEqual(await node.crash(), metaAt(half), 'the snapshot')
     }
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
   test('a snapshot excludes commands applied during persist', async () => {
@@ -183,7 +183,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await applyEach(node.machine, commands.slice(half))
     await persisted
     await node.crash()
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
   test('a crash during persist leaves either the old or the new snapshot intact', async () => {
@@ -200,7 +200,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
       old = left
       if (old === commands.length) break
     }
-    await checkAlike(node.machine, await after(old), old)
+    await checkEquivalent(node.machine, await after(old), old)
   })
 
   test('a state without new commands can be persisted', async () => {
@@ -211,12 +211,12 @@ function persistTests(test: TestFunction, bench: Bench): void {
     for (const index of [half, half + 1, half + 2])
       await node.machine.persist(metaAt(index), { signal })
     checkEqual(await node.crash(), metaAt(half + 2), 'the snapshot')
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 }
 
 function readTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
 
   test('readSnapshot returns the latest snapshot without later commands', async () => {
     const node = bench.create()
@@ -227,7 +227,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     }
     await applyEach(node.machine, commands.slice(half))
     const copy = await copied(bench, node.machine, half)
-    await checkAlike(copy.machine, await after(half), half)
+    await checkEquivalent(copy.machine, await after(half), half)
   })
 
   test('an open snapshot stays readable after newer snapshots are taken', async () => {
@@ -255,7 +255,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     const copy = bench.create()
     await copy.open()
     await receive(copy.machine, half, whole)
-    await checkAlike(copy.machine, await after(half), half)
+    await checkEquivalent(copy.machine, await after(half), half)
   })
 
   test('a snapshot may be left unread or partially read', async () => {
@@ -271,12 +271,12 @@ function readTests(test: TestFunction, bench: Bench): void {
     await applyEach(node.machine, commands.slice(half))
     await node.machine.persist(metaAt(commands.length), { signal })
     await node.open()
-    await checkAlike(node.machine, await after(commands.length), commands.length)
+    await checkEquivalent(node.machine, await after(commands.length), commands.length)
   })
 }
 
 function writeTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
   const all = commands.length
 
   /** Returns the snapshot data after `count` commands. */
@@ -303,7 +303,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       await node.open()
       await applyEach(node.machine, commands.slice(0, count))
       await receive(node.machine, half, bytes)
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
@@ -314,9 +314,9 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await node.machine.persist(metaAt(all), { signal })
     const copy = await copied(bench, node.machine, all)
     checkEqual(await node.crash(), metaAt(all), 'the snapshot')
-    await checkAlike(node.machine, await after(all), all)
+    await checkEquivalent(node.machine, await after(all), all)
     checkEqual(await copy.crash(), metaAt(all), 'the snapshot of the copy')
-    await checkAlike(copy.machine, await after(all), all)
+    await checkEquivalent(copy.machine, await after(all), all)
   })
 
   test('an incremental snapshot restores the full state and survives a crash', async () => {
@@ -333,7 +333,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       check(snapshot !== null, 'there is a snapshot')
       await receive(node.machine, half, await collect(snapshot.chunks))
       await node.crash()
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
@@ -349,7 +349,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       }
       await node.machine.writeSnapshot(metaAt(half), chunks())
       await node.machine.adopt({ signal })
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
@@ -365,7 +365,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
     await node.machine.writeSnapshot(metaAt(all), chunks())
     await applyEach(node.machine, commands.slice(at, half))
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
   test('the current state can still be used and persisted if adopt is never called', async () => {
@@ -374,14 +374,14 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await applyEach(node.machine, commands.slice(2))
     await node.machine.persist(metaAt(all), { signal })
     checkEqual(await node.crash(), metaAt(all), 'the snapshot')
-    await checkAlike(node.machine, await after(all), all)
+    await checkEquivalent(node.machine, await after(all), all)
   })
 
   test('a received snapshot survives a crash once writeSnapshot resolves', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     checkEqual(await node.crash(), metaAt(half), 'the snapshot')
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
   test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
@@ -392,7 +392,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       await rounds(moment * 4)
       const left = (await node.crash())?.position.index ?? 0
       check(left === 2 || left === half, `the snapshot ends at ${left}, not at 2 or ${half}`)
-      await checkAlike(node.machine, await after(left), left)
+      await checkEquivalent(node.machine, await after(left), left)
     }
   })
 
@@ -409,17 +409,17 @@ function writeTests(test: TestFunction, bench: Bench): void {
       check(error === failure, `expected the original stream error, but got ${String(error)}`)
       await applyEach(node.machine, commands.slice(2, 3))
       const copy = await copied(bench, node.machine, 2)
-      await checkAlike(copy.machine, await after(2), 2)
+      await checkEquivalent(copy.machine, await after(2), 2)
       checkEqual(await node.crash(), metaAt(2), 'the snapshot')
       await receive(node.machine, half, bytes)
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 }
 
 /** Registers tests that run seeded random operation sequences. */
 function historyTests(test: TestFunction, bench: Bench): void {
-  const { commands, after, checkAlike } = bench
+  const { commands, after, checkEquivalent } = bench
 
   for (const seed of [1, 2, 3, 4])
     test(`a random operation sequence produces the expected state (seed ${seed})`, async () => {
@@ -454,7 +454,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
           applied = snapshot
         }
       }
-      await checkAlike(node.machine, await after(applied), applied)
+      await checkEquivalent(node.machine, await after(applied), applied)
     })
 }
 

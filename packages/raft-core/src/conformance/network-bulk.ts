@@ -2,7 +2,7 @@
 import type { Propose } from '../messages.ts'
 import { check, checkEqual } from './check.ts'
 import type {
-  Networked,
+  NetworkTest,
   NetworkNode,
   NetworkTransportConformance,
   ProxiedConnection,
@@ -29,7 +29,7 @@ type PairTest = (
 const NO_KEEPALIVE = { keepaliveMs: 600_000 }
 
 export function bulkTests(
-  promise: Networked,
+  promise: NetworkTest,
   startProxy: NonNullable<NetworkTransportConformance['startProxy']>,
 ): void {
   const test: PairTest = (name, options, body) =>

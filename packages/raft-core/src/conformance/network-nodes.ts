@@ -124,9 +124,9 @@ export class NetworkNodes implements AsyncDisposable {
 }
 
 /** Registers a test with its own nodes. */
-export type Networked = (name: string, body: (nodes: NetworkNodes) => Promise<void>) => void
+export type NetworkTest = (name: string, body: (nodes: NetworkNodes) => Promise<void>) => void
 
-export function networked(test: TestFunction, open: OpenNetworkTransport): Networked {
+export function networked(test: TestFunction, open: OpenNetworkTransport): NetworkTest {
   return (name, body) =>
     test(name, async () => {
       await using nodes = new NetworkNodes(open)

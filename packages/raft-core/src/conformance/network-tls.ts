@@ -3,7 +3,7 @@ import { check, checkEqual, joined, seededBytes } from './check.ts'
 import {
   ANY_PORT,
   type Certified,
-  type Networked,
+  type NetworkTest,
   type NetworkTransportConformance,
   type SuiteTls,
 } from './network-nodes.ts'
@@ -22,7 +22,7 @@ interface Identities {
   readonly untrusted: SuiteTls
 }
 
-export function tlsTests(promise: Networked, suite: Suite): void {
+export function tlsTests(promise: NetworkTest, suite: Suite): void {
   const identities = identify(suite)
   trustTests(promise, identities)
   callerTests(promise, identities)
@@ -48,7 +48,7 @@ function trusting(...certified: readonly Certified[]): string {
   return certified.map(({ cert }) => cert).join('')
 }
 
-function trustTests(promise: Networked, { a: tlsOfA, b: tlsOfB, ...others }: Identities): void {
+function trustTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, ...others }: Identities): void {
   promise('TLS: messages and snapshots between nodes that trust each other', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
@@ -93,7 +93,7 @@ function trustTests(promise: Networked, { a: tlsOfA, b: tlsOfB, ...others }: Ide
   })
 }
 
-function callerTests(promise: Networked, { a: tlsOfA, b: tlsOfB, elsewhere }: Identities): void {
+function callerTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, elsewhere }: Identities): void {
   promise('checkCaller authorizes inbound connections, and its reason is traced', async (nodes) => {
     const checkCaller: SuiteTls['checkCaller'] = async (caller) => {
       throw new Error(`${caller.getPeerX509Certificate()?.subject} is not authorized`)
@@ -121,7 +121,7 @@ function callerTests(promise: Networked, { a: tlsOfA, b: tlsOfB, elsewhere }: Id
 }
 
 function renewalTests(
-  promise: Networked,
+  promise: NetworkTest,
   { a: tlsOfA, b: tlsOfB }: Identities,
   { certify }: Suite,
 ): void {
@@ -166,7 +166,7 @@ function thrownBy(call: () => void): unknown {
 }
 
 function mixedTests(
-  promise: Networked,
+  promise: NetworkTest,
   { a: tlsOfA, b: tlsOfB }: Identities,
   { vacantPath }: Suite,
 ): void {

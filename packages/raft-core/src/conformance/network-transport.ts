@@ -7,7 +7,7 @@ import { check, checkEqual } from './check.ts'
 import { bulkTests } from './network-bulk.ts'
 import {
   ANY_PORT,
-  type Networked,
+  type NetworkTest,
   networked,
   type NetworkTransportConformance,
   type OpenNetworkTransport,
@@ -34,7 +34,7 @@ export function networkTransportConformance(conformance: NetworkTransportConform
   optionTests(promise)
   messageTests(promise)
   traceTests(promise, vacantAddress)
-  placeTests(promise, conformance)
+  endpointTests(promise, conformance)
   tlsTests(promise, conformance)
   if (conformance.startProxy !== undefined) bulkTests(promise, conformance.startProxy)
 }
@@ -64,7 +64,7 @@ function placeAt(address: string): Listening {
   return rest
 }
 
-function optionTests(promise: Networked): void {
+function optionTests(promise: NetworkTest): void {
   const outOfRange: readonly Partial<SuiteOptions>[] = [
     { id: '' },
     { cluster: 'x'.repeat(256) },
@@ -81,7 +81,7 @@ function optionTests(promise: Networked): void {
     })
 }
 
-function messageTests(promise: Networked): void {
+function messageTests(promise: NetworkTest): void {
   promise('a message that is too large is dropped, and traced once', async (nodes) => {
     const a = await nodes.start('a', { maxMessageBytes: 1_000 })
     const b = await nodes.start('b')
@@ -110,7 +110,7 @@ function messageTests(promise: Networked): void {
   })
 }
 
-function traceTests(promise: Networked, vacantAddress: () => Promise<string>): void {
+function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>): void {
   promise('no failure is traced if the next address works', async (nodes) => {
     const a = await nodes.start('a')
     const b = await nodes.start('b')
@@ -141,8 +141,8 @@ function traceTests(promise: Networked, vacantAddress: () => Promise<string>): v
   })
 }
 
-function placeTests(
-  promise: Networked,
+function endpointTests(
+  promise: NetworkTest,
   { vacantPath, isThere }: Pick<NetworkTransportConformance, 'vacantPath' | 'isThere'>,
 ): void {
   promise('a port in use is named in the error', async (nodes) => {

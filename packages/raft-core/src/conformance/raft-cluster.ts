@@ -5,7 +5,7 @@ import type { TransportHandlers } from '../contracts/transport.ts'
 import { type RaftNode, startNode } from '../node/node.ts'
 import { bootstrapMembership, type NodeId } from '../types.ts'
 import { check } from './check.ts'
-import { standInMachine, standInSender, standInStorage } from './stand-ins.ts'
+import { fakeMachine, fakeSender, fakeStorage } from './fakes.ts'
 import { type Cluster, eventually, NODE_IDS, settled } from './transport-cluster.ts'
 
 type Machine = StateMachine | DurableStateMachine
@@ -38,7 +38,7 @@ export class RaftCluster implements AsyncDisposable {
   /** The most recent state machine of each node. */
   readonly machines: Map<NodeId, Machine> = new Map()
   readonly #components: Components
-  readonly #standIns = new Map(NODE_IDS.map((id) => [id, standInStorage()]))
+  readonly #standIns = new Map(NODE_IDS.map((id) => [id, fakeStorage()]))
   readonly #storages = new Map<NodeId, Storage>()
   readonly #handlers = new Map<NodeId, TransportHandlers>()
   readonly #nodes = new Map<NodeId, RaftNode>()
@@ -55,12 +55,12 @@ export class RaftCluster implements AsyncDisposable {
   }
 
   async start(id: NodeId): Promise<void> {
-    const { openStorage, openMachine = standInMachine, network } = this.#components
+    const { openStorage, openMachine = fakeMachine, network } = this.#components
     const storage = (await openStorage?.(id)) ?? this.#standIns.get(id)!
     this.#storages.set(id, storage)
     const stateMachine = await openMachine(id, this.machines.get(id))
     this.machines.set(id, stateMachine)
-    const sender = network?.member(id).transport ?? standInSender(this.#handlers)
+    const sender = network?.member(id).transport ?? fakeSender(this.#handlers)
     const peers = NODE_IDS.map((id) => ({ id, address: network?.address(id) ?? id }))
     const node = await startNode({
       ...OPTIONS,

@@ -5,7 +5,7 @@ import { type ApplyBench, applyBench, applyEach, type Applying } from './applyin
 import { checkEqual, seededBytes } from './check.ts'
 import { abandon } from './disk-bench.ts'
 import { type Components, RaftCluster } from './raft-cluster.ts'
-import { standInMachine } from './stand-ins.ts'
+import { fakeMachine } from './fakes.ts'
 import { NODE_IDS } from './transport-cluster.ts'
 
 export const REPLICATION_TEST =
@@ -24,7 +24,7 @@ const BATCHES = ROLES.length + 2
 export async function checkReplication(
   components: Components,
   bench: ApplyBench<Applying> = applyBench({
-    create: standInMachine,
+    create: fakeMachine,
     commands: Array.from({ length: 20 }, (_, at) => seededBytes(at * 7, at)),
   }),
 ): Promise<void> {
@@ -82,6 +82,6 @@ export async function checkReplication(
     await cluster.stop(id)
     const expected = await bench.after(0)
     await applyEach(expected, log)
-    await bench.checkAlike(machine, expected, log.length, { index, term })
+    await bench.checkEquivalent(machine, expected, log.length, { index, term })
   }
 }

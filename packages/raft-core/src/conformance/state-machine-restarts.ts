@@ -44,7 +44,7 @@ export function restartTests<Machine extends StateMachine>(
   }
 
   async function checkState(machine: Machine, count: number): Promise<void> {
-    await bench.checkAlike(machine, await after(count), count, positionAfter(count))
+    await bench.checkEquivalent(machine, await after(count), count, positionAfter(count))
   }
 
   test('replaying the commands after durableIndex recovers the state', async () => {

@@ -73,7 +73,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
-    await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, snapshot), await bench.after(half), half)
   })
 
   test('the chunks of a snapshot may be read while later commands are applied', async () => {
@@ -85,8 +85,12 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
       await machine.apply(rest.splice(0, 1))
     }
     await applyEach(machine, rest)
-    await bench.checkAlike(await restored(bench, stream(chunks)), await bench.after(half), half)
-    await bench.checkAlike(machine, await bench.after(commands.length), commands.length)
+    await bench.checkEquivalent(
+      await restored(bench, stream(chunks)),
+      await bench.after(half),
+      half,
+    )
+    await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
   })
 
   test('returned chunks are not modified', async () => {
@@ -106,7 +110,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await machine.prepareSnapshot?.()
     const snapshot = machine.snapshot()
     check(Symbol.asyncIterator in snapshot, 'snapshot must not return a promise')
-    await bench.checkAlike(machine, await bench.after(half), half)
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
   test('a snapshot may be partially read', async () => {
@@ -115,7 +119,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
       check(chunk instanceof Uint8Array, 'a chunk is bytes')
       break
     }
-    await bench.checkAlike(machine, await bench.after(half), half)
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
   test('several snapshots can be read in any order', async () => {
@@ -124,8 +128,8 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await applyEach(machine, commands.slice(half))
     const late = await snapshotOf(machine)
     const { length } = commands
-    await bench.checkAlike(await restored(bench, late), await bench.after(length), length)
-    await bench.checkAlike(await restored(bench, early), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, late), await bench.after(length), length)
+    await bench.checkEquivalent(await restored(bench, early), await bench.after(half), half)
   })
 }
 
@@ -137,7 +141,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     for (const count of [0, 1, half, commands.length]) {
       const machine = await bench.after(count)
       await machine.restore(stream([snapshot]))
-      await bench.checkAlike(machine, await bench.after(half), half)
+      await bench.checkEquivalent(machine, await bench.after(half), half)
     }
   })
 
@@ -145,14 +149,14 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     const snapshot = await collect(await snapshotOf(await bench.after(0)))
     const machine = await bench.after(commands.length)
     await machine.restore(stream([snapshot]))
-    await bench.checkAlike(machine, await bench.after(0), 0)
+    await bench.checkEquivalent(machine, await bench.after(0), 0)
   })
 
   test('restore accepts different chunk boundaries', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const size of [1, 2, 3, 7, 64, snapshot.byteLength]) {
       const machine = await restored(bench, stream(cut(snapshot, size)))
-      await bench.checkAlike(machine, await bench.after(half), half)
+      await bench.checkEquivalent(machine, await bench.after(half), half)
     }
   })
 
@@ -160,20 +164,20 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     const chunks = cut(snapshot, 5).flatMap((chunk) => [new Uint8Array(0), chunk])
     const machine = await restored(bench, stream([...chunks, new Uint8Array(0)]))
-    await bench.checkAlike(machine, await bench.after(half), half)
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
   test('a restored state can be snapshotted', async () => {
     const first = await restored(bench, await snapshotOf(await bench.after(half)))
     const second = await restored(bench, await snapshotOf(first))
-    await bench.checkAlike(second, await bench.after(half), half)
+    await bench.checkEquivalent(second, await bench.after(half), half)
   })
 
   test('a snapshot taken before a restore is not affected by it', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await machine.restore(await snapshotOf(await bench.after(0)))
-    await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, snapshot), await bench.after(half), half)
   })
 }
 

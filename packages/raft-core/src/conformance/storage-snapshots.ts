@@ -13,8 +13,8 @@ export function snapshotTests(
   areas: { readonly damage: boolean; readonly exclusive: boolean },
 ): void {
   writeTests(test)
-  besideTests(test)
-  if (areas.damage) damageTests(test)
+  concurrencyTests(test)
+  if (areas.damage) corruptionTests(test)
   if (areas.exclusive) exclusiveTests(test)
 }
 
@@ -230,7 +230,7 @@ async function* brokenAt(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   throw new Error('the stream broke')
 }
 
-function besideTests(test: BenchTest): void {
+function concurrencyTests(test: BenchTest): void {
   test('an open snapshot stays readable after newer snapshots are stored', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
@@ -294,7 +294,7 @@ function besideTests(test: BenchTest): void {
   })
 }
 
-function damageTests(test: BenchTest): void {
+function corruptionTests(test: BenchTest): void {
   test('reading a corrupted snapshot fails', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 10_000)))
     await bench.damageSnapshot()

@@ -6,11 +6,11 @@ import {
   settled,
   type Cluster,
   type Member,
-  type Promised,
+  type ClusterTest,
 } from './transport-cluster.ts'
 import { collect, each, forever, opening } from './transport-streams.ts'
 
-export function addressTests(promise: Promised, vacantAddress: () => Promise<string>): void {
+export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<string>): void {
   promise('a peer is reached at the next address if the first one fails', async (cluster) => {
     await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     await cluster.reached('d', 'b')

@@ -169,7 +169,7 @@ export class Cluster implements AsyncDisposable {
 }
 
 /** Registers a test with its own cluster. */
-export type Promised = (name: string, body: (cluster: Cluster) => Promise<void>) => void
+export type ClusterTest = (name: string, body: (cluster: Cluster) => Promise<void>) => void
 
 /** Starts a, b and c, and waits until all are connected. */
 export async function openCluster(open: () => Promise<TransportNetwork>): Promise<Cluster> {

@@ -8,7 +8,7 @@ import {
   rejection,
   settled,
   type Cluster,
-  type Promised,
+  type ClusterTest,
 } from './transport-cluster.ts'
 import {
   collect,
@@ -28,14 +28,14 @@ import {
 
 const MIB = 1 << 20
 
-export function snapshotTests(promise: Promised): void {
+export function snapshotTests(promise: ClusterTest): void {
   contentTests(promise)
   openingTests(promise)
   failureTests(promise)
-  besideTests(promise)
+  concurrencyTests(promise)
 }
 
-function contentTests(promise: Promised): void {
+function contentTests(promise: ClusterTest): void {
   const contents: [string, readonly number[]][] = [
     ['an empty snapshot', []],
     ['one byte', [1]],
@@ -162,7 +162,7 @@ function contentTests(promise: Promised): void {
   })
 }
 
-function openingTests(promise: Promised): void {
+function openingTests(promise: ClusterTest): void {
   promise('every field of install-snapshot arrives unchanged', async ({ a, b }) => {
     for (const message of sampleMessages()) {
       if (message.type !== 'install-snapshot') continue
@@ -281,7 +281,7 @@ function openingTests(promise: Promised): void {
   })
 }
 
-function failureTests(promise: Promised): void {
+function failureTests(promise: ClusterTest): void {
   promise('sendSnapshot rejects if onSnapshot rejects', async ({ a, b }) => {
     b.onSnapshot = async (_message, open) => {
       await drain(open)
@@ -420,7 +420,7 @@ function failureTests(promise: Promised): void {
   })
 }
 
-function besideTests(promise: Promised): void {
+function concurrencyTests(promise: ClusterTest): void {
   promise('messages are delivered during a snapshot transfer', async (cluster) => {
     const received = collect(cluster.b)
     const gate = latch()

@@ -11,7 +11,7 @@ import {
   openCluster,
   rejection,
   type Cluster,
-  type Promised,
+  type ClusterTest,
   type TransportNetwork,
 } from './transport-cluster.ts'
 import { snapshotTests } from './transport-snapshots.ts'
@@ -35,7 +35,7 @@ export interface TransportConformance {
 
 /** Registers the tests of the transport contract. */
 export function transportConformance(conformance: TransportConformance): void {
-  const promise: Promised = (name, body) =>
+  const promise: ClusterTest = (name, body) =>
     conformance.test(name, async () => {
       const cluster = await openCluster(conformance.open)
       try {
@@ -57,7 +57,7 @@ export function transportConformance(conformance: TransportConformance): void {
   })
 }
 
-function startTests(promise: Promised): void {
+function startTests(promise: ClusterTest): void {
   promise('start resolves when peers can reach this node', async (cluster) => {
     const late = await cluster.start('d')
     cluster.a.transport.setPeers(cluster.peers())
@@ -110,7 +110,7 @@ async function checkDelivery({ a, b }: Cluster, message: Message): Promise<void>
   checkEqual(message, expected, `the ${expected.type} message after send`)
 }
 
-function deliveryTests(promise: Promised): void {
+function deliveryTests(promise: ClusterTest): void {
   promise('every type of message arrives unchanged', async (cluster) => {
     for (const message of sampleMessages())
       if (message.type !== 'install-snapshot') await checkDelivery(cluster, message)
@@ -173,7 +173,7 @@ function deliveryTests(promise: Promised): void {
   })
 }
 
-function lossTests(promise: Promised, floodMessages: number): void {
+function lossTests(promise: ClusterTest, floodMessages: number): void {
   promise('a message to an unknown peer is dropped', async (cluster) => {
     cluster.a.count('nobody', 1, 1_000)
     cluster.a.count('a', 1, 10)
@@ -238,7 +238,7 @@ function lossTests(promise: Promised, floodMessages: number): void {
   })
 }
 
-function downTests(promise: Promised): void {
+function downTests(promise: ClusterTest): void {
   promise('onDown reports a stopped peer even on an idle connection', async (cluster) => {
     const { a, b, c } = cluster
     await b.transport[Symbol.asyncDispose]()
@@ -256,7 +256,7 @@ function downTests(promise: Promised): void {
   })
 }
 
-function peerTests(promise: Promised): void {
+function peerTests(promise: ClusterTest): void {
   promise('a peer that restarts is reached again', async (cluster) => {
     const address = cluster.address('b')
     await cluster.b.transport[Symbol.asyncDispose]()

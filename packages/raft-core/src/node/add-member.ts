@@ -7,8 +7,8 @@ import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Membership, MembershipChange, NodeId, Peer } from '../types.ts'
 import type { Waiting } from './requests.ts'
-import type { Ticking } from './ticking.ts'
-import type { Turns } from './turns.ts'
+import type { Ticker } from './ticker.ts'
+import type { Scheduler } from './scheduler.ts'
 
 /**
  * Maximum catch-up rounds, because on a slow link no round may be fast enough. In the last round,
@@ -23,15 +23,19 @@ export interface Replacement {
   readonly replacement: Peer
 }
 
-export interface Access {
+export interface NodeContext {
   readonly raft: Raft
-  readonly turns: Turns
-  readonly ticking: Ticking
+  readonly scheduler: Scheduler
+  readonly ticker: Ticker
   readonly options: Pick<NodeOptions, 'requestTimeoutTicks' | 'electionTicks'>
   readonly change: (changes: readonly MembershipChange[]) => Promise<Membership>
 }
 
-export async function addMember(peer: Peer, access: Access, waiting: Waiting): Promise<Membership> {
+export async function addMember(
+  peer: Peer,
+  access: NodeContext,
+  waiting: Waiting,
+): Promise<Membership> {
   const { id, address } = peer
   const { role, leader, membership, membershipIndex, commitIndex } = access.raft
   if (role !== 'leader')
@@ -54,7 +58,7 @@ export async function addMember(peer: Peer, access: Access, waiting: Waiting): P
 /** Promotes and removes in one joint change, so that the number of voters never drops. */
 export async function replaceMember(
   { old, replacement }: Replacement,
-  access: Access,
+  access: NodeContext,
   waiting: Waiting,
 ): Promise<Membership> {
   const { id } = replacement
@@ -76,14 +80,14 @@ export async function replaceMember(
 async function changeAfterCatchUp(
   peer: Peer,
   plan: (current: Membership) => readonly MembershipChange[],
-  access: Access,
+  access: NodeContext,
   { signal }: Waiting,
 ): Promise<Membership> {
-  const { raft, turns, change } = access
+  const { raft, scheduler, change } = access
   const poll = trackCatchUp(peer.id, access)
   if (!isMember(raft, peer.id)) await change([{ type: 'add-learner', peer }])
   for (;;) {
-    await turns.eventually(poll, signal)
+    await scheduler.waitFor(poll, signal)
     const changes = plan(raft.membership)
     try {
       return await change(changes)
@@ -102,9 +106,9 @@ async function changeAfterCatchUp(
  * progress is measured in rounds. Each round replicates the entries that existed when it began, and
  * the last round must take less than an election timeout.
  */
-function trackCatchUp(id: NodeId, { raft, options, ticking }: Access): () => true | null {
+function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () => true | null {
   const { term } = raft
-  const startTick = ticking.now
+  const startTick = ticker.now
   let round = { number: 1, startTick, target: raft.lastIndex }
   const unknown = (reason: string): RaftError =>
     new RaftError('OUTCOME_UNKNOWN', reason, { leader: raft.leader })
@@ -114,12 +118,12 @@ function trackCatchUp(id: NodeId, { raft, options, ticking }: Access): () => tru
     const progress = raft.peers.find((peer) => peer.id === id)
     if (progress === undefined) throw unknown(`${id} is no longer a peer of the leader`)
     if (progress.matchIndex >= round.target && raft.hasCaughtUp(id)) {
-      const isFast = ticking.now - round.startTick < options.electionTicks
+      const isFast = ticker.now - round.startTick < options.electionTicks
       if (isFast || round.number === MAX_ROUNDS) return true
-      round = { number: round.number + 1, startTick: ticking.now, target: raft.lastIndex }
+      round = { number: round.number + 1, startTick: ticker.now, target: raft.lastIndex }
     }
     // A retried call gets a full timeout, however long the member was unresponsive before.
-    if (Math.min(progress.silentTicks, ticking.now - startTick) < options.requestTimeoutTicks)
+    if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)
       return null
     throw unknown(
       `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it`,

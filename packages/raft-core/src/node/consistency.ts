@@ -17,7 +17,7 @@ export type Consistency =
   | { readonly atLeast: LogIndex }
 
 /** Returns a RangeError if the consistency level is invalid, otherwise null. */
-export function faultOf(consistency: Consistency): RangeError | null {
+export function validateConsistency(consistency: Consistency): RangeError | null {
   if (consistency === 'linearizable') return null
   if (typeof consistency === 'object' && consistency !== null) {
     if ('atLeast' in consistency) {

@@ -7,8 +7,13 @@ import { MAX_BLIND_RESEND_BYTES } from '../protocol/replicate.ts'
 import { type NodeId, ORIGIN, type Term } from '../types.ts'
 import { isAwaited, type Proposal } from './proposal.ts'
 import type { Batch, Proposals } from './proposals.ts'
-import { ReceiptBook } from './receipts.ts'
-import { AppendedBatches, isRepeat, LossDetector, type Placement } from './repeats.ts'
+import { ReceiptTracker } from './receipts.ts'
+import {
+  AppendedBatches,
+  isRetransmission,
+  LossDetector,
+  type Placement,
+} from './retransmission.ts'
 
 type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 
@@ -39,7 +44,7 @@ export class Forwarding<Result> {
   readonly #proposals: Proposals<Result>
   readonly #transport: Pick<Transport, 'send'>
   readonly #options: Options
-  readonly #receipts: ReceiptBook
+  readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
   /**
    * The latest term whose leader sends receipts. Leaders without receipt support may append a batch
@@ -47,7 +52,7 @@ export class Forwarding<Result> {
    */
   #termWithReceipts: Term | null = null
   /** The latest term whose leader deduplicates batches. */
-  #termWithCopies: Term | null = null
+  #termWithDeduplication: Term | null = null
   readonly #losses = new LossDetector()
 
   constructor(parts: {
@@ -60,7 +65,7 @@ export class Forwarding<Result> {
     this.#proposals = parts.proposals
     this.#transport = parts.transport
     this.#options = parts.options
-    this.#receipts = new ReceiptBook(parts.raft)
+    this.#receipts = new ReceiptTracker(parts.raft)
     this.#appended = new AppendedBatches(this.#receipts)
   }
 
@@ -70,7 +75,7 @@ export class Forwarding<Result> {
   forward(leader: NodeId, now: number): void {
     const { term, commitIndex: after } = this.#raft
     const isTraceable = this.#termWithReceipts === term
-    const sent = this.#termWithCopies === term ? { number: 1, after, tick: now } : null
+    const sent = this.#termWithDeduplication === term ? { number: 1, after, tick: now } : null
     for (const proposals of inBatches(this.#proposals.takeQueue())) {
       const id = this.#proposals.forward(proposals, { term, isTraceable, sent })
       this.#send(leader, id, { proposals, term, sent })
@@ -86,7 +91,7 @@ export class Forwarding<Result> {
    * Resends lost batches and sends a probe for overdue batches, provided that the leader is
    * unchanged and a caller is still waiting.
    */
-  repeatOverdue(now: number): void {
+  resendOverdue(now: number): void {
     const { leader, term } = this.#raft
     if (leader === null) return
     const { electionTicks } = this.#options
@@ -114,7 +119,7 @@ export class Forwarding<Result> {
     const { proposals, term, sent } = batch
     assert(term === this.#raft.term, 'a batch is sent only in its term')
     assert(
-      !isRepeat(sent) || this.#termWithCopies === term,
+      !isRetransmission(sent) || this.#termWithDeduplication === term,
       'a batch is resent only to a leader that deduplicates batches',
     )
     const commands = proposals.map((proposal) => proposal.command)
@@ -131,13 +136,13 @@ export class Forwarding<Result> {
   handleReply({ id, accepted, first }: Pick<ProposeReply, 'id' | 'accepted' | 'first'>): void {
     this.#losses.noteReply(id)
     const proposals = this.#proposals
-    if (accepted === 0 && isRepeat(proposals.forwarded.get(id)?.sent)) return
+    if (accepted === 0 && isRetransmission(proposals.forwarded.get(id)?.sent)) return
     const batch = proposals.takeForwarded(id)
     if (batch === null) return
     const [head] = batch
     if (accepted === 0 && first.index === 0 && head !== undefined) {
       proposals.refusedAsTooLarge(head)
-      proposals.putBack(batch.slice(1))
+      proposals.requeue(batch.slice(1))
       return
     }
     const { term, appliedIndex } = this.#raft
@@ -153,18 +158,19 @@ export class Forwarding<Result> {
     const { receipts } = message
     const isOfLeader = message.term === term && message.from === leader
     if (receipts !== undefined && isOfLeader) this.#termWithReceipts = term
-    if (receipts?.recognizesCopies === true && isOfLeader) this.#termWithCopies = term
+    if (receipts?.recognizesCopies === true && isOfLeader) this.#termWithDeduplication = term
     if (message.type === 'heartbeat') return
     if (receipts !== undefined)
       for (const receipt of receipts.batches) if (receipt.node === id) this.handleReply(receipt)
     const unknown = this.#receipts.copyFrom(message)
-    if (unknown.length > 0) this.#proposals.loseTrack(new Set(unknown.map((entry) => entry.term)))
+    if (unknown.length > 0)
+      this.#proposals.markUntraceable(new Set(unknown.map((entry) => entry.term)))
   }
 
   // The leader's side.
 
   /** Appends as many commands as the limits allow, and replies with their position. */
-  answer(message: Propose): void {
+  handlePropose(message: Propose): void {
     const { id, from: node } = message
     const { accepted, first } = this.#appendOnce(message)
     const { id: from, term } = this.#raft

@@ -1,13 +1,13 @@
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { NodeId } from '../types.ts'
-import type { Ticking } from './ticking.ts'
-import type { Turns } from './turns.ts'
+import type { Ticker } from './ticker.ts'
+import type { Scheduler } from './scheduler.ts'
 
-interface Access {
+interface NodeContext {
   readonly raft: Raft
-  readonly turns: Turns
-  readonly ticking: Ticking
+  readonly scheduler: Scheduler
+  readonly ticker: Ticker
   readonly options: Pick<NodeOptions, 'electionTicks'>
 }
 
@@ -16,11 +16,11 @@ interface Access {
  * no voter is responsive. Gives up after an election timeout, since an election would be just as
  * fast. The node keeps running in the meantime, because the successor may need its vote.
  */
-export async function handOver({ raft, turns, ticking, options }: Access): Promise<void> {
-  const deadline = ticking.now + options.electionTicks
+export async function handOver({ raft, scheduler, ticker, options }: NodeContext): Promise<void> {
+  const deadline = ticker.now + options.electionTicks
   let transferee: NodeId | null = null
-  await turns.eventually(() => {
-    if (ticking.now >= deadline) return true
+  await scheduler.waitFor(() => {
+    if (ticker.now >= deadline) return true
     if (raft.role !== 'leader') return raft.leader === null ? null : true
     // Do not wait for unresponsive voters, because the whole cluster may be shutting down.
     const candidates = raft.successors
@@ -29,7 +29,7 @@ export async function handOver({ raft, turns, ticking, options }: Access): Promi
     const isLost = transferee !== null && !candidates.includes(transferee)
     if (isLost || !raft.transferring) {
       transferee = raft.transferLeadership(best)
-      turns.request()
+      scheduler.request()
     }
     return null
   })

@@ -1,11 +1,11 @@
 import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import type { NodeId } from '../types.ts'
-import type { Turns } from './turns.ts'
+import type { Scheduler } from './scheduler.ts'
 
 /** Buffers incoming messages and peer status events until the next run loop iteration. */
 export class Inbox {
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #options: Pick<NodeOptions, 'maxPendingMessages'>
   #messages: Message[] = []
   /** Uses a set because a peer may be reported several times per iteration. */
@@ -13,8 +13,8 @@ export class Inbox {
   #down = new Set<NodeId>()
   #up = new Set<NodeId>()
 
-  constructor(turns: Turns, options: Pick<NodeOptions, 'maxPendingMessages'>) {
-    this.#turns = turns
+  constructor(scheduler: Scheduler, options: Pick<NodeOptions, 'maxPendingMessages'>) {
+    this.#scheduler = scheduler
     this.#options = options
   }
 
@@ -22,27 +22,27 @@ export class Inbox {
    * Queues a message, or drops it if `maxPendingMessages` is reached. Raft tolerates message loss.
    */
   receive(message: Message): void {
-    if (this.#turns.isOver || this.#messages.length >= this.#options.maxPendingMessages) return
+    if (this.#scheduler.isOver || this.#messages.length >= this.#options.maxPendingMessages) return
     this.#messages.push(message)
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
-  lose(peer: NodeId): void {
-    if (this.#turns.isOver) return
+  noteUnreachable(peer: NodeId): void {
+    if (this.#scheduler.isOver) return
     this.#unreachable.add(peer)
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
   noteDown(peer: NodeId): void {
-    if (this.#turns.isOver) return
+    if (this.#scheduler.isOver) return
     this.#down.add(peer)
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
   noteUp(peer: NodeId): void {
-    if (this.#turns.isOver) return
+    if (this.#scheduler.isOver) return
     this.#up.add(peer)
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
   takeMessages(): readonly Message[] {

@@ -39,7 +39,7 @@ import type { Replacement } from './add-member.ts'
 import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { restoreState } from './restore-state.ts'
 import { RunLoop } from './run-loop.ts'
-import { exposed, type NodeStatus } from './status.ts'
+import { copyMembership, type NodeStatus } from './status.ts'
 
 /**
  * A running cluster member (§8). Calls with invalid arguments reject with a TypeError or
@@ -330,23 +330,27 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
     changeMembership: (changes, options = {}) =>
       request(options, async () => {
         checkInteger('expectedIndex', options.expectedIndex ?? 0)
-        return exposed(await operations.changeMembership(changesFrom(changes), options))
+        return copyMembership(await operations.changeMembership(changesFrom(changes), options))
       }),
     addMember: (peer, options = {}) =>
       request(options, async () =>
-        exposed(await operations.addMember(peerFrom('peer', peer), options)),
+        copyMembership(await operations.addMember(peerFrom('peer', peer), options)),
       ),
     replaceMember: (members, options = {}) =>
       request(options, async () => {
         checkObject('{ old, replacement }', members)
         const old = idFrom('old', members.old)
         const replacement = peerFrom('replacement', members.replacement)
-        return exposed(await operations.replaceMember({ old, replacement }, options))
+        return copyMembership(await operations.replaceMember({ old, replacement }, options))
       }),
     snapshot: (options = {}) =>
       request(options, async () => {
         const { position, membership, membershipIndex } = await loop.snapshot(options)
-        return { position: { ...position }, membership: exposed(membership), membershipIndex }
+        return {
+          position: { ...position },
+          membership: copyMembership(membership),
+          membershipIndex,
+        }
       }),
     status: () => loop.status(),
     watch(options = {}) {

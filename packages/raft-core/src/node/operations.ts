@@ -2,10 +2,10 @@ import { RaftError } from '../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { LogIndex, Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
-import { type Access, addMember, replaceMember, type Replacement } from './add-member.ts'
+import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
 import type { Waiting } from './requests.ts'
-import type { Ticking } from './ticking.ts'
-import type { Turns } from './turns.ts'
+import type { Ticker } from './ticker.ts'
+import type { Scheduler } from './scheduler.ts'
 
 const REFUSALS = {
   'not-leader': 'NOT_LEADER',
@@ -16,25 +16,25 @@ const REFUSALS = {
 /** Implements administrative operations, which are infrequent and may be slow. */
 export class Operations {
   readonly #raft: Raft
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   /**
    * Options shared by all node components. Mutated in place, so that changes apply everywhere
    * immediately.
    */
   readonly #options: NodeOptions
-  readonly #ticking: Ticking
+  readonly #ticker: Ticker
   #count = 0
 
   constructor(parts: {
     readonly raft: Raft
-    readonly turns: Turns
+    readonly scheduler: Scheduler
     readonly options: NodeOptions
-    readonly ticking: Ticking
+    readonly ticker: Ticker
   }) {
     this.#raft = parts.raft
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#options = parts.options
-    this.#ticking = parts.ticking
+    this.#ticker = parts.ticker
   }
 
   /** Counts an operation against `maxPendingOperations` until it is done. */
@@ -55,9 +55,9 @@ export class Operations {
 
   transferLeadership(to: NodeId | null, { signal }: Waiting): Promise<void> {
     return this.count(async () => {
-      const { deadline } = this.#ticking
-      const { transferee, term } = await this.#turns.enter(() => this.#startTransfer(to))
-      await this.#turns.eventually(() => {
+      const { deadline } = this.#ticker
+      const { transferee, term } = await this.#scheduler.submit(() => this.#startTransfer(to))
+      await this.#scheduler.waitFor(() => {
         if (this.#raft.term === term && this.#raft.role === 'leader')
           return this.#whileLeader(transferee)
         return this.#afterLeadership(to, deadline)
@@ -101,7 +101,7 @@ export class Operations {
         { leader },
       )
     }
-    if (this.#ticking.now < deadline) return null
+    if (this.#ticker.now < deadline) return null
     throw new RaftError(
       'UNAVAILABLE',
       'transfer failed: no new leader is known within the request timeout',
@@ -123,11 +123,11 @@ export class Operations {
     return this.count(() => replaceMember(replacement, this.#access(waiting), waiting))
   }
 
-  #access(waiting: Waiting): Access {
+  #access(waiting: Waiting): NodeContext {
     return {
       raft: this.#raft,
-      turns: this.#turns,
-      ticking: this.#ticking,
+      scheduler: this.#scheduler,
+      ticker: this.#ticker,
       options: this.#options,
       change: (changes: readonly MembershipChange[]) => this.#changeMembership(changes, waiting),
     }
@@ -138,14 +138,14 @@ export class Operations {
     { signal, expectedIndex }: Waiting & { readonly expectedIndex?: LogIndex },
   ): Promise<Membership> {
     signal?.throwIfAborted()
-    const { deadline } = this.#ticking
-    const term = await this.#turns.enter(() => {
+    const { deadline } = this.#ticker
+    const term = await this.#scheduler.submit(() => {
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)
       if ('refused' in outcome)
         throw new RaftError(REFUSALS[outcome.refused], outcome.why, { leader: this.#raft.leader })
       return this.#raft.term
     })
-    return this.#turns.eventually(() => this.#membershipOf(term, deadline), signal)
+    return this.#scheduler.waitFor(() => this.#membershipOf(term, deadline), signal)
   }
 
   /**
@@ -157,7 +157,7 @@ export class Operations {
     const unknown = (why: string): RaftError => new RaftError('OUTCOME_UNKNOWN', why, { leader })
     if (this.#raft.term !== term) throw unknown('leadership changed before the change was complete')
     if (membershipIndex <= appliedIndex && membership.outgoing.length === 0) return membership
-    if (this.#ticking.now < deadline) return null
+    if (this.#ticker.now < deadline) return null
     throw unknown(
       `the change was not complete within the request timeout${this.#foreignMembersHint()}`,
     )
@@ -177,13 +177,13 @@ export class Operations {
     return this.count(async () => {
       if (this.#options.reads === 'lease')
         throw new TypeError("forgetLeader is not possible with reads: 'lease'")
-      return this.#turns.enter(() => this.#raft.forgetLeader())
+      return this.#scheduler.submit(() => this.#raft.forgetLeader())
     })
   }
 
   reconfigure(changes: Partial<LiveOptions>): Promise<NodeOptions> {
     return this.count(async () => {
-      const outcome = await this.#turns.enter(() => this.#reconfigure(changes))
+      const outcome = await this.#scheduler.submit(() => this.#reconfigure(changes))
       if (outcome instanceof RangeError) throw outcome
       return outcome
     })
@@ -199,7 +199,7 @@ export class Operations {
       throw error
     }
     this.#raft.reconfigure(this.#options)
-    if (tickMs !== this.#options.tickMs) this.#ticking.start()
+    if (tickMs !== this.#options.tickMs) this.#ticker.start()
     return { ...this.#options }
   }
 }

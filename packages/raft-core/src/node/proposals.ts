@@ -13,7 +13,7 @@ import {
   type Proposal,
   withSignal,
 } from './proposal.ts'
-import type { SentCopy } from './repeats.ts'
+import type { SentCopy } from './retransmission.ts'
 import type { Applied, ProposeOptions } from './requests.ts'
 
 /** Proposals that were forwarded in one message and are awaiting the leader's reply. */
@@ -75,7 +75,7 @@ export class Proposals<Result> {
    * Whether queued proposals can be sent to the leader of `term`. To preserve ordering, they wait
    * until all proposals from earlier terms are resolved.
    */
-  wantsLeader(term: Term): boolean {
+  canSend(term: Term): boolean {
     return this.#queue.length > 0 && !this.#isRefused && this.#maySendIn(term)
   }
 
@@ -159,7 +159,7 @@ export class Proposals<Result> {
     return queue
   }
 
-  putBack(proposals: readonly Proposal<Result>[]): void {
+  requeue(proposals: readonly Proposal<Result>[]): void {
     if (proposals.length === 0) return
     for (const proposal of proposals) {
       assert(proposal.command !== NO_COMMAND, 'a queued proposal has its command')
@@ -187,7 +187,7 @@ export class Proposals<Result> {
    */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
     if (proposals[0]?.term === term) this.#isRefused = true
-    this.putBack(proposals)
+    this.requeue(proposals)
   }
 
   /** Resumes sending after a tick or a leader change. */
@@ -267,7 +267,7 @@ export class Proposals<Result> {
    * Marks batches from these terms as untraceable, because they may be among entries that arrived
    * without receipts.
    */
-  loseTrack(terms: ReadonlySet<Term>): void {
+  markUntraceable(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
       if (terms.has(batch.term)) batch.isTraceable = false
   }
@@ -303,7 +303,7 @@ export class Proposals<Result> {
     for (const proposal of lost)
       if (proposal.command === NO_COMMAND)
         fail(proposal, new RaftError('PROPOSAL_DROPPED', 'a new leader has replaced the proposal'))
-    this.putBack(lost.filter((proposal) => !proposal.settled))
+    this.requeue(lost.filter((proposal) => !proposal.settled))
   }
 
   #endTermsBefore(term: Term): void {

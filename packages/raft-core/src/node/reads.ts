@@ -14,13 +14,13 @@ interface Read {
 interface Request {
   readonly id: number
   readonly reads: readonly Read[]
-  readonly askedAtMs: number
+  readonly requestedAtMs: number
 }
 
 /** Reads waiting for `index`, which covers every write acknowledged before `requestedAtMs`. */
-interface Known {
+interface ConfirmedReads {
   readonly index: LogIndex
-  readonly askedAtMs: number
+  readonly requestedAtMs: number
   readonly reads: readonly Read[]
 }
 
@@ -44,16 +44,16 @@ export class Reads {
    * Requests awaiting the leader's response, oldest first. Ids are never reused, so a late response
    * cannot confirm a later read.
    */
-  #asked: Request[] = []
+  #requests: Request[] = []
   #retryAtTick = 0
   #isRetryDue = false
   /** Reads waiting for their index to be applied, in ascending index order. */
-  #known: Known[] = []
+  #confirmedReads: ConfirmedReads[] = []
   /** The number of reads in the lists above. Includes aborted ones until they are removed. */
   #count = 0
   #requestId: number
   /** The latest read index. It covers every write acknowledged before `requestedAtMs`. */
-  #confirmed = { index: 0, askedAtMs: Number.NEGATIVE_INFINITY }
+  #confirmed = { index: 0, requestedAtMs: Number.NEGATIVE_INFINITY }
   /** This node has applied everything acknowledged before this time. */
   #currentAsOfMs = Number.NEGATIVE_INFINITY
 
@@ -62,8 +62,8 @@ export class Reads {
     this.#requestId = firstId
   }
 
-  get wantsTurn(): boolean {
-    return this.#fresh.length > 0 || (this.#isRetryDue && this.#asked.length > 0)
+  get needsRequest(): boolean {
+    return this.#fresh.length > 0 || (this.#isRetryDue && this.#requests.length > 0)
   }
 
   /** Waits until this node has applied `index`; if it is null, requests a read index first. */
@@ -93,7 +93,7 @@ export class Reads {
       const abort = (): void => settle(read, signal?.reason)
       this.#count += 1
       if (index === null) this.#fresh.push(read)
-      else this.#wait({ index, askedAtMs: Number.NEGATIVE_INFINITY, reads: [read] })
+      else this.#wait({ index, requestedAtMs: Number.NEGATIVE_INFINITY, reads: [read] })
       signal?.addEventListener('abort', abort, { once: true })
     })
   }
@@ -104,15 +104,18 @@ export class Reads {
     if ('atLeast' in consistency) return consistency.atLeast
     const sinceMs = nowMs - consistency.maxLagMs
     if (this.#currentAsOfMs >= sinceMs) return 0
-    const { index, askedAtMs } = this.#confirmed
-    return askedAtMs >= sinceMs ? index : null
+    const { index, requestedAtMs } = this.#confirmed
+    return requestedAtMs >= sinceMs ? index : null
   }
 
   /** Sends one request for all new reads, or resends the latest request if there are none. */
-  ask(raft: Raft, { tick, nowMs }: { readonly tick: number; readonly nowMs: number }): void {
+  sendRequest(
+    raft: Raft,
+    { tick, nowMs }: { readonly tick: number; readonly nowMs: number },
+  ): void {
     if (this.#fresh.length > 0) {
       this.#requestId += 1
-      this.#asked.push({ id: this.#requestId, reads: this.#fresh, askedAtMs: nowMs })
+      this.#requests.push({ id: this.#requestId, reads: this.#fresh, requestedAtMs: nowMs })
       this.#fresh = []
     }
     this.#isRetryDue = false
@@ -120,7 +123,7 @@ export class Reads {
     raft.readIndex(this.#requestId)
   }
 
-  answered({ id, index }: ReadOutcome, appliedIndex: LogIndex): void {
+  handleResponse({ id, index }: ReadOutcome, appliedIndex: LogIndex): void {
     // Ignore responses to requests sent before this node restarted.
     if (id > this.#requestId) return
     if (index < 0) {
@@ -128,28 +131,31 @@ export class Reads {
       if (id === this.#requestId) this.#retryAtTick = 0
       return
     }
-    while (this.#asked.length > 0 && (this.#asked[0] as Request).id <= id) {
-      const { reads, askedAtMs } = this.#asked.shift() as Request
-      this.#confirmed = { index, askedAtMs }
-      const known = { index, askedAtMs, reads }
+    while (this.#requests.length > 0 && (this.#requests[0] as Request).id <= id) {
+      const { reads, requestedAtMs } = this.#requests.shift() as Request
+      this.#confirmed = { index, requestedAtMs }
+      const known = { index, requestedAtMs, reads }
       if (index <= appliedIndex) this.#serve(known, appliedIndex)
       else this.#wait(known)
     }
   }
 
-  #wait(known: Known): void {
-    let at = this.#known.length
-    while (at > 0 && (this.#known[at - 1] as Known).index > known.index) at -= 1
-    this.#known.splice(at, 0, known)
+  #wait(known: ConfirmedReads): void {
+    let at = this.#confirmedReads.length
+    while (at > 0 && (this.#confirmedReads[at - 1] as ConfirmedReads).index > known.index) at -= 1
+    this.#confirmedReads.splice(at, 0, known)
   }
 
   applied(index: LogIndex): void {
     let done = 0
-    while (done < this.#known.length && (this.#known[done] as Known).index <= index) {
-      this.#serve(this.#known[done] as Known, index)
+    while (
+      done < this.#confirmedReads.length &&
+      (this.#confirmedReads[done] as ConfirmedReads).index <= index
+    ) {
+      this.#serve(this.#confirmedReads[done] as ConfirmedReads, index)
       done += 1
     }
-    if (done > 0) this.#known.splice(0, done)
+    if (done > 0) this.#confirmedReads.splice(0, done)
   }
 
   /** The leader changed: resends the newest request immediately. */
@@ -163,17 +169,17 @@ export class Reads {
       new RaftError('UNAVAILABLE', 'no majority confirmed the read within the request timeout', {
         leader,
       })
-    this.#asked = this.#dropExpired(this.#asked, tick, unconfirmed)
+    this.#requests = this.#dropExpired(this.#requests, tick, unconfirmed)
     const behind = (): RaftError =>
       new RaftError(
         'UNAVAILABLE',
         'this node did not apply the read index within the request timeout',
         { leader },
       )
-    this.#known = this.#dropExpired(this.#known, tick, behind)
+    this.#confirmedReads = this.#dropExpired(this.#confirmedReads, tick, behind)
   }
 
-  #dropExpired<Group extends Request | Known>(
+  #dropExpired<Group extends Request | ConfirmedReads>(
     groups: readonly Group[],
     tick: number,
     reason: () => RaftError,
@@ -185,11 +191,11 @@ export class Reads {
   }
 
   stop(reason: RaftError): void {
-    for (const { reads } of [{ reads: this.#fresh }, ...this.#asked, ...this.#known])
+    for (const { reads } of [{ reads: this.#fresh }, ...this.#requests, ...this.#confirmedReads])
       for (const read of reads) settle(read, reason)
     this.#fresh = []
-    this.#asked = []
-    this.#known = []
+    this.#requests = []
+    this.#confirmedReads = []
     this.#count = 0
   }
 
@@ -200,8 +206,8 @@ export class Reads {
     return kept
   }
 
-  #serve({ reads, askedAtMs }: Known, index: LogIndex): void {
-    this.#currentAsOfMs = Math.max(this.#currentAsOfMs, askedAtMs)
+  #serve({ reads, requestedAtMs }: ConfirmedReads, index: LogIndex): void {
+    this.#currentAsOfMs = Math.max(this.#currentAsOfMs, requestedAtMs)
     this.#count -= reads.length
     for (const read of reads) {
       if (read.settled) continue

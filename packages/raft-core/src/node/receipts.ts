@@ -22,7 +22,7 @@ type LogView = Pick<Raft, 'firstIndex' | 'lastIndex' | 'termAt'>
  * along with the entries. Receipts are not persisted, so each node also advertises the index from
  * which its receipts are complete.
  */
-export class ReceiptBook {
+export class ReceiptTracker {
   readonly #log: LogView
   /** Receipts in log order. */
   #receipts: Receipt[] = []

@@ -25,7 +25,7 @@ export interface RestoredState {
 }
 
 /** Inputs for restoring state at startup. */
-interface Parts<Machine> {
+interface Dependencies<Machine> {
   readonly storage: Storage
   /** The result of loading the storage. */
   readonly stored: Stored
@@ -35,7 +35,7 @@ interface Parts<Machine> {
 
 /** Restores the state machine at node startup. */
 export async function restoreState(
-  parts: Parts<StateMachine | DurableStateMachine>,
+  parts: Dependencies<StateMachine | DurableStateMachine>,
 ): Promise<RestoredState> {
   const { stateMachine, stored } = parts
   if (!isDurable(stateMachine)) return await restoreMemory({ ...parts, stateMachine })
@@ -68,7 +68,7 @@ export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
   )
 }
 
-async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState> {
+async function restoreMemory(parts: Dependencies<StateMachine>): Promise<RestoredState> {
   const { storage, stateMachine, signal } = parts
   checkStoredSnapshot(parts.stored)
   const { snapshot } = parts.stored
@@ -84,7 +84,7 @@ async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState>
  * that is newer, which happens after migrating from an in-memory state machine or restoring a
  * backup.
  */
-async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotMeta | null> {
+async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<SnapshotMeta | null> {
   const { storage, stateMachine, signal } = parts
   const { snapshot } = parts.stored
   const own = await stateMachine.loadSnapshot({ signal })

@@ -11,7 +11,7 @@ import type { Trace } from '../trace.ts'
 import type { LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
-import { faultOf } from './consistency.ts'
+import { validateConsistency } from './consistency.ts'
 import { Forwarding } from './forwarding.ts'
 import { handOver } from './hand-over.ts'
 import { Inbox } from './inbox.ts'
@@ -23,12 +23,12 @@ import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.t
 import { Snapshots, stateSnapshotsOf } from './snapshots/snapshots.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf } from './status.ts'
-import { Ticking } from './ticking.ts'
-import { Turns } from './turns.ts'
+import { Ticker } from './ticker.ts'
+import { Scheduler } from './scheduler.ts'
 import { Watchers } from './watchers.ts'
-import { Writes } from './writes.ts'
+import { WriteQueue } from './write-queue.ts'
 
-export interface LoopParts<Result> {
+export interface RunLoopDependencies<Result> {
   readonly raft: Raft
   readonly storage: Storage
   readonly transport: Transport
@@ -56,8 +56,8 @@ export class RunLoop<Result> {
   readonly #trace: Trace | null
 
   readonly lifetime: Lifetime
-  readonly #turns: Turns
-  readonly #ticking: Ticking
+  readonly #scheduler: Scheduler
+  readonly #ticker: Ticker
   readonly #inbox: Inbox
   readonly #addresses: Addresses
   readonly #proposals: Proposals<Result>
@@ -65,7 +65,7 @@ export class RunLoop<Result> {
   readonly #reads: Reads
   /** All requests other than commands and reads. */
   readonly operations: Operations
-  readonly #writes: Writes
+  readonly #writes: WriteQueue
   readonly #applier: Applier<Result>
   readonly #snapshots: Snapshots
   readonly #watchers: Watchers
@@ -74,7 +74,7 @@ export class RunLoop<Result> {
   #known: { readonly term: Term; readonly leader: NodeId | null }
   #closed: Promise<void> | null = null
 
-  constructor(parts: LoopParts<Result>) {
+  constructor(parts: RunLoopDependencies<Result>) {
     const { raft, storage, transport, environment, options, trace } = parts
     this.#raft = raft
     this.#storage = storage
@@ -88,23 +88,23 @@ export class RunLoop<Result> {
       failure: (cause) => trace?.({ type: 'node-failed', node: raft.id, term: raft.term, cause }),
     })
     this.lifetime = lifetime
-    const turns = new Turns(environment, () => this.#turnSafely())
-    const ticking = new Ticking(environment, turns, options)
-    this.#turns = turns
-    this.#ticking = ticking
-    this.#inbox = new Inbox(turns, options)
+    const scheduler = new Scheduler(environment, () => this.#iterateSafely())
+    const ticker = new Ticker(environment, scheduler, options)
+    this.#scheduler = scheduler
+    this.#ticker = ticker
+    this.#inbox = new Inbox(scheduler, options)
     this.#addresses = new Addresses(transport, parts.contacts)
     const firstId = randomFirstId(environment)
     this.#proposals = new Proposals(options, firstId)
     this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals })
     this.#reads = new Reads(options, firstId)
-    this.operations = new Operations({ raft, turns, ticking, options })
-    const writes = new Writes(storage, (work) => lifetime.spawn(work))
+    this.operations = new Operations({ raft, scheduler, ticker, options })
+    const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
-    const snapshots = stateSnapshotsOf({ ...parts, lifetime, turns })
+    const snapshots = stateSnapshotsOf({ ...parts, lifetime, scheduler })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
-    const shared = { turns, ticking, lifetime, writes, applier, snapshots }
+    const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
   }
@@ -115,30 +115,30 @@ export class RunLoop<Result> {
       onMessage: (message) => this.#inbox.receive(message),
       // Snapshots are stored outside the run loop, so bind the async context here.
       onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
-      onUnreachable: (peer) => this.#inbox.lose(peer),
+      onUnreachable: (peer) => this.#inbox.noteUnreachable(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
     this.#addresses.follow(this.#raft.membership.peers)
-    this.#ticking.start()
-    this.#turns.request()
+    this.#ticker.start()
+    this.#scheduler.request()
   }
 
   // Application requests, called between iterations.
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Applied<Result>> {
-    this.#turns.request()
-    return this.#proposals.propose(command, this.#ticking.deadline, options)
+    this.#scheduler.request()
+    return this.#proposals.propose(command, this.#ticker.deadline, options)
   }
 
   read({ consistency = 'linearizable', signal }: ReadOptions): Promise<LogIndex> {
-    const fault = faultOf(consistency)
+    const fault = validateConsistency(consistency)
     if (fault !== null) return Promise.reject(fault)
     const index = this.#reads.indexFor(consistency, this.#environment.now())
     const { appliedIndex } = this.#raft
     if (index !== null && index <= appliedIndex) return Promise.resolve(appliedIndex)
-    this.#turns.request()
-    return this.#reads.read(index, { deadline: this.#ticking.deadline, signal })
+    this.#scheduler.request()
+    return this.#reads.read(index, { deadline: this.#ticker.deadline, signal })
   }
 
   snapshot(waiting: Waiting): Promise<SnapshotMeta> {
@@ -170,8 +170,8 @@ export class RunLoop<Result> {
   async #close(mayHandOver: boolean): Promise<void> {
     const access = {
       raft: this.#raft,
-      turns: this.#turns,
-      ticking: this.#ticking,
+      scheduler: this.#scheduler,
+      ticker: this.#ticker,
       options: this.#options,
     }
     if (mayHandOver && this.#raft.successors.length > 0)
@@ -181,48 +181,48 @@ export class RunLoop<Result> {
   }
 
   #end(refusal: RaftError): void {
-    this.#ticking.stop()
-    this.#turns.stop(refusal)
+    this.#ticker.stop()
+    this.#scheduler.stop(refusal)
     this.#proposals.stop(refusal)
     this.#reads.stop(refusal)
     this.#watchers.stop()
   }
 
-  #turnSafely(): void {
+  #iterateSafely(): void {
     try {
-      this.#turn()
+      this.#iterate()
     } catch (error) {
       this.lifetime.fail(error)
     }
   }
 
-  #turn(): void {
+  #iterate(): void {
     this.#raft.clock(this.#environment.now())
     this.#stepMessages()
     for (const peer of this.#inbox.takeUnreachable()) {
       this.#raft.peerUnreachable(peer)
-      const { now } = this.#ticking
+      const { now } = this.#ticker
       this.#forwarding.noteLoss(peer, now)
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
     // Handle down events after messages, or a dead leader's last messages would reinstate it.
     for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
     for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
-    this.#turns.runJobs()
+    this.#scheduler.runJobs()
     this.#tick()
     this.#handleLeaderChange()
     this.#sendProposals()
-    if (this.#reads.wantsTurn) this.#requestReadIndex()
+    if (this.#reads.needsRequest) this.#requestReadIndex()
     this.#execute(this.#raft.effects())
     this.#applyCommitted()
     this.#watchers.notifyIfChanged(this.#raft)
-    this.#turns.runAttempts()
+    this.#scheduler.runAttempts()
     if (this.#raft.isRemoved) this.#stopIfRemoved()
   }
 
   #stepMessages(): void {
     for (const message of this.#inbox.takeMessages()) {
-      if (message.type === 'propose') this.#forwarding.answer(message)
+      if (message.type === 'propose') this.#forwarding.handlePropose(message)
       else if (message.type === 'propose-reply') this.#forwarding.handleReply(message)
       // A valid install-snapshot arrives only with its stream: see `onSnapshot`.
       else if (message.type !== 'install-snapshot') {
@@ -235,14 +235,14 @@ export class RunLoop<Result> {
   }
 
   #tick(): void {
-    if (!this.#ticking.take()) return
+    if (!this.#ticker.take()) return
     this.#raft.tick()
     this.#snapshots.tick()
     const { leader } = this.#raft
-    this.#proposals.expire(this.#ticking.now, leader)
+    this.#proposals.expire(this.#ticker.now, leader)
     this.#proposals.retry()
-    this.#forwarding.repeatOverdue(this.#ticking.now)
-    this.#reads.expire(this.#ticking.now, leader)
+    this.#forwarding.resendOverdue(this.#ticker.now)
+    this.#reads.expire(this.#ticker.now, leader)
   }
 
   /**
@@ -251,18 +251,18 @@ export class RunLoop<Result> {
    */
   #sendProposals(): void {
     const raft = this.#raft
-    if (!this.#proposals.wantsLeader(raft.term) || raft.transferring) return
+    if (!this.#proposals.canSend(raft.term) || raft.transferring) return
     if (raft.role === 'leader') {
       const queue = this.#proposals.takeQueue()
       const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
       this.#proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
-      if (accepted < queue.length) this.#proposals.putBack(queue.slice(accepted))
-    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader, this.#ticking.now)
+      if (accepted < queue.length) this.#proposals.requeue(queue.slice(accepted))
+    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader, this.#ticker.now)
   }
 
   #requestReadIndex(): void {
     const nowMs = this.#environment.now()
-    this.#reads.ask(this.#raft, { tick: this.#ticking.now, nowMs })
+    this.#reads.sendRequest(this.#raft, { tick: this.#ticker.now, nowMs })
     // Refresh the clock for the lease check, because reads may have arrived during this iteration.
     this.#raft.clock(nowMs)
   }
@@ -282,8 +282,9 @@ export class RunLoop<Result> {
     }
     for (const fetch of effects.fetches) this.lifetime.spawn(this.#fetch(fetch))
     for (const to of effects.snapshots) this.#snapshots.send(to)
-    for (const outcome of effects.reads) this.#reads.answered(outcome, this.#raft.appliedIndex)
-    if (effects.more) this.#turns.request()
+    for (const outcome of effects.reads)
+      this.#reads.handleResponse(outcome, this.#raft.appliedIndex)
+    if (effects.more) this.#scheduler.request()
   }
 
   /**
@@ -293,7 +294,7 @@ export class RunLoop<Result> {
    */
   #messagesSent(): Promise<void> {
     // Sockets are flushed after the current callback, before the next microtask.
-    if (!this.#turns.isImmediate) return Promise.resolve()
+    if (!this.#scheduler.isImmediate) return Promise.resolve()
     // An immediate iteration runs in a microtask, and sockets are not flushed until the microtask
     // queue drains.
     return new Promise((sent) => this.#environment.schedule(sent))
@@ -302,9 +303,9 @@ export class RunLoop<Result> {
   async #persist(batch: AppendBatch): Promise<void> {
     const done = (): void => this.#raft.appendDone()
     const writing = this.#storage.append(batch)
-    if (writing === undefined) return this.#turns.runNow(done)
+    if (writing === undefined) return this.#scheduler.runNow(done)
     await writing
-    this.#turns.enqueue(done)
+    this.#scheduler.enqueue(done)
   }
 
   async #fetch({ id, from, end, maxBytes }: FetchWork): Promise<void> {
@@ -316,7 +317,7 @@ export class RunLoop<Result> {
       if (error instanceof RangeError && !this.#raft.awaitsFetch(id)) return null
       throw error
     })
-    this.#turns.enqueue(() => this.#raft.entriesFetched(id, entries))
+    this.#scheduler.enqueue(() => this.#raft.entriesFetched(id, entries))
   }
 
   /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
@@ -324,12 +325,12 @@ export class RunLoop<Result> {
     if (this.#applier.isBehind) {
       // Under sustained load, this is the only point at which an asynchronous state machine is
       // idle. If a snapshot starts, defer applying to the next iteration.
-      if (this.#snapshots.takeIfDue()) return this.#turns.request()
+      if (this.#snapshots.takeIfDue()) return this.#scheduler.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
       else
         this.lifetime.spawn(
-          working.then((settle) => this.#turns.enqueue(settle, () => this.#afterApply())),
+          working.then((settle) => this.#scheduler.enqueue(settle, () => this.#afterApply())),
         )
     }
     this.#snapshots.takeIfDue()
@@ -340,7 +341,7 @@ export class RunLoop<Result> {
     this.#trace?.({ type: 'entries-applied', node: id, term, index: appliedIndex })
     this.#reads.applied(appliedIndex)
     // Applying entries may have requeued proposals or unblocked the queue.
-    if (this.#applier.isBehind || this.#proposals.wantsLeader(term)) this.#turns.request()
+    if (this.#applier.isBehind || this.#proposals.canSend(term)) this.#scheduler.request()
   }
 
   /** Retries queued proposals and reads after a leader change. */
@@ -351,7 +352,7 @@ export class RunLoop<Result> {
     if (leader === null) return
     // If the same leader reconnects, no term change will resolve the lost batches, so time them out
     // early.
-    this.#proposals.expectReplies(term, this.#ticking.now + this.#options.electionTicks)
+    this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()
   }

@@ -71,7 +71,7 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,
     snapshotIndex: snapshots.index,
-    membership: exposed(raft.membership),
+    membership: copyMembership(raft.membership),
     membershipIndex: raft.membershipIndex,
     removed: raft.isRemoved,
     peers: raft.peers.map((peer) => ({ ...peer, snapshot: snapshots.sendingTo(peer.id) })),
@@ -85,7 +85,7 @@ const copies = new WeakMap<Membership, Membership>()
  * Returns a defensive copy, so that callers cannot change the quorum by mutating the membership.
  * The copy is cached, because the status is read often.
  */
-export function exposed(membership: Membership): Membership {
+export function copyMembership(membership: Membership): Membership {
   const known = copies.get(membership)
   if (known !== undefined) return known
   const copy = decodeMembership(encodeMembership(membership))

@@ -75,7 +75,7 @@ const NUMBERS = {
 }
 
 /** The maximum signed 32-bit integer, which bounds timer delays and lengths. */
-const MOST = 0x7f_ff_ff_ff
+const MAX_INT32 = 0x7f_ff_ff_ff
 
 /** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveNetworkOptions<Tls extends object>(
@@ -105,8 +105,8 @@ export function resolveNumbers<Name extends string>(
   const numbers: Record<Name, number> = { ...defaults }
   for (const name of Object.keys(defaults) as Name[]) {
     const value = options[name] ?? defaults[name]
-    if (!Number.isSafeInteger(value) || value < 1 || value > MOST)
-      throw new RangeError(`${name} must be a whole number from 1 to ${MOST}, not ${value}`)
+    if (!Number.isSafeInteger(value) || value < 1 || value > MAX_INT32)
+      throw new RangeError(`${name} must be a whole number from 1 to ${MAX_INT32}, not ${value}`)
     numbers[name] = value
   }
   return numbers

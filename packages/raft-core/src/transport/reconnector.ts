@@ -1,6 +1,6 @@
 import { type Environment, systemEnvironment } from '../environment.ts'
 import type { NodeId } from '../types.ts'
-import { Absence, type Failure, isRefusal } from './absence.ts'
+import { PeerDownDetector, type Failure, isRefusal } from './peer-down-detector.ts'
 import { AddressRotation } from './address-rotation.ts'
 import { Backoff } from './backoff.ts'
 import type { TransportEvent } from './event.ts'
@@ -65,7 +65,7 @@ export class Reconnector {
   #lostAt = -Infinity
   #probedAt = -Infinity
   #probesLeft = 0
-  readonly #absence = new Absence()
+  readonly #downDetector = new PeerDownDetector()
   #incarnation: string | null = null
 
   constructor(parts: ReconnectorParts) {
@@ -111,7 +111,7 @@ export class Reconnector {
   /** Reports a successful connection attempt. */
   connected(): void {
     this.#backoff.reset()
-    this.#absence.reset()
+    this.#downDetector.reset()
     this.#why = null
     this.#addresses.succeeded()
     const { peer, options, onUp } = this.#parts
@@ -176,10 +176,10 @@ export class Reconnector {
 
   #fail(reason: unknown, failure: Failure): void {
     if (this.#isClosed) return
-    this.#absence.note(failure)
+    this.#downDetector.note(failure)
     const why = this.#addresses.failed(reason instanceof Error ? reason.message : String(reason))
     if (why === null) return this.open()
-    const isAbsent = this.#absence.endRound()
+    const isAbsent = this.#downDetector.endRound()
     if (isAbsent) this.#probesLeft = 0
     this.#callLater(why, this.address)
     if (isAbsent) this.#reportDown()

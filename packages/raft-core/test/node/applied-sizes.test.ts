@@ -3,14 +3,14 @@ import { expect, test } from 'vitest'
 import { AppliedSizes } from '../../src/node/applied-sizes.ts'
 
 /** The sizes of entries that are applied together. */
-const helpings = fc.array(fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 5 }), {
+const batches = fc.array(fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 5 }), {
   maxLength: 200,
 })
 const START = 7
 
 test('the size after a compaction is close to the limit', () => {
   fc.assert(
-    fc.property(helpings, fc.constantFrom(0, 1, 500, 5_000, 1 << 20), (applied, keepBytes) => {
+    fc.property(batches, fc.constantFrom(0, 1, 500, 5_000, 1 << 20), (applied, keepBytes) => {
       const sizes = new AppliedSizes(START)
       const entries: number[] = []
       let bytes = 0

@@ -7,7 +7,7 @@ import { watchOutcome, World } from '../support/world.ts'
 const alone = (id: string) => ({ membership: bootstrapMembership([{ id, address: `at-${id}` }]) })
 
 /** Starts separate single-node clusters whose logs have identical terms but different commands. */
-async function strangers(): Promise<World> {
+async function separateClusters(): Promise<World> {
   const world = new World()
   for (const id of ['a', 'b']) {
     await world.start(id, alone(id))
@@ -23,7 +23,7 @@ describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
     'a node from another cluster keeps its state when it is added (%s)',
     async (type) => {
-      await using world = await strangers()
+      await using world = await separateClusters()
       const [a, b] = [world.at('a'), world.at('b')]
       const before = [...b.machine.state]
       watchOutcome(a.node.changeMembership([{ type, peer: { id: 'b', address: 'at-b' } }]))
@@ -37,7 +37,7 @@ describe('cluster id isolation', () => {
   )
 
   test('adding a node from another cluster fails with a descriptive error', async () => {
-    await using world = await strangers()
+    await using world = await separateClusters()
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
     await world.tick(100)
@@ -48,7 +48,7 @@ describe('cluster id isolation', () => {
   })
 
   test('a node from another cluster can join after its storage is wiped', async () => {
-    await using world = await strangers()
+    await using world = await separateClusters()
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
     await world.tick(3)

@@ -79,12 +79,15 @@ describe('transferLeadership', () => {
     expect(transfer.error()).toMatchObject({ code: 'NOT_LEADER', leader: 'a' })
   })
 
-  test.each([['z'], ['a']])('rejects with UNAVAILABLE for the invalid target %s', async (heir) => {
-    await using world = await World.of(ids)
-    const transfer = watchOutcome(world.at('a').node.transferLeadership(heir))
-    await world.settle()
-    expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE' })
-  })
+  test.each([['z'], ['a']])(
+    'rejects with UNAVAILABLE for the invalid target %s',
+    async (successor) => {
+      await using world = await World.of(ids)
+      const transfer = watchOutcome(world.at('a').node.transferLeadership(successor))
+      await world.settle()
+      expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE' })
+    },
+  )
 
   test('rejects with UNAVAILABLE and resumes proposals if the target is not elected', async () => {
     await using world = await World.of(ids)
@@ -114,7 +117,7 @@ describe('transferLeadership', () => {
   })
 
   /** Starts a transfer on a partitioned leader, which steps down before the transfer times out. */
-  async function lostOnTheWay(): Promise<{
+  async function transferWhilePartitioned(): Promise<{
     readonly world: World
     readonly transfer: ReturnType<typeof watchOutcome>
   }> {
@@ -130,7 +133,7 @@ describe('transferLeadership', () => {
   }
 
   test('rejects with UNAVAILABLE if a different node is elected', async () => {
-    const { world, transfer } = await lostOnTheWay()
+    const { world, transfer } = await transferWhilePartitioned()
     await using _ = world
     world.heal()
     await world.elect('c')
@@ -139,7 +142,7 @@ describe('transferLeadership', () => {
   })
 
   test('rejects with UNAVAILABLE if leadership is lost and no new leader is known', async () => {
-    const { world, transfer } = await lostOnTheWay()
+    const { world, transfer } = await transferWhilePartitioned()
     await using _ = world
     await world.tick(70, ['a'])
     expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE', leader: null })

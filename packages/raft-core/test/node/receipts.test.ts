@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { AppendEntries, Receipt } from '../../src/messages.ts'
-import { ReceiptBook } from '../../src/node/receipts.ts'
+import { ReceiptTracker } from '../../src/node/receipts.ts'
 import { text } from '../support/messages.ts'
 
 /** Creates a fake log and its receipt tracker. */
@@ -13,7 +13,7 @@ function open() {
     },
     termAt: (index: number) => terms[index - 1] ?? 0,
   }
-  const book = new ReceiptBook(log)
+  const book = new ReceiptTracker(log)
   const message = (from: number, to: number): AppendEntries => ({
     type: 'append-entries',
     from: 'a',

@@ -16,7 +16,7 @@ import {
 import { diskWith, type Server, server } from '../support/server.ts'
 
 /** A leader whose only entry after the no-op is durable only on the leader itself. */
-function leaderWithOneEntryOnItsWay(): Server {
+function leaderWithEntryInFlight(): Server {
   const a = server()
   a.lead()
   for (const id of ['b', 'c']) a.receive(accepted({ from: id, term: 2, index: 2 }))
@@ -32,9 +32,9 @@ describe('§5.3 log replication: the leader', () => {
       accepted({ from: 'b', term: 2, index: 2 }),
       accepted({ from: 'c', term: 2, index: 2 }),
     )
-    a.takeLeft()
+    a.takeSent()
     expect(a.propose('x')).toEqual({ accepted: 1, first: { term: 2, index: 3 }, why: null })
-    const sent = only(a.takeLeft(), 'append-entries')
+    const sent = only(a.takeSent(), 'append-entries')
     expect(sent.map((message) => message.to)).toEqual(['b', 'c'])
     for (const message of sent)
       expect(message).toMatchObject({
@@ -147,7 +147,7 @@ describe('§5.3 log replication: the leader', () => {
   })
 
   test('announces the commit index in the next iteration, after replying to clients', () => {
-    const { raft } = leaderWithOneEntryOnItsWay()
+    const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(raft.effects()).toMatchObject({ messages: [], more: true })
     expect(raft.committedEntries(3, Infinity)).toHaveLength(1)
@@ -158,7 +158,7 @@ describe('§5.3 log replication: the leader', () => {
   })
 
   test('piggybacks the commit index on new entries when possible', () => {
-    const { raft } = leaderWithOneEntryOnItsWay()
+    const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(raft.effects().more).toBe(true)
     raft.propose([text('y')])
@@ -171,7 +171,7 @@ describe('§5.3 log replication: the leader', () => {
   })
 
   test("caps the announced commit index at the follower's acknowledged index", () => {
-    const { raft } = leaderWithOneEntryOnItsWay()
+    const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     raft.effects()
     expect(raft.effects().messages).toMatchObject([{ type: 'commit', to: 'b' }])

@@ -74,12 +74,12 @@ describe('§6 joint consensus combines both memberships', () => {
 
   test.each([['b'], ['d']])(
     'any server from either configuration may serve as leader: %s',
-    (heir) => {
+    (successor) => {
       const members = joint(['a', 'd', 'e'], ['a', 'b', 'c'])
-      const candidate = new Server({ id: heir, membership: members, preVote: false })
+      const candidate = new Server({ id: successor, membership: members, preVote: false })
       candidate.tick(10)
       for (const id of ['a', 'b', 'c', 'd', 'e'])
-        if (id !== heir) candidate.receive(vote({ from: id, to: heir, term: 2 }))
+        if (id !== successor) candidate.receive(vote({ from: id, to: successor, term: 2 }))
       expect(candidate.raft.role).toBe('leader')
     },
   )
@@ -163,7 +163,7 @@ describe('§6 memberships in the log', () => {
     expect(stored).toMatchObject({ index: 3, term: 2, type: 'membership' })
     expect(decodeMembership(stored!.data)).toEqual(a.raft.membership)
     const sent = a
-      .takeLeft()
+      .takeSent()
       .flatMap((left) => (left.type === 'append-entries' ? left.entries : []))
     expect(sent).toContainEqual(stored)
   })
@@ -407,7 +407,7 @@ describe('§6 a leader that is not part of the new membership', () => {
 
   test('replicates entries, including its own removal, but does not count itself', () => {
     const a = led3()
-    const removals = only(a.takeLeft(), 'append-entries').filter((sent) => sent.entries.length > 0)
+    const removals = only(a.takeSent(), 'append-entries').filter((sent) => sent.entries.length > 0)
     expect(removals.map((sent) => [sent.to, sent.entries.length])).toEqual([
       ['b', 1],
       ['c', 1],

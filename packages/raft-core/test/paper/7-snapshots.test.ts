@@ -133,7 +133,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
   test('acknowledges the snapshot only after the old log is deleted from disk', () => {
     const a = server({ terms: [1, 1] }, { slowDisk: true })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 1, at: [1, 9] }), state)
-    expect(a.takeLeft()).toEqual([])
+    expect(a.takeSent()).toEqual([])
     expect(a.writing?.reset).toEqual({ term: 1, index: 9 })
     expect(a.persist()).toMatchObject([{ type: 'append-entries-reply', accepted: true, index: 9 }])
   })
@@ -152,7 +152,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     const a = server({ terms: [1, 1, 1], commit: 3 })
     const message = installSnapshot({ from: 'b', term: 1, at: [1, 3] })
     expect(a.receiveSnapshot(message, state)).toBe(false)
-    expect(a.takeLeft()).toMatchObject([{ accepted: true, index: 3 }])
+    expect(a.takeSent()).toMatchObject([{ accepted: true, index: 3 }])
     expect(a.state).toEqual(['1/2', '1/3'])
   })
 
@@ -210,7 +210,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.propose('x')
-    expect(a.takeLeft().filter(to('b'))).toEqual([])
+    expect(a.takeSent().filter(to('b'))).toEqual([])
     expect(a.tick().filter(to('b'))).toMatchObject([{ type: 'heartbeat' }])
   })
 
@@ -218,9 +218,9 @@ describe('§7 InstallSnapshot: the leader', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
-    a.takeLeft()
+    a.takeSent()
     a.input((raft) => raft.snapshotSent('b', true))
-    expect(only(a.takeLeft(), 'append-entries')).toMatchObject([
+    expect(only(a.takeSent(), 'append-entries')).toMatchObject([
       { to: 'b', prevLog: { term: 1, index: 5 } },
     ])
   })

@@ -69,7 +69,7 @@ describe('Figure 3: properties that hold at all times', () => {
     note(a.receive(refused({ from: 'b', term: 2, index: 1, hint: [0, 0] })))
     note(a.receive(accepted({ from: 'c', term: 2, index: 2 })))
     a.propose('x', 'y')
-    note(a.takeLeft())
+    note(a.takeSent())
     note(a.receive(accepted({ from: 'b', term: 2, index: 2 })))
     note(a.receive(heartbeatReply({ from: 'c', term: 2 })))
     note(a.tick(2))

@@ -7,7 +7,7 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   for (const from of ['b', 'c']) a.receive(accepted({ from, term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
@@ -16,7 +16,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     const a = leader()
     a.slowDisk = true
     a.propose('x')
-    expect(only(a.takeLeft(), 'append-entries')).toHaveLength(2)
+    expect(only(a.takeSent(), 'append-entries')).toHaveLength(2)
     expect(a.writing?.entries).toHaveLength(1)
     expect(a.disk.entries).toHaveLength(2)
   })
@@ -37,7 +37,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
   test('AppendEntries are pipelined', () => {
     const a = leader({ minBatchBytes: 0 })
     for (const words of ['1', '2', '3', '4']) a.propose(words)
-    const sent = only(a.takeLeft(), 'append-entries').filter(({ to }) => to === 'b')
+    const sent = only(a.takeSent(), 'append-entries').filter(({ to }) => to === 'b')
     expect(sent.map(({ prevLog, entries }) => [prevLog.index, entries.length])).toEqual([
       [2, 1],
       [3, 1],

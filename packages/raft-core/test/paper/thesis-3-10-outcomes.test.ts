@@ -8,19 +8,19 @@ function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
   a.lead()
   for (const id of ['b', 'c']) a.receive(accepted({ from: id, term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
 describe('thesis 3.10 valid transferees', () => {
   test.each(['a', 'd', 'x'])(
     'rejects a transfer to the leader itself, a learner or a non-member (%s)',
-    (heir) => {
+    (successor) => {
       const a = leader()
       const addLearner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
       a.input((raft) => raft.changeMembership([addLearner], null))
       for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
-      expect(a.input((raft) => raft.transferLeadership(heir))).toBe(null)
+      expect(a.input((raft) => raft.transferLeadership(successor))).toBe(null)
       expect(a.raft.transferring).toBe(false)
       expect(a.propose('x').accepted).toBe(1)
     },

@@ -15,7 +15,7 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
@@ -72,7 +72,7 @@ describe('thesis 3.10 leadership transfer', () => {
   test('sends TimeoutNow once', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
-    expect(only(a.takeLeft(), 'timeout-now')).toHaveLength(1)
+    expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
     // Another follower catches up meanwhile.
     const left = a.receive(accepted({ from: 'c', term: 2, index: 2 }))
     expect(only(left, 'timeout-now')).toEqual([])
@@ -83,11 +83,11 @@ describe('thesis 3.10 leadership transfer', () => {
     ['itself', 'a'],
     ['a learner', 'l'],
     ['a stranger', 'z'],
-  ])('a leader cannot transfer leadership to %s', (_, heir) => {
+  ])('a leader cannot transfer leadership to %s', (_, successor) => {
     const members = { ...voters('a', 'b', 'c', 'l'), voters: ['a', 'b', 'c'], learners: ['l'] }
     const a = server({ members })
     a.lead()
-    expect(a.input((raft) => raft.transferLeadership(heir))).toBe(null)
+    expect(a.input((raft) => raft.transferLeadership(successor))).toBe(null)
     expect(a.raft.transferring).toBe(false)
   })
 

@@ -48,7 +48,7 @@ describe('replies to a removed node', () => {
   test('a node whose removal is not committed is still a member', () => {
     const a = withoutC({ commit: 1 })
     a.tick(10)
-    a.takeLeft()
+    a.takeSent()
     const [answer] = a.receive(preVote({ from: 'c', term: 1, last: [2, 9] }))
     expect(answer).toMatchObject({ type: 'pre-vote-reply', granted: true })
   })

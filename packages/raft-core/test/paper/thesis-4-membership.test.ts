@@ -154,7 +154,7 @@ describe('thesis 4.1 safety', () => {
   test('the leader replicates to a new server as soon as the change is in its log', () => {
     const a = leader()
     ask(a, [addVoter('d')])
-    expect(only(a.takeLeft(), 'append-entries').map((message) => message.to)).toContain('d')
+    expect(only(a.takeSent(), 'append-entries').map((message) => message.to)).toContain('d')
   })
 })
 
@@ -287,7 +287,7 @@ describe('thesis 4.2.2 removing the leader', () => {
 
 describe('thesis 4.3 a new leader during a change', () => {
   /** Creates a leader in term 3 that inherited an uncommitted joint membership at index 2. */
-  function heir(): Server {
+  function successor(): Server {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),
       voters: ['a', 'd', 'e'],
@@ -307,7 +307,7 @@ describe('thesis 4.3 a new leader during a change', () => {
   }
 
   test('stays in joint consensus until it commits an entry in its own term', () => {
-    const a = heir()
+    const a = successor()
     expect(a.raft.membershipIndex).toBe(2)
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 2 }))
     expect(a.raft.membershipIndex).toBe(2)
@@ -316,7 +316,7 @@ describe('thesis 4.3 a new leader during a change', () => {
   })
 
   test('leaves joint consensus exactly once', () => {
-    const a = heir()
+    const a = successor()
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 3 }))
     a.tick(3)
     for (const id of ['b', 'd', 'e']) a.receive(accepted({ from: id, term: 3, index: 4 }))

@@ -44,9 +44,9 @@ function leader(options: ServerOptions = {}): Server {
 /** Whether the leader serves a read now without a round of heartbeats. */
 function serves(a: Server): boolean {
   const before = a.reads.length
-  a.takeLeft()
+  a.takeSent()
   a.readIndex(before + 1)
-  const asked = only(a.takeLeft(), 'heartbeat').length > 0
+  const asked = only(a.takeSent(), 'heartbeat').length > 0
   expect(asked).toBe(a.reads.length === before)
   return !asked
 }
@@ -171,7 +171,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     a.receive(accepted({ from: 'c', term: 2, index: 2, round: 1 }))
     const left = a.input((raft) => raft.transferLeadership('c'))
     expect(left).toBe('c')
-    expect(only(a.takeLeft(), 'timeout-now')).toHaveLength(1)
+    expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
     expect(serves(a)).toBe(false)
     // The transfer is aborted, but the transferee may still receive TimeoutNow.
     for (let now = 1100; now <= 2500; now += 100) {

@@ -16,7 +16,7 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
@@ -25,7 +25,7 @@ describe('thesis 6.4 read-only queries', () => {
     const a = server({ terms: [1], commit: 1 })
     a.lead()
     a.readIndex(7)
-    expect(only(a.takeLeft(), 'heartbeat')).toEqual([])
+    expect(only(a.takeSent(), 'heartbeat')).toEqual([])
     a.receive(heartbeatReply({ from: 'b', term: 2 }), heartbeatReply({ from: 'c', term: 2 }))
     expect(a.reads).toEqual([])
     const sent = only(a.receive(accepted({ from: 'b', term: 2, index: 3 })), 'heartbeat')
@@ -36,7 +36,7 @@ describe('thesis 6.4 read-only queries', () => {
   test('the leader returns its commit index as the read index once a majority acknowledges a heartbeat', () => {
     const a = leader()
     a.readIndex(7)
-    const sent = only(a.takeLeft(), 'heartbeat')
+    const sent = only(a.takeSent(), 'heartbeat')
     expect(sent.map((message) => [message.to, message.round])).toEqual([
       ['b', 1],
       ['c', 1],
@@ -53,7 +53,7 @@ describe('thesis 6.4 read-only queries', () => {
     const a = leader()
     a.readIndex(7)
     a.propose('x')
-    const [append] = only(a.takeLeft(), 'append-entries')
+    const [append] = only(a.takeSent(), 'append-entries')
     expect(append?.round).toBe(1)
     a.receive(accepted({ from: 'b', term: 2, index: 3, round: 1 }))
     expect(a.reads).toEqual([{ id: 7, index: 2 }])
@@ -67,7 +67,7 @@ describe('thesis 6.4 read-only queries', () => {
       raft.step(readIndex({ from: 'c', term: 2, id: 3 }))
     })
     expect(sent).toBe(undefined)
-    expect(only(a.takeLeft(), 'heartbeat')).toHaveLength(2)
+    expect(only(a.takeSent(), 'heartbeat')).toHaveLength(2)
     const answered = a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(a.reads).toEqual([
       { id: 1, index: 2 },
@@ -92,7 +92,7 @@ describe('thesis 6.4 read-only queries', () => {
   test('the next heartbeat retries a lost round', () => {
     const a = leader()
     a.readIndex(1)
-    a.takeLeft()
+    a.takeSent()
     const [again] = only(a.tick(), 'heartbeat')
     expect(again?.round).toBe(1)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
@@ -127,7 +127,7 @@ describe('thesis 6.4 read-only queries', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.readIndex(4)
-    expect(a.takeLeft()).toMatchObject([{ type: 'read-index', to: 'b', id: 4 }])
+    expect(a.takeSent()).toMatchObject([{ type: 'read-index', to: 'b', id: 4 }])
     a.receive(readIndexReply({ from: 'b', term: 2, id: 4, index: 9 }))
     expect(a.reads).toEqual([{ id: 4, index: 9 }])
   })

@@ -29,7 +29,10 @@ export class Cluster {
   ) {
     for (const [at, id] of ids.entries()) {
       const own = typeof options === 'function' ? options(id) : options
-      this.servers.set(id, new Server({ membership: voters(...ids), random: dice(at), ...own, id }))
+      this.servers.set(
+        id,
+        new Server({ membership: voters(...ids), random: seededRandom(at), ...own, id }),
+      )
     }
   }
 
@@ -42,7 +45,7 @@ export class Cluster {
   /** Collects outgoing messages from all servers, and checks the cluster invariants. */
   collect(): void {
     for (const server of this.servers.values()) {
-      const left = server.takeLeft()
+      const left = server.takeSent()
       for (const message of left) {
         const lost = this.#cut.has(`${message.from}>${message.to}`) || this.#down.has(message.from)
         if (!lost) this.network.push(message)
@@ -210,7 +213,7 @@ export class Cluster {
  * A deterministic random number generator. Each server needs its own seed, or votes would always
  * split.
  */
-function dice(seed: number): () => number {
+function seededRandom(seed: number): () => number {
   let state = seed * 7919 + 1
   return () => {
     state = (state * 48_271) % 2_147_483_647

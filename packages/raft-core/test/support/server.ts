@@ -69,7 +69,7 @@ export class Server {
   peers: readonly Peer[] | null = null
   readonly events: RaftEvent[] = []
   /** Outgoing messages that the test has not collected yet. */
-  #left: Message[] = []
+  #sent: Message[] = []
 
   constructor(options: ServerOptions = {}) {
     this.id = options.id ?? 'a'
@@ -97,7 +97,7 @@ export class Server {
       trace: (event) => this.events.push(event),
     })
     this.raft = raft
-    this.#carryOut()
+    this.#executeEffects()
     return raft
   }
 
@@ -106,20 +106,20 @@ export class Server {
     this.writing = null
     this.fetches = []
     this.snapshotsDue = []
-    this.#left = []
+    this.#sent = []
     this.#start()
   }
 
   /** Runs an input, executes its effects, and returns its result. */
   input<Value>(run: (raft: Raft) => Value): Value {
     const value = run(this.raft)
-    this.#carryOut()
+    this.#executeEffects()
     return value
   }
 
-  #carryOut(): void {
+  #executeEffects(): void {
     const effects: Effects = this.raft.effects()
-    this.#left.push(...effects.messages)
+    this.#sent.push(...effects.messages)
     this.reads.push(...effects.reads)
     if (effects.peers !== null) this.peers = effects.peers
     this.fetches.push(...effects.fetches)
@@ -131,7 +131,7 @@ export class Server {
     if (this.writing !== null && !this.slowDisk) this.#persist()
     if (this.fetches.length > 0 && !this.slowReads) this.answerFetch()
     if (!this.slowMachine) this.apply()
-    if (effects.more) this.#carryOut()
+    if (effects.more) this.#executeEffects()
   }
 
   #persist(): void {
@@ -144,9 +144,9 @@ export class Server {
 
   /** Completes the write in progress. Returns the messages that it released. */
   persist(): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     this.#persist()
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   answerFetch(entries?: readonly Entry[] | null): void {
@@ -171,23 +171,23 @@ export class Server {
   }
 
   tick(times = 1): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     for (let i = 0; i < times; i++) this.input((raft) => raft.tick())
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   /** Sets the clock, and returns the resulting messages. */
   clock(now: number): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     this.now = now
     this.input((raft) => raft.clock(now))
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   receive(...messages: readonly Message[]): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     for (const message of messages) this.input((raft) => raft.step(message as ProtocolMessage))
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   propose(...words: readonly string[]): ProposeOutcome {
@@ -224,9 +224,9 @@ export class Server {
   }
 
   /** The messages sent since the last call. */
-  takeLeft(): readonly Message[] {
-    const left = this.#left
-    this.#left = []
+  takeSent(): readonly Message[] {
+    const left = this.#sent
+    this.#sent = []
     return left
   }
 
@@ -238,7 +238,7 @@ export class Server {
     for (const from of others)
       if (this.raft.role === 'pre-candidate')
         this.receive({ type: 'pre-vote-reply', from, to: this.id, term, granted: true })
-    this.#left = []
+    this.#sent = []
     for (const from of others)
       if (this.raft.role === 'candidate')
         this.input((raft) =>
@@ -251,7 +251,7 @@ export class Server {
           }),
         )
     if (this.raft.role !== 'leader') throw new Error(`${this.id} was not elected`)
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   /** The terms of the whole log, as the protocol sees it, after the compacted position. */

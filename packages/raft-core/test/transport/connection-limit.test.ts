@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ConnectionLimit, type InboundSocket } from '../../src/transport/connection-limit.ts'
 
-interface Crowd {
+interface LimitFixture {
   readonly limit: ConnectionLimit
   /** Remote ports of rejected connections. */
   readonly refused: number[]
@@ -9,7 +9,7 @@ interface Crowd {
   leave(remotePort: number): void
 }
 
-function crowd(maxConnections: number): Crowd {
+function createFixture(maxConnections: number): LimitFixture {
   const refused: number[] = []
   const closing = new Map<number, () => void>()
   const limit = new ConnectionLimit({ maxConnections, trace() {} })
@@ -29,7 +29,7 @@ function crowd(maxConnections: number): Crowd {
 }
 
 test('at the limit, a new connection evicts the oldest connection with a pending handshake', () => {
-  const { limit, refused, come } = crowd(3)
+  const { limit, refused, come } = createFixture(3)
   for (const port of [1, 2, 3]) expect(come(port)).toBe(true)
   limit.markIdentified({ remoteAddress: '::1', remotePort: 1 })
   expect([come(4), come(5)]).toEqual([true, true])
@@ -37,7 +37,7 @@ test('at the limit, a new connection evicts the oldest connection with a pending
 })
 
 test('established and Unix socket connections are never evicted', () => {
-  const { limit, refused, come, leave } = crowd(2)
+  const { limit, refused, come, leave } = createFixture(2)
   come(1)
   limit.markIdentified({ remoteAddress: '::1', remotePort: 1 })
   come(2, 'local')

@@ -220,7 +220,7 @@ describe('appending (§5.3)', () => {
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 5 }))
     a.takeSnapshot()
-    a.takeLeft()
+    a.takeSent()
     // Node c never replied, so its next index is in the compacted range.
     expect(only(a.tick(), 'append-entries').filter(({ to }) => to === 'c')).toEqual([])
     a.receive(refused({ from: 'c', term: 2, index: 4, hint: [1, 1] }))
@@ -250,9 +250,9 @@ describe('appending (§5.3)', () => {
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
     expect(a.fetches).toHaveLength(1)
-    a.takeLeft()
+    a.takeSent()
     a.answerFetch(null)
-    expect(only(a.takeLeft(), 'append-entries')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries')).toEqual([])
   })
 
   test('entries fetched after a leader change are not sent', () => {
@@ -261,9 +261,9 @@ describe('appending (§5.3)', () => {
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
     a.receive(heartbeat({ from: 'c', term: 3 }))
     a.lead()
-    a.takeLeft()
+    a.takeSent()
     a.answerFetch()
-    expect(only(a.takeLeft(), 'append-entries')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries')).toEqual([])
   })
 
   test('a follower that lost acknowledged entries stops with an error', () => {
@@ -309,7 +309,7 @@ describe('snapshots (§7)', () => {
       expect(raft.installSnapshot(message)).toBe(true)
       raft.applied(5)
     })
-    expect(only(a.takeLeft(), 'append-entries-reply')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries-reply')).toEqual([])
     expect(a.raft.commitIndex).toBe(5)
   })
 

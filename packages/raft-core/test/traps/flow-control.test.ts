@@ -9,11 +9,11 @@ function leader(options: ServerOptions = {}): Server {
   const a = server({}, { minBatchBytes: 0, ...options })
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
-const toB = (a: Server) => only(a.takeLeft(), 'append-entries').filter(({ to: id }) => id === 'b')
+const toB = (a: Server) => only(a.takeSent(), 'append-entries').filter(({ to: id }) => id === 'b')
 
 describe('flow control (thesis 10.2.1)', () => {
   test('a full in-flight window stops sending until a reply arrives', () => {
@@ -67,7 +67,7 @@ describe('flow control (thesis 10.2.1)', () => {
   test('an up-to-date follower leaves the probe state', () => {
     const a = leader()
     a.input((raft) => raft.peerUnreachable('b'))
-    a.takeLeft()
+    a.takeSent()
     a.receive(heartbeatReply({ from: 'b', term: 2 }))
     a.tick()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -304,7 +304,7 @@ describe('heartbeats', () => {
     const a = leader()
     for (let i = 0; i < 3; i++) flow(a)
     a.readIndex(1)
-    a.takeLeft()
+    a.takeSent()
     expect(flow(a)).toEqual(['heartbeat'])
   })
 
@@ -357,7 +357,7 @@ describe('changing limits at runtime', () => {
     expect(a.fetches).toHaveLength(1)
     const options = resolveOptions({ ...sizes, maxInflightMessages: 1 })
     a.input((raft) => raft.reconfigure(options))
-    a.takeLeft()
+    a.takeSent()
     a.answerFetch()
     expect(toB(a)).toEqual([])
     a.receive(accepted({ from: 'b', term: 2, index: a.peer('b').nextIndex - 1 }))
@@ -400,7 +400,7 @@ describe('on a slow link', () => {
     const a = leader()
     a.propose('x'.repeat(5_000))
     a.input((raft) => raft.peerUnreachable('b'))
-    a.takeLeft()
+    a.takeSent()
     const retries = only(tickWithReply(a, 4), 'append-entries')
     expect(retries.map(({ entries }) => entries.length)).toEqual([0, 0, 0])
   })

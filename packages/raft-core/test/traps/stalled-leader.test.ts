@@ -18,7 +18,7 @@ function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 

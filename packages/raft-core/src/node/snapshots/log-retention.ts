@@ -2,7 +2,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
-import type { Writes } from '../writes.ts'
+import type { WriteQueue } from '../write-queue.ts'
 
 /** Maximum log growth per catch-up round, as a multiple of the snapshot size. */
 const GROWTH_PER_ROUND = 2
@@ -20,9 +20,9 @@ interface Transfer {
   readonly totalBytes: number
 }
 
-interface Parts {
+interface Dependencies {
   readonly raft: Raft
-  readonly writes: Writes
+  readonly writes: WriteQueue
   readonly applier: { readonly bytesApplied: number }
   readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks'>
   readonly trace: Trace | null
@@ -40,12 +40,12 @@ interface Parts {
  * leader's disk.
  */
 export class LogRetention {
-  readonly #parts: Parts
+  readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
   /** The index up to which the log would be compacted if no follower needed it. */
   #compactableIndex: LogIndex = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: Dependencies) {
     this.#parts = parts
   }
 

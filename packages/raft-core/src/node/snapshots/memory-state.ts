@@ -3,8 +3,8 @@ import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import type { SnapshotMeta } from '../../types.ts'
-import type { Turns } from '../turns.ts'
-import { measured, started, untilAborted } from './snapshot-stream.ts'
+import type { Scheduler } from '../scheduler.ts'
+import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
@@ -15,14 +15,14 @@ export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   #isReadingState = false
 
-  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, turns: Turns) {
+  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, scheduler: Scheduler) {
     this.#storage = storage
     this.#machine = machine
     this.#signal = signal
-    this.#turns = turns
+    this.#scheduler = scheduler
   }
 
   get isReadingState(): boolean {
@@ -45,7 +45,7 @@ export class MemoryState implements StateSnapshots {
     this.#isReadingState = isLive
     return this.write(
       meta,
-      untilAborted(isLive ? this.#thenResume(chunks) : started(chunks), this.#signal),
+      untilAborted(isLive ? this.#thenResume(chunks) : prefetchFirst(chunks), this.#signal),
       0,
     )
   }
@@ -58,7 +58,7 @@ export class MemoryState implements StateSnapshots {
 
   #resume(): void {
     this.#isReadingState = false
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
   async write(

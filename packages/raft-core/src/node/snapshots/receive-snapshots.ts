@@ -3,8 +3,8 @@ import type { InstallSnapshot } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
-import type { Ticking } from '../ticking.ts'
-import type { Turns } from '../turns.ts'
+import type { Ticker } from '../ticker.ts'
+import type { Scheduler } from '../scheduler.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import {
   type Counter,
@@ -36,8 +36,8 @@ export class SnapshotReceiver {
   readonly #store: SnapshotStore
   readonly #restorer: Restorer
   readonly #options: Pick<NodeOptions, 'partialSnapshotTicks'>
-  readonly #turns: Turns
-  readonly #ticking: Ticking
+  readonly #scheduler: Scheduler
+  readonly #ticker: Ticker
   readonly #signal: AbortSignal
   /** The number of active and queued transfers. */
   #count = 0
@@ -50,8 +50,8 @@ export class SnapshotReceiver {
     readonly store: SnapshotStore
     readonly restorer: Restorer
     readonly options: Pick<NodeOptions, 'partialSnapshotTicks'>
-    readonly turns: Turns
-    readonly ticking: Ticking
+    readonly scheduler: Scheduler
+    readonly ticker: Ticker
     /** Aborted when the node stops. */
     readonly signal: AbortSignal
   }) {
@@ -59,8 +59,8 @@ export class SnapshotReceiver {
     this.#store = parts.store
     this.#restorer = parts.restorer
     this.#options = parts.options
-    this.#turns = parts.turns
-    this.#ticking = parts.ticking
+    this.#scheduler = parts.scheduler
+    this.#ticker = parts.ticker
     this.#signal = parts.signal
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
@@ -79,7 +79,7 @@ export class SnapshotReceiver {
     const { unfinished, isWriting } = this.#store
     if (unfinished === null || isWriting || this.isReceiving) return null
     const isNeeded = unfinished.position.index > this.#raft.commitIndex
-    return isNeeded && this.#ticking.now < unfinished.keptUntil ? null : this.#store.drop()
+    return isNeeded && this.#ticker.now < unfinished.keptUntil ? null : this.#store.drop()
   }
 
   /**
@@ -119,13 +119,13 @@ export class SnapshotReceiver {
     await this.#store.idle()
     // Wait for any pending restore before replacing the stored snapshot. Otherwise the state
     // machine would restore the newer snapshot, and then reapply entries that it already includes.
-    const { isWanted } = await this.#turns.eventually(() =>
+    const { isWanted } = await this.#scheduler.waitFor(() =>
       this.#restorer.isRestoring ? null : { isWanted: this.#raft.wantsSnapshot(message) },
     )
     if (!isWanted) return null
     const failure = await this.#write(message, open)
     if (failure !== null) return failure
-    await this.#turns.enter(() => {
+    await this.#scheduler.submit(() => {
       if (this.#raft.installSnapshot(message))
         this.#restorer.restoreUpTo(message.meta.position.index)
     })
@@ -188,7 +188,7 @@ export class SnapshotReceiver {
   }
 
   #keep({ position }: SnapshotMeta, counter: Counter): void {
-    const keptUntil = this.#ticking.now + this.#options.partialSnapshotTicks
+    const keptUntil = this.#ticker.now + this.#options.partialSnapshotTicks
     this.#store.keep({ position, keptUntil, ...counter })
   }
 }

@@ -6,15 +6,15 @@ import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { SnapshotProgress } from '../status.ts'
-import type { Ticking } from '../ticking.ts'
-import type { Turns } from '../turns.ts'
+import type { Ticker } from '../ticker.ts'
+import type { Scheduler } from '../scheduler.ts'
 import type { LogRetention } from './log-retention.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import {
   type Counter,
   isSame,
   NOTHING_HELD,
-  sealed,
+  withChecksum,
   skipHeld,
   watchFailure,
   type WatchedStream,
@@ -44,15 +44,15 @@ const ENDED = 'the transfer ended while the snapshot was being opened'
 
 const UNREAD: Sending['source'] = { hasFailed: () => false, close: () => {} }
 
-interface Parts {
+interface Dependencies {
   readonly raft: Raft
   readonly snapshots: Pick<StateSnapshots, 'read'>
   readonly transport: Transport
   readonly store: SnapshotStore
   readonly retention: LogRetention
   readonly options: Pick<NodeOptions, 'electionTicks' | 'tickMs'>
-  readonly turns: Turns
-  readonly ticking: Ticking
+  readonly scheduler: Scheduler
+  readonly ticker: Ticker
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly trace: Trace | null
 }
@@ -62,7 +62,7 @@ interface Parts {
  * deadline while it makes progress. If it stalls or fails, it is reported and retried with backoff.
  */
 export class SnapshotSender {
-  readonly #parts: Parts
+  readonly #parts: Dependencies
   /** Followers waiting for a backoff to expire or an earlier transfer to finish. */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
@@ -70,7 +70,7 @@ export class SnapshotSender {
   readonly #backoffs = new Map<NodeId, TransferBackoff>()
   #resumableUntil = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: Dependencies) {
     this.#parts = parts
     const { signal } = parts.lifetime
     signal.addEventListener('abort', () => {
@@ -80,7 +80,7 @@ export class SnapshotSender {
 
   /** A transfer is in progress, or was interrupted recently and may resume. */
   get isNeeded(): boolean {
-    return this.#sending.size > 0 || this.#parts.ticking.now < this.#resumableUntil
+    return this.#sending.size > 0 || this.#parts.ticker.now < this.#resumableUntil
   }
 
   /**
@@ -88,9 +88,9 @@ export class SnapshotSender {
    * would invalidate the offer.
    */
   get isOffering(): boolean {
-    const { ticking, options } = this.#parts
+    const { ticker, options } = this.#parts
     for (const { source, progress } of this.#sending.values())
-      if (source === UNREAD && ticking.now - progress.tick < OFFER_TIMEOUTS * options.electionTicks)
+      if (source === UNREAD && ticker.now - progress.tick < OFFER_TIMEOUTS * options.electionTicks)
         return true
     return false
   }
@@ -117,33 +117,33 @@ export class SnapshotSender {
   }
 
   #abortIfStalled(sending: Sending): void {
-    const { ticking, options } = this.#parts
+    const { ticker, options } = this.#parts
     const { bytes, totalBytes, backoff } = sending
-    if (bytes !== sending.progress.bytes) sending.progress = { bytes, tick: ticking.now }
-    if (ticking.now - sending.progress.tick < backoff.stallTicks) return
+    if (bytes !== sending.progress.bytes) sending.progress = { bytes, tick: ticker.now }
+    if (ticker.now - sending.progress.tick < backoff.stallTicks) return
     const stalled = `no progress for ${backoff.stallTicks * options.tickMs} ms after ${bytes} of ${totalBytes} bytes`
     sending.controller.abort(new Error(`${stalled}: check the follower's disk and network`))
   }
 
   #startIfDue(to: NodeId): void {
-    const { ticking, lifetime } = this.#parts
-    if (this.#sending.has(to) || ticking.now < (this.#backoffs.get(to)?.retryAtTick ?? 0)) return
+    const { ticker, lifetime } = this.#parts
+    if (this.#sending.has(to) || ticker.now < (this.#backoffs.get(to)?.retryAtTick ?? 0)) return
     this.#requested.delete(to)
     lifetime.spawn(this.#send(to))
   }
 
   /** Sends the newest stored snapshot and reports the outcome to the protocol. */
   async #send(to: NodeId): Promise<void> {
-    const { raft, store, retention, turns, ticking, options } = this.#parts
+    const { raft, store, retention, scheduler, ticker, options } = this.#parts
     const message = store.newest === null ? null : raft.announceSnapshot(to, store.newest)
-    if (message === null) return await turns.enter(() => raft.snapshotSent(to, false))
+    if (message === null) return await scheduler.submit(() => raft.snapshotSent(to, false))
     const sending: Sending = {
       position: message.meta.position,
       totalBytes: 0,
       ...NOTHING_HELD,
       source: UNREAD,
       isOver: false,
-      progress: { bytes: 0, tick: ticking.now },
+      progress: { bytes: 0, tick: ticker.now },
       controller: new AbortController(),
       backoff: this.#backoffs.get(to) ?? new TransferBackoff(options),
     }
@@ -151,9 +151,9 @@ export class SnapshotSender {
     retention.retainFor(to, sending)
     const offer: InstallSnapshot = store.base === null ? message : { ...message, incremental: true }
     const failure = await this.#stream(offer, sending)
-    await turns.enter(() => {
+    await scheduler.submit(() => {
       this.#sending.delete(to)
-      this.#resumableUntil = ticking.now + options.electionTicks
+      this.#resumableUntil = ticker.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
       // Skip the report if the protocol has already requested another transfer.
       if (!this.#requested.has(to)) raft.snapshotSent(to, failure === null)
@@ -161,9 +161,9 @@ export class SnapshotSender {
   }
 
   #handleFailure(peer: NodeId, { backoff, controller }: Sending, cause: unknown): void {
-    const { raft, retention, ticking, trace } = this.#parts
+    const { raft, retention, ticker, trace } = this.#parts
     retention.release(peer)
-    backoff.noteFailure(ticking.now, { isStall: controller.signal.aborted })
+    backoff.noteFailure(ticker.now, { isStall: controller.signal.aborted })
     this.#backoffs.set(peer, backoff)
     trace?.({ type: 'snapshot-send-failed', node: raft.id, term: raft.term, peer, cause })
   }
@@ -202,10 +202,10 @@ export class SnapshotSender {
       if (rest !== null) {
         Object.assign(sending, held)
         sending.backoff.noteResumed(held.bytes)
-        return { offset: held.bytes, chunks: sealed(rest, sending) }
+        return { offset: held.bytes, chunks: withChecksum(rest, sending) }
       }
     }
-    return { offset: 0, chunks: sealed(await this.#read(sending, base), sending) }
+    return { offset: 0, chunks: withChecksum(await this.#read(sending, base), sending) }
   }
 
   async #read(sending: Sending, base?: Uint8Array): Promise<AsyncIterable<Uint8Array>> {

@@ -65,7 +65,9 @@ async function* continued(
 }
 
 /** Prefetches the first chunk, because a generator does not start until it is first read. */
-export function started(chunks: AsyncIterable<Uint8Array>): AsyncIterableIterator<Uint8Array> {
+export function prefetchFirst(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncIterableIterator<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]()
   const first = Promise.resolve(source.next())
   // Prevent an unhandled rejection. The consumer receives the error when it reads.
@@ -93,7 +95,7 @@ export async function* measured(
 }
 
 /** The sender's side: counts the bytes and appends their checksum. */
-export async function* sealed(
+export async function* withChecksum(
   chunks: AsyncIterable<Uint8Array>,
   counter: Counter,
 ): AsyncGenerator<Uint8Array> {
@@ -123,10 +125,10 @@ export async function* verified(
     kept = Uint8Array.from(all.subarray(end))
     if (end > 0) yield count(counter, all.subarray(0, end))
   }
-  const isWhole =
+  const isIntact =
     kept.length === CHECKSUM_BYTES &&
     new DataView(kept.buffer).getUint32(0, true) === counter.checksum
-  if (isWhole) return
+  if (isIntact) return
   Object.assign(counter, NOTHING_HELD)
   throw new Error('checksum mismatch: the received snapshot is corrupted')
 }

@@ -11,9 +11,9 @@ import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
-import type { Ticking } from '../ticking.ts'
-import type { Turns } from '../turns.ts'
-import type { Writes } from '../writes.ts'
+import type { Ticker } from '../ticker.ts'
+import type { Scheduler } from '../scheduler.ts'
+import type { WriteQueue } from '../write-queue.ts'
 import { DurableState } from './durable-state.ts'
 import { LogRetention } from './log-retention.ts'
 import { MemoryState } from './memory-state.ts'
@@ -30,7 +30,7 @@ import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
  */
 export class Snapshots {
   readonly #raft: Raft
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #lifetime: Lifetime
   readonly #store: SnapshotStore
   readonly #retention: LogRetention
@@ -45,16 +45,16 @@ export class Snapshots {
     readonly environment: Environment
     readonly options: NodeOptions
     readonly trace: Trace | null
-    readonly turns: Turns
-    readonly ticking: Ticking
+    readonly scheduler: Scheduler
+    readonly ticker: Ticker
     readonly lifetime: Lifetime
-    readonly writes: Writes
+    readonly writes: WriteQueue
     readonly applier: Restorer & AppliedState
     /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
     readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   }) {
     this.#raft = parts.raft
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#lifetime = parts.lifetime
     const { signal } = parts.lifetime
     const store = new SnapshotStore(parts.snapshots, parts.newest)
@@ -103,7 +103,7 @@ export class Snapshots {
    * Receives a snapshot from a peer. Rejects if the stream fails; any other error stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
-    const isWanted = await this.#turns.enter(() => {
+    const isWanted = await this.#scheduler.submit(() => {
       this.#raft.step(message)
       return this.#raft.wantsSnapshot(message)
     })
@@ -120,10 +120,10 @@ export function stateSnapshotsOf(parts: {
   readonly storage: Storage
   readonly stateMachine: StateMachine | DurableStateMachine
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
-  readonly turns: Turns
+  readonly scheduler: Scheduler
 }): StateSnapshots {
-  const { storage, stateMachine, lifetime, turns } = parts
+  const { storage, stateMachine, lifetime, scheduler } = parts
   return isDurable(stateMachine)
     ? new DurableState(stateMachine, lifetime)
-    : new MemoryState(storage, stateMachine, lifetime.signal, turns)
+    : new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
 }

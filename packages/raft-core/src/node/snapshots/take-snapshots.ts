@@ -7,7 +7,7 @@ import type { LogIndex, SnapshotMeta } from '../../types.ts'
 import { AppliedSizes } from '../applied-sizes.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
-import type { Turns } from '../turns.ts'
+import type { Scheduler } from '../scheduler.ts'
 import type { LogRetention } from './log-retention.ts'
 import type { SnapshotReceiver } from './receive-snapshots.ts'
 import type { SnapshotSender } from './send-snapshots.ts'
@@ -31,7 +31,7 @@ export class SnapshotTaker {
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
   readonly #retention: LogRetention
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #lifetime: Lifetime
   readonly #environment: Environment
   readonly #options: NodeOptions
@@ -51,7 +51,7 @@ export class SnapshotTaker {
     readonly sender: SnapshotSender
     readonly receiver: SnapshotReceiver
     readonly retention: LogRetention
-    readonly turns: Turns
+    readonly scheduler: Scheduler
     readonly lifetime: Lifetime
     readonly environment: Environment
     readonly options: NodeOptions
@@ -64,7 +64,7 @@ export class SnapshotTaker {
     this.#sender = parts.sender
     this.#receiver = parts.receiver
     this.#retention = parts.retention
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#lifetime = parts.lifetime
     this.#environment = parts.environment
     this.#options = parts.options
@@ -93,7 +93,7 @@ export class SnapshotTaker {
       throw new RaftError('UNAVAILABLE', 'no entry is applied yet, so there is nothing to snapshot')
     this.#requestedIndex = appliedIndex
     const store = this.#store
-    return this.#turns.eventually(() => {
+    return this.#scheduler.waitFor(() => {
       if (store.index >= appliedIndex) return store.newest
       if (this.#requestedIndex >= appliedIndex) return null
       throw new RaftError('UNAVAILABLE', 'the state machine cannot take a snapshot now')
@@ -118,7 +118,7 @@ export class SnapshotTaker {
     if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return false
     if (this.#store.unfinished !== null) {
       // Discard the partially received snapshot first, because only one can be written at a time.
-      this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
+      this.#lifetime.spawn(this.#store.drop().then(() => this.#scheduler.request()))
       return false
     }
     if (this.#snapshots.isReadingState) return false
@@ -168,7 +168,7 @@ export class SnapshotTaker {
     await this.#store.take(meta)
     const { position } = meta
     this.#trace?.({ type: 'snapshot-taken', node: this.#raft.id, term: this.#raft.term, position })
-    await this.#turns.enter(() =>
+    await this.#scheduler.submit(() =>
       this.#retention.compactUpTo(Math.max(position.index - keepEntries, cut)),
     )
   }

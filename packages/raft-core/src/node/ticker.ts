@@ -1,15 +1,15 @@
 import type { Environment } from '../environment.ts'
 import type { NodeOptions } from '../options.ts'
-import type { Turns } from './turns.ts'
+import type { Scheduler } from './scheduler.ts'
 
 /**
  * A node's logical clock. All timeouts are measured in ticks. Ticks missed during a process pause
  * are skipped, so that the node first handles queued messages, which may show that the leader is
  * alive.
  */
-export class Ticking {
+export class Ticker {
   readonly #environment: Environment
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #options: Pick<NodeOptions, 'tickMs' | 'requestTimeoutTicks'>
   #now = 0
   #isDue = false
@@ -17,11 +17,11 @@ export class Ticking {
 
   constructor(
     environment: Environment,
-    turns: Turns,
+    scheduler: Scheduler,
     options: Pick<NodeOptions, 'tickMs' | 'requestTimeoutTicks'>,
   ) {
     this.#environment = environment
-    this.#turns = turns
+    this.#scheduler = scheduler
     this.#options = options
   }
 
@@ -40,7 +40,7 @@ export class Ticking {
     this.stop()
     this.#stop = this.#environment.every(this.#options.tickMs, () => {
       this.#isDue = true
-      this.#turns.request()
+      this.#scheduler.request()
     })
   }
 

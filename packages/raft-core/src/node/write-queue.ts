@@ -5,7 +5,7 @@ import type { Position } from '../types.ts'
  * The queue of writes to the log, executed one at a time and in order. During a write the protocol
  * collects the next batch, so that under load one write serves many proposals (group commit).
  */
-export class Writes {
+export class WriteQueue {
   readonly #storage: Storage
   readonly #spawn: (work: Promise<unknown>) => void
   readonly #waiting: (() => Promise<void>)[] = []

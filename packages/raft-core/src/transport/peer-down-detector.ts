@@ -8,8 +8,8 @@ const HANG_UPS = 3
  * Matches errors that mean nothing is listening. Some libraries expose the code only in the
  * message.
  */
-const NOBODY_LISTENS = /\bconnect (ECONNREFUSED|ENOENT)\b/
-const SILENCE = /\bconnect ETIMEDOUT\b/
+const CONNECT_REFUSED = /\bconnect (ECONNREFUSED|ENOENT)\b/
+const CONNECT_TIMEOUT = /\bconnect ETIMEDOUT\b/
 
 /**
  * How a connection attempt failed. A proxy whose backend is down accepts the connection, then hangs
@@ -21,7 +21,7 @@ export type Failure = 'refused' | 'hung up' | 'other'
  * Infers from failed connection attempts whether a peer's process exited. Each round tries every
  * address once.
  */
-export class Absence {
+export class PeerDownDetector {
   readonly #round = new Set<Failure>()
   /** Consecutive rounds with no sign that the peer is running. */
   #rounds = 0
@@ -55,6 +55,7 @@ export class Absence {
 export function isRefusal(reason: unknown): boolean {
   const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)
   return (
-    failures.some((why) => NOBODY_LISTENS.test(why)) && !failures.some((why) => SILENCE.test(why))
+    failures.some((why) => CONNECT_REFUSED.test(why)) &&
+    !failures.some((why) => CONNECT_TIMEOUT.test(why))
   )
 }

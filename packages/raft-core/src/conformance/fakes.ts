@@ -9,7 +9,7 @@ import { check, collect, joined } from './check.ts'
 import { StorageModel } from './storage-model.ts'
 
 /** A fake storage that keeps its data after disposal and can be reloaded. Ignores `maxBytes`. */
-export function standInStorage(): Storage {
+export function fakeStorage(): Storage {
   const model = new StorageModel()
   return {
     load: async () => ({ ...model.stored(), owner: model.owner }),
@@ -37,7 +37,7 @@ export function standInStorage(): Storage {
 export type Sender = Pick<Transport, 'setPeers' | 'send' | 'sendSnapshot'>
 
 /** Calls the handlers of the running nodes directly. */
-export function standInSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sender {
+export function fakeSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sender {
   return {
     setPeers() {},
     send: (message) => queueMicrotask(() => running.get(message.to)?.onMessage(message)),
@@ -50,7 +50,7 @@ export function standInSender(running: ReadonlyMap<NodeId, TransportHandlers>): 
 }
 
 /** A fake state machine that concatenates all commands and returns the result. */
-export function standInMachine(): StateMachine {
+export function fakeMachine(): StateMachine {
   let state: Uint8Array = new Uint8Array()
   return {
     durableIndex: 0,

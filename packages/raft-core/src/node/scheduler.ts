@@ -12,20 +12,20 @@ interface Job {
  * Schedules run loop iterations and queues jobs for them. Code outside the loop accesses the
  * protocol by enqueuing jobs, which run in order in the next iteration.
  */
-export class Turns {
+export class Scheduler {
   readonly #environment: Environment
-  readonly #turn: () => void
+  readonly #iterate: () => void
   #jobs: Job[] = []
   #attempts: Job[] = []
   #isRequested = false
   #isImmediate = false
   #stopped: RaftError | null = null
 
-  constructor(environment: Environment, turn: () => void) {
+  constructor(environment: Environment, iterate: () => void) {
     this.#environment = environment
     // An iteration serves many callers, so it must not inherit the async context of any one of
     // them.
-    this.#turn = bindContext(turn)
+    this.#iterate = bindContext(iterate)
   }
 
   /** True once the node has stopped. */
@@ -39,7 +39,7 @@ export class Turns {
     this.#isRequested = true
     this.#environment.schedule(() => {
       this.#isRequested = false
-      if (this.#stopped === null) this.#turn()
+      if (this.#stopped === null) this.#iterate()
     })
   }
 
@@ -63,12 +63,12 @@ export class Turns {
     if (this.#stopped !== null) return
     this.#jobs.push({ run: job })
     this.#isImmediate = true
-    this.#turn()
+    this.#iterate()
     this.#isImmediate = false
   }
 
   /** Runs `job` in the next iteration and resolves with its result. */
-  enter<Value>(job: () => Value): Promise<Value> {
+  submit<Value>(job: () => Value): Promise<Value> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped)
     return new Promise((resolve, reject) => {
       const run = (): void => {
@@ -86,7 +86,7 @@ export class Turns {
   }
 
   /** Polls `attempt` at the end of every iteration, until it returns a non-null value or throws. */
-  eventually<Value>(attempt: () => Value | null, signal?: AbortSignal): Promise<Value> {
+  waitFor<Value>(attempt: () => Value | null, signal?: AbortSignal): Promise<Value> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped)
     return new Promise((resolve, reject) => {
       const end = (): void => {

@@ -11,7 +11,7 @@
  */
 import type { BatchCopy, Propose, Receipt } from '../messages.ts'
 import type { LogIndex } from '../types.ts'
-import type { ReceiptBook } from './receipts.ts'
+import type { ReceiptTracker } from './receipts.ts'
 
 /** The follower's latest attempt to send a batch. */
 export interface SentCopy extends BatchCopy {
@@ -60,32 +60,32 @@ export class LossDetector {
   }
 }
 
-export function isRepeat(copy: BatchCopy | null | undefined): boolean {
+export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
   return (copy?.number ?? 1) > 1
 }
 
 /** Deduplicates the forwarded batches that this node appends as leader. */
 export class AppendedBatches {
-  readonly #receipts: ReceiptBook
+  readonly #receipts: ReceiptTracker
   /**
    * Log index of the latest retransmitted batch. A first attempt can only be a duplicate if a
    * retransmission overtook it.
    */
-  #lastRepeatIndex: LogIndex = 0
+  #lastRetransmissionIndex: LogIndex = 0
 
-  constructor(receipts: ReceiptBook) {
+  constructor(receipts: ReceiptTracker) {
     this.#receipts = receipts
   }
 
   record({ from: node, id, copy }: Propose, { accepted, first }: Placement): void {
     this.#receipts.record({ node, id, accepted, first })
-    if (isRepeat(copy)) this.#lastRepeatIndex = first.index
+    if (isRetransmission(copy)) this.#lastRetransmissionIndex = first.index
   }
 
   /** Returns the receipt if this batch was already appended, or null if it was not. */
   find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
     if (copy === undefined) return null
-    if (!isRepeat(copy) && this.#lastRepeatIndex <= copy.after) return null
+    if (!isRetransmission(copy) && this.#lastRetransmissionIndex <= copy.after) return null
     return this.#receipts.find({ node, id }, copy.after)
   }
 }
