@@ -77,9 +77,9 @@ export class Connection {
    * Registers a listener for the close reason. It is called immediately if the connection is
    * already closed.
    */
-  onClosed(react: (why: Error) => void): void {
-    if (this.#closed === null) this.#onClosed.push(react)
-    else react(this.#closed)
+  onClosed(listener: (why: Error) => void): void {
+    if (this.#closed === null) this.#onClosed.push(listener)
+    else listener(this.#closed)
   }
 
   /**
@@ -142,7 +142,7 @@ export class Connection {
     clearInterval(this.#keepaliveTimer)
     clearTimeout(this.#deadline)
     this.#drained()
-    for (const react of this.#onClosed.splice(0)) react(why)
+    for (const listener of this.#onClosed.splice(0)) listener(why)
   }
 
   #drained(): void {

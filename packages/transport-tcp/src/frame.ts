@@ -19,7 +19,7 @@ export class ProtocolError extends Error {
  * Writes the header into the reserved first {@link FRAME_HEADER_BYTES} bytes of `frame`. `rest` is
  * additional payload, which the caller sends separately to avoid copying it.
  */
-export function seal(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8Array {
+export function encodeFrame(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8Array {
   let length = frame.byteLength - FRAME_HEADER_BYTES
   let checksum = crc32(frame.subarray(FRAME_HEADER_BYTES))
   for (const part of rest) {
@@ -33,10 +33,10 @@ export function seal(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8
 }
 
 /** Builds the header and type byte for a frame whose remaining payload is `rest`. */
-export function sealHead(kind: number, rest: Uint8Array): Uint8Array {
+export function encodeFrameHead(kind: number, rest: Uint8Array): Uint8Array {
   const head = new Uint8Array(FRAME_HEADER_BYTES + 1)
   head[FRAME_HEADER_BYTES] = kind
-  return seal(head, [rest])
+  return encodeFrame(head, [rest])
 }
 
 /**
@@ -85,7 +85,7 @@ export class FrameParser {
     const at = MAGIC.byteLength - this.#magicLeft
     const length = Math.min(this.#magicLeft, chunk.byteLength)
     for (let i = 0; i < length; i++)
-      if (chunk[i] !== MAGIC[at + i]) throw new ProtocolError(protocolIn(chunk))
+      if (chunk[i] !== MAGIC[at + i]) throw new ProtocolError(describeProtocol(chunk))
     this.#magicLeft -= length
     return chunk.subarray(length)
   }
@@ -167,7 +167,7 @@ const TLS_HANDSHAKE = 0x16
 const TLS_MAJOR_VERSION = 3
 
 /** Describes the protocol of a client that connected to the wrong port. */
-function protocolIn(chunk: Uint8Array): string {
+function describeProtocol(chunk: Uint8Array): string {
   const words = new TextDecoder('latin1').decode(chunk.subarray(0, 16))
   if (/^(?:GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|CONNECT) /.test(words))
     return 'the client uses HTTP, not the peer protocol'

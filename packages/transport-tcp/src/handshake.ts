@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '@coracle/raft-core'
 import { Reader, Writer } from '@coracle/raft-core/codec'
-import { FRAME_HEADER_BYTES, ProtocolError, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**
  * The protocol versions that this node supports; both ends use the highest common one. New message
@@ -59,7 +59,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   writer.shortString(hello.from)
   writer.shortString(hello.to)
   if (hello.incarnation !== undefined) writer.shortString(hello.incarnation)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 /**
@@ -86,7 +86,7 @@ export function encodeWelcome(welcome: Welcome): Uint8Array {
   writer.shortString(welcome.id)
   writer.string(welcome.refused ?? '')
   if (welcome.offersBulk === true) writer.boolean(true)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 export function decodeWelcome(payload: Uint8Array): Welcome {

@@ -11,7 +11,7 @@ import { encodeMessageParts } from '@coracle/raft-core/codec'
 import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import type { Resolved } from './options.ts'
 
 interface Connections {
@@ -57,7 +57,7 @@ export class Link {
       const length = countBytes(frame) - FRAME_HEADER_BYTES
       const { maxMessageBytes } = this.#options
       const [head, ...rest] = frame
-      if (length <= maxMessageBytes) return [seal(head as Uint8Array, rest), ...rest]
+      if (length <= maxMessageBytes) return [encodeFrame(head as Uint8Array, rest), ...rest]
       this.reconnector.refused(
         `a message of ${length} bytes exceeds the limit of ${maxMessageBytes}`,
       )

@@ -26,7 +26,7 @@ import {
 import type { Resolved, TlsMaterial } from './options.ts'
 
 /** Grace period for a rejected peer to read the error before the connection is closed. */
-const REFUSAL_MS = 1_000
+const REJECTION_GRACE_MS = 1_000
 
 export type OnCall = (hello: Hello, connection: Connection) => void
 
@@ -217,7 +217,7 @@ export class Listener {
    */
   #closeAfterReply(connection: Connection, why: string): void {
     connection.onPayload(() => {})
-    const timer = setTimeout(() => connection.destroy(new Error(why)), REFUSAL_MS)
+    const timer = setTimeout(() => connection.destroy(new Error(why)), REJECTION_GRACE_MS)
     connection.onClosed(() => clearTimeout(timer))
   }
 

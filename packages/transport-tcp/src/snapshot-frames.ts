@@ -7,7 +7,7 @@
  */
 import type { HeldSnapshot } from '@coracle/raft-core'
 import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/codec'
-import { FRAME_HEADER_BYTES, ProtocolError, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /** Sender frame types, stored in the first payload byte. */
 export const CHUNK = 1
@@ -58,22 +58,22 @@ function encodeNumber(kind: number, value: number): Uint8Array {
   const writer = framed()
   writer.u8(kind)
   writer.u64(value)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 export function encodeHeld(held: HeldSnapshot): Uint8Array {
   const writer = framed()
   writer.u8(HELD)
   writeHeldSnapshot(writer, held)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 /** Encodes the transfer result: null for success, or an error message. */
-export function encodeAnswer(answer: string | null): Uint8Array {
+export function encodeResult(answer: string | null): Uint8Array {
   const writer = framed()
   writer.u8(answer === null ? KEPT : REFUSED)
   writer.bytes(new TextEncoder().encode((answer ?? '').slice(0, MAX_REASON_LENGTH)))
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 /** Decodes a receiver frame. Throws a CodecError or ProtocolError on invalid input. */

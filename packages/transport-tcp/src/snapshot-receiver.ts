@@ -3,7 +3,7 @@ import type { InstallSnapshot, NodeId, OpenSnapshot, TransportHandlers } from '@
 import { decodeMessage } from '@coracle/raft-core/codec'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
-import { decodeSnapshotFrame, encodeAnswer, encodeHeld } from './snapshot-frames.ts'
+import { decodeSnapshotFrame, encodeResult, encodeHeld } from './snapshot-frames.ts'
 
 /** How long to wait for the sender to disconnect after the result is sent. */
 const CLOSE_TIMEOUT_MS = 5_000
@@ -36,7 +36,7 @@ function serve(
   chunks: ChunkQueue,
 ): void {
   const answer = (refusal: string | null): void => {
-    connection.write(encodeAnswer(refusal))
+    connection.write(encodeResult(refusal))
     chunks.discard()
     // Closing a socket with unread data could discard the reply, so the sender closes it first.
     const timer = setTimeout(

@@ -13,7 +13,7 @@ import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { dial } from './dial.ts'
 import type { Resolved } from './options.ts'
-import { FRAME_HEADER_BYTES, ProtocolError, seal, sealHead } from './frame.ts'
+import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame, encodeFrameHead } from './frame.ts'
 import {
   CHUNK,
   decodeReceiverFrame,
@@ -59,7 +59,7 @@ async function sendOn(
   open: OpenSnapshot,
 ): Promise<void> {
   const peer = watchReplies(connection)
-  connection.write(seal(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })))
+  connection.write(encodeFrame(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })))
   try {
     // The peer may respond early if it rejects the snapshot or does not need it.
     await Promise.race([peer.answer, peer.held.then((held) => stream(connection, open, held))])
@@ -97,7 +97,7 @@ async function stream(
 async function writeChunk(connection: Connection, chunk: Uint8Array): Promise<void> {
   for (let at = 0; at < chunk.byteLength; at += MAX_CHUNK_BYTES) {
     const part = chunk.subarray(at, at + MAX_CHUNK_BYTES)
-    connection.write(sealHead(CHUNK, part), part)
+    connection.write(encodeFrameHead(CHUNK, part), part)
     await connection.drained()
   }
 }

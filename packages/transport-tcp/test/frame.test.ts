@@ -5,8 +5,8 @@ import {
   FrameParser,
   MAGIC,
   ProtocolError,
-  seal,
-  sealHead,
+  encodeFrame,
+  encodeFrameHead,
 } from '../src/frame.ts'
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 3_000 }), { maxLength: 12 })
@@ -14,7 +14,7 @@ const payloads = fc.array(fc.uint8Array({ maxLength: 3_000 }), { maxLength: 12 }
 function framed(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(payload, FRAME_HEADER_BYTES)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 function streamOf(payloadsToSend: readonly Uint8Array[]): Uint8Array {
@@ -117,7 +117,7 @@ test('encoding a frame in two parts produces the same bytes as encoding it in on
   fc.assert(
     fc.property(fc.nat(255), fc.uint8Array(), (kind, rest) => {
       const whole = framed(new Uint8Array([kind, ...rest]))
-      expect(new Uint8Array([...sealHead(kind, rest), ...rest])).toEqual(whole)
+      expect(new Uint8Array([...encodeFrameHead(kind, rest), ...rest])).toEqual(whole)
     }),
   )
 })

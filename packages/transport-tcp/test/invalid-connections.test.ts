@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { KEEPALIVE, MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
-import { call, framed, hello, refusals, startNode, stillServes } from './nodes.ts'
+import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 
@@ -55,14 +55,14 @@ describe('inbound connection validation', () => {
     socket.end()
     socket.resume()
     await closed
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50 })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('HTTP/1 connections are passed to onHttp with no data consumed', async () => {
@@ -81,14 +81,14 @@ describe('inbound connection validation', () => {
     socket.end()
     socket.resume()
     await closed
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('enforces the handshake timeout when onHttp is set', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('enforces maxConnections', async () => {
@@ -107,7 +107,7 @@ describe('inbound connection validation', () => {
     const half = [call(node.port), call(node.port)]
     for (const { socket } of half) socket.write(text('POST /forward HTTP/1.1\r\nContent-Le'))
     await until(() => taken.length === 2)
-    await stillServes(node)
+    await expectReachable(node)
     await silent[0]?.closed
     expect(refusals(node)).toEqual([expect.stringContaining('not completed its handshake')])
     expect(half.some(({ socket }) => socket.destroyed)).toBe(false)
@@ -186,7 +186,7 @@ describe('malformed input', () => {
     })
     await Promise.all(callers)
     expect(refusals(node)).toHaveLength(150)
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test.each(['messages', 'snapshot'] as const)(
@@ -202,7 +202,7 @@ describe('malformed input', () => {
         return caller.closed
       })
       await Promise.all(callers)
-      await stillServes(node)
+      await expectReachable(node)
     },
   )
 
@@ -217,7 +217,7 @@ describe('malformed input', () => {
       return caller.closed
     })
     await Promise.all(callers)
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('traces an invalid peer message and closes the connection', async () => {

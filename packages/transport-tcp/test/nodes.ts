@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freeAddresses, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
-import { FRAME_HEADER_BYTES, MAGIC, seal } from '../src/frame.ts'
+import { FRAME_HEADER_BYTES, MAGIC, encodeFrame } from '../src/frame.ts'
 import { encodeHello, type Purpose } from '../src/handshake.ts'
 import {
   type TcpEvent,
@@ -99,11 +99,11 @@ export function hello(over: Partial<Parameters<typeof encodeHello>[0]> = {}): Ui
 export function framed(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(payload, FRAME_HEADER_BYTES)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 /** Asserts that a peer can still reach the node. */
-export async function stillServes(node: TestNode): Promise<void> {
+export async function expectReachable(node: TestNode): Promise<void> {
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])
   const before = node.received.length
