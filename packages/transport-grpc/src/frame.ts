@@ -11,7 +11,7 @@ const PAYLOAD_TAG = 0x0a
 const MAX_LENGTH_BYTES = 5
 
 /** Writes the header into the reserved first {@link FRAME_HEADER_BYTES} bytes of `frame`. */
-export function seal(frame: Uint8Array): Uint8Array {
+export function encodeFrame(frame: Uint8Array): Uint8Array {
   let length = frame.byteLength - FRAME_HEADER_BYTES
   frame[0] = PAYLOAD_TAG
   for (let at = 1; at < MAX_LENGTH_BYTES; at++) {
@@ -23,7 +23,7 @@ export function seal(frame: Uint8Array): Uint8Array {
 }
 
 /** Returns a view of the payload. Throws a CodecError unless the input is exactly one frame. */
-export function unseal(frame: Uint8Array): Uint8Array {
+export function decodeFrame(frame: Uint8Array): Uint8Array {
   if (frame[0] !== PAYLOAD_TAG) throw new CodecError('a frame has no payload')
   let length = 0
   let at = 1

@@ -76,7 +76,7 @@ export function readHello(metadata: Metadata, cluster: string, id: NodeId): Node
   const theirs = text(metadata, KEYS.cluster)
   if (version === null || from === null || to === null || theirs === null)
     return new Error('the peer did not identify itself')
-  const range = rangeIn(version)
+  const range = parseVersionRange(version)
   if (range === null || range[0] > MAX_VERSION || range[1] < MIN_VERSION)
     return new Error(
       `no common protocol version: the peer supports ${version}, this node ${VERSIONS}`,
@@ -119,7 +119,7 @@ export function replyRejection(metadata: Metadata, cluster: string, peer: NodeId
 
 /** Returns the highest protocol version that both nodes support. Requires a valid handshake. */
 export function agreedVersion(hello: Metadata): number {
-  const range = rangeIn(text(hello, KEYS.version) ?? '')
+  const range = parseVersionRange(text(hello, KEYS.version) ?? '')
   return range === null ? MIN_VERSION : Math.min(range[1], MAX_VERSION)
 }
 
@@ -127,7 +127,7 @@ export function agreedVersion(hello: Metadata): number {
  * Parses a version range such as `1-2`, or a single version such as `1`. Returns null if it is
  * malformed.
  */
-function rangeIn(words: string): readonly [least: number, most: number] | null {
+function parseVersionRange(words: string): readonly [least: number, most: number] | null {
   const [, least, most = least] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(words) ?? []
   return least === undefined ? null : [Number(least), Number(most)]
 }

@@ -3,7 +3,7 @@ import type { Message, NodeId, TransportHandlers } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import type { WireInbound } from '@coracle/raft-core/transport'
 import { status } from '@grpc/grpc-js'
-import { unseal } from './frame.ts'
+import { decodeFrame } from './frame.ts'
 import { readBulkKeepaliveMs, readIncarnation } from './handshake.ts'
 import { Listener, type MessagesCall, type SnapshotCall } from './listener.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
@@ -130,7 +130,7 @@ function toKey(purpose: 'control' | 'bulk', peer: NodeId): string {
 
 function decode(frame: Bytes, ends: { from: NodeId; to: NodeId }): Message | null | CodecError {
   try {
-    const message = decodeMessage(unseal(frame), ends)
+    const message = decodeMessage(decodeFrame(frame), ends)
     if (message?.type !== 'install-snapshot') return message
     return new CodecError('install-snapshot is not allowed on a stream for messages')
   } catch (error) {

@@ -10,7 +10,7 @@ import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { isHangUp } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import { offersBulk } from './handshake.ts'
 import { MessageStream } from './message-stream.ts'
 import type { Resolved } from './options.ts'
@@ -53,7 +53,7 @@ export class Link {
     try {
       const frame = encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })
       const { maxMessageBytes } = this.#options
-      if (frame.byteLength <= maxMessageBytes) return seal(frame)
+      if (frame.byteLength <= maxMessageBytes) return encodeFrame(frame)
       this.reconnector.refused(
         `a message of ${frame.byteLength} bytes exceeds the limit of ${maxMessageBytes}`,
       )

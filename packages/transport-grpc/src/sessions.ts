@@ -21,7 +21,7 @@ export function createInjector(server: Server, keepaliveMs: number): ConnectionI
   if (created === undefined)
     throw new Error('unsupported version of @grpc/grpc-js: install version 1.14')
   created.on('session', (session) => {
-    closeWhenSilent(session, keepaliveMs)
+    closeWhenUnresponsive(session, keepaliveMs)
     // Enlarge the window only for bulk calls. On other connections, a small window keeps pings from
     // queuing behind too much data.
     session.on('stream', (_stream, headers) => {
@@ -41,7 +41,7 @@ function widenWindow(session: ServerHttp2Session): void {
  * Closes the session if the client stops sending data. Idle clients are pinged to prompt a
  * response.
  */
-function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number): void {
+function closeWhenUnresponsive(session: ServerHttp2Session, keepaliveMs: number): void {
   let isPinging = false
   const poll = (): number => {
     if (session.destroyed) return 0

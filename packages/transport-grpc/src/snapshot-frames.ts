@@ -7,7 +7,7 @@ import {
   writeHeldSnapshot,
   Writer,
 } from '@coracle/raft-core/codec'
-import { FRAME_HEADER_BYTES, seal, unseal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame, decodeFrame } from './frame.ts'
 
 /** Sender frame types, stored in the first payload byte. */
 const CHUNK = 1
@@ -29,7 +29,7 @@ export function encodeChunk(bytes: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + 1 + bytes.byteLength)
   frame[FRAME_HEADER_BYTES] = CHUNK
   frame.set(bytes, FRAME_HEADER_BYTES + 1)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 export function encodeStart(offset: number): Uint8Array {
@@ -45,7 +45,7 @@ function encodeNumber(kind: number, value: number): Uint8Array {
   writer.raw(new Uint8Array(FRAME_HEADER_BYTES))
   writer.u8(kind)
   writer.u64(value)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 export function encodeHeld(held: HeldSnapshot): Uint8Array {
@@ -53,12 +53,12 @@ export function encodeHeld(held: HeldSnapshot): Uint8Array {
   writer.raw(new Uint8Array(FRAME_HEADER_BYTES))
   writer.u8(HELD)
   writeHeldSnapshot(writer, held)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 /** Decodes the receiver's resume state. Throws a CodecError on invalid input. */
 export function decodeHeld(frame: Uint8Array): HeldSnapshot {
-  const reader = new Reader(unseal(frame))
+  const reader = new Reader(decodeFrame(frame))
   if (reader.u8() !== HELD)
     throw new CodecError('unknown frame type from the receiver of a snapshot')
   const held = readHeldSnapshot(reader)
@@ -68,7 +68,7 @@ export function decodeHeld(frame: Uint8Array): HeldSnapshot {
 
 /** Decodes a sender frame. Throws a CodecError on invalid input. */
 export function decodeSnapshotFrame(frame: Uint8Array): SnapshotFrame {
-  const payload = unseal(frame)
+  const payload = decodeFrame(frame)
   if (payload[0] === CHUNK) return { kind: 'chunk', bytes: payload.subarray(1) }
   const reader = new Reader(payload)
   const kind = reader.u8()

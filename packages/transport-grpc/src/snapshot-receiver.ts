@@ -1,7 +1,7 @@
 /** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
 import type { NodeId, OpenSnapshot, TransportHandlers } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
-import { unseal } from './frame.ts'
+import { decodeFrame } from './frame.ts'
 import type { SnapshotCall } from './listener.ts'
 import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'
 
@@ -17,7 +17,7 @@ export async function receiveSnapshot(
   const frames = iterable[Symbol.asyncIterator]()
   const opening = await frames.next()
   if (opening.done === true) throw new CodecError('a snapshot transfer without any message')
-  const message = decodeMessage(unseal(opening.value), ends)
+  const message = decodeMessage(decodeFrame(opening.value), ends)
   if (message?.type !== 'install-snapshot')
     throw new CodecError('a snapshot transfer must start with install-snapshot')
   let isOpen = false

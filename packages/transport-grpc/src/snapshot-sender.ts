@@ -12,7 +12,7 @@ import { CodecError, encodeMessage } from '@coracle/raft-core/codec'
 import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import { type Client, type ClientDuplexStream, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import { helloMetadata, replyRejection } from './handshake.ts'
 import { expectKeepalives, isKeepalive } from './keepalive.ts'
 import type { Resolved } from './options.ts'
@@ -52,8 +52,8 @@ async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): 
   signal.addEventListener('abort', onAbort)
   try {
     // The peer may respond early if it rejects the snapshot or does not need it.
-    await Promise.race([call.answered, stream(call, message, open)])
-    await call.answered
+    await Promise.race([call.result, stream(call, message, open)])
+    await call.result
   } finally {
     signal.removeEventListener('abort', onAbort)
     call.close()
@@ -61,7 +61,7 @@ async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): 
 }
 
 async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
-  const opening = seal(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
+  const opening = encodeFrame(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
   await call.identified
   await call.write(opening)
   const { offset, chunks } = await open(await call.held)
@@ -87,7 +87,7 @@ async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot):
 /** A promise-based wrapper around a grpc-js call. */
 class Call {
   /** Resolves when the peer reports success. Rejects if it reports an error or the call fails. */
-  readonly answered: Promise<void>
+  readonly result: Promise<void>
   /** Resolves after the handshake. */
   readonly identified: Promise<void>
   /** Resolves with the peer's resume state: how much of the snapshot it already has. */
@@ -104,7 +104,7 @@ class Call {
     options: Resolved,
     { message: { to }, hasBulk = false }: SnapshotTransfer,
   ) {
-    this.answered = new Promise((resolve, reject) => {
+    this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
     })
@@ -131,7 +131,7 @@ class Call {
     })
     this.identified = new Promise((resolve) => {
       const deadline = setTimeout(() => this.#fail(to, 'handshake timeout'), handshakeTimeoutMs)
-      this.answered.catch(() => {}).finally(() => clearTimeout(deadline))
+      this.result.catch(() => {}).finally(() => clearTimeout(deadline))
       this.#call.on('metadata', (answer) => {
         const objection = replyRejection(answer, cluster, to)
         if (objection !== null) return this.#fail(to, objection)
@@ -162,15 +162,15 @@ class Call {
   }
 
   /** Calls `listener` once when the call closes, or immediately if it is already closed. */
-  onClosed(react: () => void): void {
-    if (this.closed) react()
-    else this.#onClosed.push(react)
+  onClosed(listener: () => void): void {
+    if (this.closed) listener()
+    else this.#onClosed.push(listener)
   }
 
   close(): void {
     this.closed = true
     this.#call.cancel()
-    for (const react of this.#onClosed.splice(0)) react()
+    for (const listener of this.#onClosed.splice(0)) listener()
   }
 
   #receiveHeld(peer: string, frame: Bytes, resolve: (held: HeldSnapshot) => void): void {

@@ -5,10 +5,10 @@ import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { connect } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { FRAME_HEADER_BYTES, seal } from '../src/frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
 import { type Bytes, SERVICE } from '../src/service.ts'
-import { call, framed, hello, refusals, startNode, stillServes } from './nodes.ts'
+import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
 
 const PURPOSES = ['messages', 'snapshot'] as const
 
@@ -37,7 +37,7 @@ describe.each(PURPOSES)('invalid %s calls', (purpose) => {
     expect(code).toBe(status.FAILED_PRECONDITION)
     expect(details).toContain(why)
     expect(refusals(node)).toEqual([details])
-    await stillServes(node)
+    await expectReachable(node)
   })
 })
 
@@ -86,14 +86,14 @@ describe('sharing a port between gRPC and HTTP', () => {
     expect(await answer.text()).toBe('you want /members')
     const { code } = await call(node, 'messages', new Metadata())
     expect(code).toBe(status.FAILED_PRECONDITION)
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     const socket = connect(node.port, '127.0.0.1')
     await new Promise((resolve) => socket.once('close', resolve))
-    await stillServes(node)
+    await expectReachable(node)
   })
 })
 
@@ -107,7 +107,7 @@ test('evicts idle and half-open connections to admit a peer at the connection li
   )
   for (const socket of sockets.slice(2)) socket.write('POST /forward HTTP/1.1\r\nContent-Le')
   await until(() => taken === 2)
-  await stillServes(node)
+  await expectReachable(node)
   await turnedOut
   expect(refusals(node)).toEqual([expect.stringContaining('not completed its handshake')])
 })
@@ -141,7 +141,7 @@ describe('malformed input', () => {
         await closed
       }),
     )
-    await stillServes(node)
+    await expectReachable(node)
   })
 
   test.each(PURPOSES)(
@@ -159,7 +159,7 @@ describe('malformed input', () => {
       const expected = purpose === 'messages' ? status.INVALID_ARGUMENT : status.ABORTED
       expect(new Set(ended.map(({ code }) => code))).toEqual(new Set([expected]))
       expect(refusals(node)).toHaveLength(80)
-      await stillServes(node)
+      await expectReachable(node)
     },
   )
 
@@ -171,7 +171,7 @@ describe('malformed input', () => {
       membershipIndex: 1,
     }
     const message = { type: 'install-snapshot', from: 'x', to: 'b', term: 1, meta } as const
-    const opening = seal(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
+    const opening = encodeFrame(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
     const start = framed(new Uint8Array([3, 0, 0, 0, 0, 0, 0, 0, 0]))
     const chunk = framed(new Uint8Array([1, 7, 7]))
     const end = framed(new Uint8Array([2, 9, 0, 0, 0, 0, 0, 0, 0]))

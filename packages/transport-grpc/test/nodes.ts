@@ -12,7 +12,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { FRAME_HEADER_BYTES, seal } from '../src/frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { type Hello, helloMetadata } from '../src/handshake.ts'
 import {
   type GrpcEvent,
@@ -88,7 +88,7 @@ export function hello(over: Partial<Hello> = {}): Metadata {
 export function framed(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(payload, FRAME_HEADER_BYTES)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 /** Makes a raw gRPC call to a node, and returns the final status. */
@@ -141,7 +141,7 @@ function openSnapshot(client: Client, metadata: Metadata): ClientWritableStream<
 }
 
 /** Asserts that a peer can still reach the node. */
-export async function stillServes(node: TestNode): Promise<void> {
+export async function expectReachable(node: TestNode): Promise<void> {
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])
   const before = node.received.length
