@@ -14,13 +14,13 @@ export function explain<State, Input, Output>(
   const width = Math.max(...operations.map((operation) => spanOf(operation).length))
   const lines = operations.map((operation) => {
     const who = operation.client === undefined ? '' : `  (client ${operation.client})`
-    return `  ${spanOf(operation).padEnd(width)}  ${tell(model, operation)}${who}`
+    return `  ${spanOf(operation).padEnd(width)}  ${formatOperation(model, operation)}${who}`
   })
   const headline = `no order of these operations${whose} explains their results:`
   return [headline, ...past, ...lines].join('\n')
 }
 
-function tell<State, Input, Output>(
+function formatOperation<State, Input, Output>(
   model: Model<State, Input, Output>,
   { input, output }: Operation<Input, Output>,
 ): string {

@@ -211,12 +211,12 @@ class Cache {
   #flip(operation: number): void {
     const word = operation >>> 5
     this.#done[word] = (this.#done[word] as number) ^ (1 << (operation & 31))
-    this.#hash ^= scramble(operation + 1)
+    this.#hash ^= hashInteger(operation + 1)
   }
 }
 
 /** Hashes an integer to 32 bits using the MurmurHash3 finalizer. */
-function scramble(number: number): number {
+function hashInteger(number: number): number {
   let hash = Math.imul(number ^ (number >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return hash ^ (hash >>> 16)
