@@ -6,15 +6,17 @@ export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
   /**
-   * Wall-clock time in milliseconds since the Unix epoch. Nodes do not use it; a backup restore
-   * uses it to advance past the lost history.
+   * Wall-clock time in milliseconds since the Unix epoch. Raft does not use it, but higher layers
+   * do, for example to advance counters past lost history after a restore.
    */
   timeOfDay?(): number
   /** Returns a uniformly distributed number in [0, 1). */
   random(): number
-  /** Runs `turn` once, in a later task of the event loop, after all pending input was delivered. */
+  /** Runs the callback once in a later macrotask, after pending input has been delivered. */
   schedule(turn: () => void): void
-  /** Runs `beat` about every `intervalMs`, until the returned function is called. */
+  /**
+   * Runs the callback approximately every `intervalMs`. Returns a function that cancels the timer.
+   */
   every(intervalMs: number, beat: () => void): () => void
 }
 

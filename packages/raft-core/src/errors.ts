@@ -2,23 +2,26 @@ import { recognizeCopies } from './copies.ts'
 import type { NodeId } from './types.ts'
 
 /**
- * The error codes answer the caller's question after a failure: did it happen?
+ * Error codes, and whether the failed operation took effect.
  *
- * | code | did it happen? | what now? |
+ * | code | took effect | action |
  * |---|---|---|
  * | `NOT_LEADER` | no | retry at `leader`, if it is known |
  * | `PROPOSAL_DROPPED` | no | retry later |
  * | `PROPOSAL_TOO_LARGE` | no | send a smaller command |
- * | `MEMBERSHIP_CHANGE_PENDING` | no | wait for the change in progress; with a new leader, wait for a `read` |
+ * | `MEMBERSHIP_CHANGE_PENDING` | no | wait for the change in progress; with a new leader, wait for
+ * a `read` |
  * | `MEMBERSHIP_CHANGE_REFUSED` | no | correct the change: the message says what is invalid |
- * | `OUTCOME_UNKNOWN` | perhaps | retry only if the command is idempotent |
+ * | `OUTCOME_UNKNOWN` | unknown | retry only if the command is idempotent |
  * | `UNAVAILABLE` | not applicable | no quorum, or a limit is reached: retry later |
  * | `COMPACTED` | not applicable | the log no longer contains these entries |
  * | `RECOVERY_REFUSED` | no | correct the recovery: the message says what is unsafe |
- * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy, or cannot be copied: see the message |
- * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's durable state machine, or replace the member |
- * | `REMOVED` | perhaps | the node was removed from the cluster; also the `cause` of `STOPPED` |
- * | `STOPPED` | perhaps | the node was disposed, or failed for the reason in `cause` |
+ * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy,
+ * or cannot be copied: see the message |
+ * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's
+ * durable state machine, or replace the member |
+ * | `REMOVED` | unknown | the node was removed from the cluster; also the `cause` of `STOPPED` |
+ * | `STOPPED` | unknown | the node was disposed, or failed for the reason in `cause` |
  */
 export type RaftErrorCode =
   | 'NOT_LEADER'

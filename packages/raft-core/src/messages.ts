@@ -113,7 +113,7 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
   readonly prevLog: Position
   readonly entries: readonly Entry[]
   readonly commitIndex: LogIndex
-  /** The leader's newest heartbeat round: a reply confirms its leadership as of that round. */
+  /** The leader's latest heartbeat round: a reply confirms its leadership as of that round. */
   readonly round: number
 }
 
@@ -161,7 +161,9 @@ export interface InstallSnapshot extends Header<'install-snapshot'>, WithCluster
   readonly incremental?: true
 }
 
-/** Makes the receiver campaign at once: the last step of a leadership transfer (thesis 3.10). */
+/**
+ * Makes the receiver campaign immediately: the last step of a leadership transfer (thesis 3.10).
+ */
 export interface TimeoutNow extends Header<'timeout-now'> {}
 
 /** A follower requests a read index for a linearizable read (thesis 6.4). */

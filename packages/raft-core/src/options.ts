@@ -83,8 +83,8 @@ export interface ProtocolOptions {
    */
   readonly maxWindowBytes: number
   /**
-   * The maximum number of linearizable reads that wait for a round of heartbeats; more are
-   * rejected. Default 65536.
+   * The maximum number of linearizable reads that wait for a heartbeat round; more are rejected.
+   * Default 65536.
    */
   readonly maxPendingReads: number
   /**
@@ -227,7 +227,7 @@ const FIXED_BY_LEASES = ['electionTicks', 'tickMs', 'maxClockDrift'] as const
 export type LiveOptions = Omit<NodeOptions, (typeof FIXED)[number]>
 
 /**
- * Adds the defaults and validates every value. Throws a RangeError that names the invalid option.
+ * Applies defaults and validates every value. Throws a RangeError that names the invalid option.
  */
 export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
   checkObject('options', options)

@@ -67,7 +67,7 @@ export interface HardState {
  */
 export interface Owner {
   readonly node: NodeId
-  /** The cluster id; null until the node knows it. */
+  /** The cluster id, or null if not yet known. */
   readonly cluster: ClusterId | null
 }
 
@@ -109,7 +109,7 @@ export interface Membership {
 /** The maximum number of removed nodes in a membership. */
 export const MAX_REMOVED = 1_024
 
-/** The metadata of a snapshot of the state after `position.index` was applied (§7). */
+/** Metadata for a snapshot that includes all entries up to `position.index` (§7). */
 export interface SnapshotMeta {
   readonly position: Position
   /** The membership as of `position`, never a later one. */

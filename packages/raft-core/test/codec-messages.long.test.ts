@@ -26,7 +26,7 @@ function withOptionalClusterId<Fields extends object>(
     .map(([rest, known]) => (known === null ? rest : { ...rest, clusterId: known }))
 }
 
-/** A run of entries after some position, with terms that never decrease. */
+/** Generates consecutive entries with non-decreasing terms. */
 const appended = fc
   .record({
     term: fc.nat(1000),

@@ -21,7 +21,7 @@ function ledByA(priorities: Priorities, options: ServerOptions = {}): Cluster {
   return cluster
 }
 
-/** The leader of the newest term. */
+/** The leader of the latest term. */
 function leaderOf({ servers }: Cluster): NodeId | undefined {
   const leaders = [...servers.values()].filter(({ raft }) => raft.role === 'leader')
   return leaders.toSorted((a, b) => b.raft.term - a.raft.term)[0]?.id

@@ -232,7 +232,9 @@ export class Writer {
     for (let i = 0; i < value.length; i++) this.#bytes[at + i] = value.charCodeAt(i)
   }
 
-  /** Reserves space. May replace the buffer, so read `#bytes` and `#view` only after it. */
+  /**
+   * Reserves space. This may reallocate the buffer, so access `#bytes` and `#view` only afterwards.
+   */
   #reserve(length: number): number {
     const at = this.#length
     const end = at + length

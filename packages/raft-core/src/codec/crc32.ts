@@ -11,9 +11,9 @@ const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undef
 const MIN_NATIVE_BYTES = 32
 
 /**
- * CRC-32 as in Ethernet, gzip and zlib. Runs in browsers, too.
+ * Computes the CRC-32 used by Ethernet, gzip and zlib. Also works in browsers.
  *
- * To compute the checksum of two parts, continue from the first: `crc32(b, crc32(a))`.
+ * To checksum incrementally, pass the previous result: `crc32(b, crc32(a))`.
  */
 export function crc32(bytes: Uint8Array, continued: number = 0): number {
   checkBytes('bytes', bytes)

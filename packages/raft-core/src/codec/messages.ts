@@ -1,11 +1,10 @@
 /**
- * The wire format of messages: version, type, term, then the fields of that type in the order of
- * their interface. Node ids are omitted: they are exchanged once, in the handshake of a connection.
+ * The message wire format: version, type, term, then the type's fields in declaration order. Node
+ * ids are omitted, because they are exchanged in the connection handshake.
  *
- * Nodes of different versions are compatible, so that a cluster can be upgraded one node at a time
- * (rolling upgrade). A later version may add message types, and fields at the end of a type; a
- * reader drops unknown types and ignores unknown fields. Any other change needs a new protocol
- * version, which the two ends of a connection negotiate in the handshake.
+ * The format supports rolling upgrades. A newer version may add message types and trailing fields;
+ * decoders drop unknown types and ignore unknown fields. Any other change requires a new protocol
+ * version, negotiated in the handshake.
  */
 import type {
   AppendEntries,
@@ -275,7 +274,7 @@ function readTail(reader: Reader, version: number): Tail {
   return { ...cluster, receipts: recognizesCopies ? { ...receipts, recognizesCopies } : receipts }
 }
 
-/** The origin of a message, and whether a later version may have added fields to it. */
+/** A message's sender and receiver, and whether it may have unknown trailing fields. */
 interface Source extends Ends {
   readonly version: number
   readonly isLater: boolean

@@ -1,11 +1,11 @@
 /**
- * The binary format of persistent records. `encode…` and `decode…` handle complete records, which
- * start with a version; `write…` and `read…` handle only the fields, for records and messages that
- * contain them.
+ * The binary format of persistent records. `encode…` and `decode…` handle complete, versioned
+ * records. `write…` and `read…` handle only the fields, for embedding in other records and
+ * messages.
  *
- * Memberships, snapshot metadata and cluster ids are also sent between nodes, so an older node may
- * receive them from a newer one: a later version only adds fields at the end, and a reader ignores
- * unknown fields. All other records stay on one disk, and a reader rejects any other version.
+ * Memberships, snapshot metadata and cluster ids are also sent between nodes, so they must be
+ * forward compatible: newer versions may only append fields, which older decoders ignore. All other
+ * records are local, and decoders reject unknown versions.
  */
 import type {
   ClusterId,
@@ -245,7 +245,7 @@ function readIds(reader: Reader): readonly NodeId[] {
   return ids
 }
 
-/** The reason why a {@link Membership} is invalid, or null. */
+/** Returns the reason that a {@link Membership} is invalid, or null if it is valid. */
 function validateMembership({
   voters,
   outgoing,

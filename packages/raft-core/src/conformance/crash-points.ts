@@ -7,9 +7,9 @@ type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 const MICROTASKS = 40
 
 /**
- * Yields later and later crash points, until a write completes before its crash point. Delays are
- * counted in microtasks and then in event-loop iterations, and grow geometrically, so that a few
- * points span a write of any duration.
+ * Yields progressively later crash points, until a write completes before the crash. Delays are
+ * counted in microtasks and then event-loop iterations. They grow exponentially, so a few points
+ * cover a write of any duration.
  */
 export function* crashPoints(): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()

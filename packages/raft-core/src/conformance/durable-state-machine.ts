@@ -14,8 +14,8 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
   DurableStateMachine<Result> & Partial<AsyncDisposable>
 > {
   /**
-   * Simulates a power loss: all data that is not durable at the time of the call is lost. The open
-   * state machine is neither called again nor disposed; pending calls may settle or not.
+   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
+   * disposes the open state machine again. Pending calls need not settle.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
@@ -28,8 +28,8 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 }
 
 /**
- * Registers one test per sentence of the contract of {@link DurableStateMachine}, most of them with
- * crashes.
+ * Registers conformance tests for each requirement of {@link DurableStateMachine}, most of them
+ * with crashes.
  *
  * @example
  * durableStateMachineConformance({

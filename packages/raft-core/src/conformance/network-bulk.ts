@@ -1,4 +1,4 @@
-/** The tests for transports that carry bulk messages on a second connection. */
+/** Tests for transports that carry bulk messages on a second connection. */
 import type { Propose } from '../messages.ts'
 import { check, checkEqual } from './check.ts'
 import type {
@@ -15,7 +15,7 @@ import { collect, each, forever, NOTHING, opening, whole } from './transport-str
 interface Pair {
   readonly a: NetworkNode
   readonly b: NetworkNode
-  /** The newest connection from a to b. */
+  /** The latest connection from a to b. */
   readonly newest: () => ProxiedConnection
   readonly connections: readonly ProxiedConnection[]
 }

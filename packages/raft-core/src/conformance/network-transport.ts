@@ -1,4 +1,4 @@
-/** The tests for network transports: the transport contract and the additional features. */
+/** Tests for network transports: the transport contract and the additional features. */
 import type { Transport } from '../contracts/transport.ts'
 import { parseAddress } from '../transport/address.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'

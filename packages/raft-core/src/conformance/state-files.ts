@@ -6,8 +6,8 @@ import { chunksOf } from './storage-model.ts'
 /** Options for {@link stateFilesConformance}. */
 export interface StateFilesConformance<Disk> extends DiskSuite<Disk, StateFiles> {
   /**
-   * Simulates a power loss: all data that is not durable at the time of the call is lost. The open
-   * {@link StateFiles} are neither called again nor disposed; pending calls may settle or not.
+   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
+   * disposes the open {@link StateFiles} again. Pending calls need not settle.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
 }
@@ -18,7 +18,7 @@ const BYTES = seededBytes(300_007, 1)
 const MORE = seededBytes(70_001, 2)
 
 /**
- * Registers one test per sentence of the contract of {@link StateFiles}.
+ * Registers conformance tests for each requirement of {@link StateFiles}.
  *
  * @example
  * stateFilesConformance({

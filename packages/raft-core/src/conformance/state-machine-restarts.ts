@@ -1,4 +1,4 @@
-/** The tests of `durableIndex`. */
+/** Tests for `durableIndex`. */
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { ORIGIN } from '../types.ts'
 import { type ApplyBench, applyEach, snapshotOf, stream } from './applying.ts'

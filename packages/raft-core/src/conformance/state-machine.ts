@@ -34,7 +34,7 @@ export interface StateMachineConformance<Result> {
 }
 
 /**
- * Registers one test per sentence of the contract of {@link StateMachine}.
+ * Registers conformance tests for each requirement of {@link StateMachine}.
  *
  * @example
  * stateMachineConformance({

@@ -17,7 +17,7 @@ import { checkSnapshot, metaAt } from './storage-snapshots.ts'
 const OLD = seededBytes(50_000, 1)
 const NEW = seededBytes(90_000, 2)
 
-/** The tests for power loss. */
+/** Tests for power loss. */
 export function crashTests(test: BenchTest): void {
   appendTests(test)
   compactionTests(test)
@@ -147,7 +147,10 @@ function compactionTests(test: BenchTest): void {
       await bench.session((reopened, stored) => checkSuffix(reopened, stored))
     }
 
-    /** Checks that the log starts at or before the compaction, and is unchanged from there on. */
+    /**
+     * Checks that the log starts at or before the compaction index, and that the remaining entries
+     * are intact.
+     */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
       check(
         stored.compacted.index <= compaction.index,

@@ -7,7 +7,7 @@ import { batchOf, checkAgainst, chunksOf, entriesOf, StorageModel } from './stor
 
 const BYTES = seededBytes(200_003, 1)
 
-/** The tests of `writeSnapshot` and `readSnapshot`, and of exclusive access. */
+/** Tests for `writeSnapshot` and `readSnapshot`, and of exclusive access. */
 export function snapshotTests(
   test: BenchTest,
   areas: { readonly damage: boolean; readonly exclusive: boolean },

@@ -23,8 +23,8 @@ export interface StorageConformance<Disk> {
   /** Called after a test, when its storages are disposed. */
   readonly removeDisk?: (disk: Disk) => Promise<void>
   /**
-   * Simulates a power loss: all data that is not durable at the time of the call is lost. The open
-   * storage is neither called again nor disposed; its pending calls may settle or not.
+   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
+   * disposes the open storage again. Pending calls need not settle.
    */
   readonly crash?: (disk: Disk) => Promise<void>
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
@@ -39,7 +39,7 @@ export interface StorageConformance<Disk> {
 }
 
 /**
- * Registers one test per sentence of the contract of {@link Storage}.
+ * Registers conformance tests for each requirement of {@link Storage}.
  *
  * @example
  * storageConformance({

@@ -1,4 +1,4 @@
-/** The tests for transports that support several addresses per peer. */
+/** Tests for transports that support several addresses per peer. */
 import { check, checkEqual, joined, seededBytes } from './check.ts'
 import {
   eventually,

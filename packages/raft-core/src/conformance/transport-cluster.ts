@@ -6,7 +6,7 @@ import { SAMPLE_TERM } from './samples.ts'
 
 /** Creates transports that can reach each other. Each test has its own network. */
 export interface TransportNetwork extends AsyncDisposable {
-  /** Creates a transport, at a new address or at this one. */
+  /** Creates a transport at `address`, or at a new address if omitted. */
   transport(id: NodeId, address?: string): Transport
   /** The address of this transport. Called after `start` has resolved. */
   address(transport: Transport): string
@@ -124,7 +124,7 @@ export class Cluster implements AsyncDisposable {
     return [...this.#addresses].map(([id, address]) => ({ id, address }))
   }
 
-  /** Starts a node, at this address or at a new one. */
+  /** Starts a node at `address`, or at a new address if omitted. */
   async start(id: NodeId, address?: string): Promise<Member> {
     const member = new Member(id, this.network.transport(id, address))
     this.#members.set(id, member)

@@ -1,4 +1,4 @@
-/** The tests of snapshot transfers. */
+/** Tests for snapshot transfers. */
 import type { HeldSnapshot, OpenSnapshot } from '../contracts/transport.ts'
 import { check, checkEqual, embedded, joined, seededBytes } from './check.ts'
 import { sampleMessages } from './samples.ts'

@@ -1,4 +1,4 @@
-/** The tests of the transport contract. */
+/** Tests for the transport contract. */
 import type { AppendEntries, Message } from '../messages.ts'
 import type { Entry } from '../types.ts'
 import { check, checkEqual, seededBytes, type TestFunction } from './check.ts'

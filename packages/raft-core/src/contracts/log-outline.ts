@@ -14,9 +14,9 @@ import type { AppendBatch, Stored } from './storage.ts'
 export type StoredLog = Pick<Stored, 'compacted' | 'lastIndex' | 'termRuns' | 'memberships'>
 
 /**
- * The metadata of a log: its bounds, terms and memberships. Its size depends on the number of
- * terms, not on the number of entries. A storage can keep one to validate requests and to answer
- * `load` without reading the log.
+ * Log metadata: index bounds, terms and memberships. Its size grows with the number of terms rather
+ * than entries. A storage can use it to validate requests, and to implement `load` without reading
+ * the log.
  */
 export class LogOutline {
   #compacted: Position
@@ -134,7 +134,7 @@ export class LogOutline {
     this.#memberships = []
   }
 
-  /** Discards the metadata of the entries from `index` on. */
+  /** Discards the metadata for entries at or after `index`. */
   #truncate(index: LogIndex): void {
     while ((this.#termRuns.at(-1)?.from ?? 0) >= index) this.#termRuns.pop()
     while ((this.#memberships.at(-1)?.index ?? 0) >= index) this.#memberships.pop()

@@ -14,8 +14,8 @@ export interface MemoryStateDisk {
   /** Opens the disk, invalidating any previously opened instance. */
   open(): StateFiles
   /**
-   * Simulates a power loss: files that are not durable yet are lost, and the open {@link StateFiles}
-   * cannot be used any more. Pending calls never settle.
+   * Simulates a power loss. Unsynced files are lost, the open {@link StateFiles} instance becomes
+   * unusable, and pending calls never settle.
    */
   crash(): void
 }

@@ -1,15 +1,16 @@
 import { recognizeCopies } from '../copies.ts'
 
 /**
- * The reason of a storage error, by the action that resolves it.
+ * Storage error codes and their recovery actions.
  *
- * | code | what now? |
+ * | code | action |
  * |---|---|
  * | `LOCKED` | stop the other process that uses the directory, or use another directory |
  * | `NOT_A_STORAGE` | use another directory: this one contains other files |
  * | `NEWER_FORMAT` | run the newer version that wrote the directory |
  * | `CORRUPT` | replace this member of the cluster: votes and acknowledged entries may be lost |
- * | `IO_FAILED` | fix the problem in `cause` (full disk, missing permissions, failing device), then restart |
+ * | `IO_FAILED` | fix the problem in `cause` (full disk, missing permissions, failing device), then
+ * restart |
  */
 export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CORRUPT' | 'IO_FAILED'
 

@@ -95,7 +95,7 @@ export interface AsyncStorage extends Storage {
 export interface Stored {
   readonly hardState: HardState
   /**
-   * The newest snapshot, or null. After a crash between storing it and resetting the log, the log
+   * The latest snapshot, or null. After a crash between storing it and resetting the log, the log
    * may not contain its last entry.
    */
   readonly snapshot: SnapshotMeta | null

@@ -23,7 +23,7 @@ export interface Transport extends AsyncDisposable {
    */
   setPeers(peers: readonly Peer[]): void
 
-  /** Queues the message and returns at once. Never throws, not even for an unknown peer. */
+  /** Queues the message and returns immediately. Never throws, not even for an unknown peer. */
   send(message: Message): void
 
   /**
@@ -50,7 +50,7 @@ export interface HeldSnapshot {
   readonly checksum: number
   /**
    * The `snapshotBase` of the receiver's state machine, if the message was `incremental`. A
-   * transport may drop it: the whole snapshot is sent then.
+   * transport may drop it: the entire snapshot is sent then.
    */
   readonly base?: Uint8Array
 }

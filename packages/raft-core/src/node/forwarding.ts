@@ -69,7 +69,7 @@ export class Forwarding<Result> {
     this.#appended = new AppendedBatches(this.#receipts)
   }
 
-  // The follower's side.
+  // Follower side.
 
   /** Forwards all queued proposals. `now` is the current tick. */
   forward(leader: NodeId, now: number): void {
@@ -167,7 +167,7 @@ export class Forwarding<Result> {
       this.#proposals.markUntraceable(new Set(unknown.map((entry) => entry.term)))
   }
 
-  // The leader's side.
+  // Leader side.
 
   /** Appends as many commands as the limits allow, and replies with their position. */
   handlePropose(message: Propose): void {

@@ -24,7 +24,7 @@ interface ConfirmedReads {
   readonly reads: readonly Read[]
 }
 
-/** The newest request is resent after this many ticks without a response. */
+/** The latest request is resent after this many ticks without a response. */
 const RETRY_TICKS = 5
 
 /**
@@ -158,7 +158,7 @@ export class Reads {
     if (done > 0) this.#confirmedReads.splice(0, done)
   }
 
-  /** The leader changed: resends the newest request immediately. */
+  /** Resends the latest request in the next iteration, for example after a leader change. */
   retry(): void {
     this.#isRetryDue = true
   }

@@ -21,13 +21,13 @@ export interface NodeStatus {
   readonly lastIndex: LogIndex
   /** The last entry that is durable on this node. */
   readonly durableIndex: LogIndex
-  /** The last entry that this node knows to be committed. */
+  /** The highest index known to be committed. */
   readonly commitIndex: LogIndex
   /** The last entry that the state machine has applied. */
   readonly appliedIndex: LogIndex
-  /** The last index of the newest stored snapshot; 0 if there is none. */
+  /** The last index of the latest stored snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
-  /** The membership in effect on this node, committed or not (§6). */
+  /** The current membership on this node, committed or not (§6). */
   readonly membership: Membership
   /** The log index of the membership. */
   readonly membershipIndex: LogIndex

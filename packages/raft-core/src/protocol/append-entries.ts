@@ -20,7 +20,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
 
-// The leader's side.
+// Leader side.
 
 /** Sends zero or more entries starting at `peer.nextIndex`, along with the commit index. */
 export function sendAppend(raft: RaftState, peer: Progress, entries: readonly Entry[]): void {
@@ -48,7 +48,7 @@ export function handleAppendEntriesReply(raft: RaftState, message: AppendEntries
   else handleRefused(raft, peer, message)
 }
 
-/** The follower's log matches up to `message.index` (§5.3). */
+/** Handles a successful append: the follower's log matches up to `message.index` (§5.3). */
 function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index } = message
   if (index > raft.log.lastIndex) return ignore(raft, message, 'no such entry was sent')
@@ -68,9 +68,7 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   continueTransfer(raft)
 }
 
-/**
- * The logs differ at `message.index`: probe again at the last index where they may match (§5.3).
- */
+/** Handles a log mismatch at `message.index` by probing the last index that may match (§5.3). */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
   // A rejection is stale if the entry has since been accepted, or if it is not for the latest
@@ -132,10 +130,7 @@ function refuse(raft: RaftState, message: AppendEntries): void {
   answer(raft, message, { accepted: false, index, hint, round: message.round })
 }
 
-/**
- * Rejects a message of an earlier term, so that a stale leader learns of the newer one (Fig. 2,
- * step 1).
- */
+/** Rejects a message from a stale leader, and replies with the current term (Fig. 2, step 1). */
 export function rejectStaleLeader(raft: RaftState, message: { readonly from: NodeId }): void {
   answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }

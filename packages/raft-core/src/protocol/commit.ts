@@ -15,7 +15,8 @@ import { membership, progressOf, type RaftState } from './state.ts'
 export function advanceCommitIndex(raft: RaftState): void {
   assert(raft.role === 'leader', 'only a leader advances the commit index by counting replicas')
   const index = quorumValue(membership(raft), (id) => durableIndexOf(raft, id))
-  // Entries of earlier terms commit only together with one of the current term (§5.4.2, Fig. 8).
+  // Entries from earlier terms commit only indirectly, with an entry from the current term (§5.4.2,
+  // Fig. 8).
   if (index >= raft.termStart) commitUpTo(raft, index)
 }
 
@@ -64,7 +65,7 @@ export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Hear
   commitUpTo(raft, commitIndex)
 }
 
-/** A leader knows the commit index only after an entry of its own term is committed (§8). */
+/** A leader's commit index is current only after it commits an entry in its own term (§8). */
 export function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.role === 'leader' && raft.commitIndex >= raft.termStart
 }

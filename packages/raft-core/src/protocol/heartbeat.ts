@@ -8,7 +8,7 @@ import type { Progress } from './progress.ts'
 import { recoverLostMessage } from './replicate.ts'
 import { ownAddress, type RaftState, statedPriority } from './state.ts'
 
-// The leader's side.
+// Leader side.
 
 /** Sends a heartbeat with the commit index and round number to all followers (§5.2). */
 export function broadcastHeartbeat(raft: RaftState): void {

@@ -31,7 +31,7 @@ export class Inflight {
     return this.#count >= this.#capacity
   }
 
-  /** Changes the capacity. Messages already in flight stay, even if they exceed it. */
+  /** Changes the capacity. In-flight messages are kept, even if they exceed the new capacity. */
   resize(capacity: number): void {
     const lastIndex = rotated(this.#lastIndex, this.#start)
     const bytes = rotated(this.#bytes, this.#start)

@@ -8,7 +8,7 @@ import { resetLog } from './log-changes.ts'
 import { becomeProbe, becomeSnapshot, type Progress } from './progress.ts'
 import { progressOf, type RaftState } from './state.ts'
 
-// The leader's side.
+// Leader side.
 
 /**
  * Requests a snapshot for a follower that needs compacted entries (§7). For an inactive follower,
@@ -59,7 +59,7 @@ export function compactableIndex(raft: RaftState): LogIndex {
   return index
 }
 
-// The follower's side.
+// Follower side.
 
 /**
  * Returns whether this node needs the snapshot. If not, replies to the leader with the matching log

@@ -4,17 +4,17 @@ import { quorumValue } from './quorum.ts'
 import { electionMs, membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Leader lease: linearizable reads without a round of heartbeats (thesis 6.4.1). A follower that
- * receives a heartbeat grants no vote for an election timeout. So after a majority has replied, no
- * other leader can be elected until an election timeout after the leader sent that heartbeat, and
- * until then the leader serves reads alone.
+ * Leader leases allow linearizable reads without a heartbeat round (thesis 6.4.1). A follower does
+ * not vote for an election timeout after receiving a heartbeat. Once a majority acknowledges a
+ * heartbeat, no other leader can be elected within an election timeout of its send time, so the
+ * leader can serve reads locally.
  *
- * The lease starts when the leader sends the heartbeat, not when the reply arrives: the followers'
- * timeouts start in between. Each node measures with its own clock, so the leader's lease is
- * shorter than the followers' timeout by the maximum clock drift.
+ * The lease is measured from the send time, because the followers' timers start before their
+ * replies arrive. It is also shortened by the maximum clock drift, because each node uses its own
+ * clock.
  */
 
-// The leader's side.
+// Leader side.
 
 /**
  * With leases every heartbeat begins a new round, so that a reply identifies when its heartbeat was
@@ -31,8 +31,8 @@ export function startLeaseRound(raft: RaftState): boolean {
 }
 
 /**
- * Whether the leader may serve reads now without a round of heartbeats. The caller has checked that
- * an entry of the current term is committed (§8).
+ * Whether the leader may serve reads now without a heartbeat round. The caller has checked that an
+ * entry from the current term is committed (§8).
  */
 export function holdsLease(raft: RaftState): boolean {
   const { lease, now, options } = raft
@@ -67,7 +67,7 @@ export function disableLease(raft: RaftState): void {
   raft.lease.isDisabled = true
 }
 
-// The follower's side.
+// Follower side.
 
 /** Records leader contact. This node will not vote for the next election timeout. */
 export function grantLease(raft: RaftState): void {

@@ -10,7 +10,7 @@ import type { RaftState } from './state.ts'
  * truncated (§6). Truncation also lowers the index that an in-flight write makes durable.
  */
 
-/** Appends to the log. A membership among the entries takes effect at once (§6). */
+/** Appends to the log. A membership among the entries takes effect immediately (§6). */
 export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
   const first = entries[0]
   if (first === undefined) return

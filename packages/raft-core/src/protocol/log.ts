@@ -4,8 +4,8 @@ import type { Entry, LogIndex, Position, Term } from '../types.ts'
 import { TermRuns } from './term-runs.ts'
 
 /**
- * The memory overhead of an entry in addition to its data. It counts towards every limit, so that
- * many empty commands reach the limit too.
+ * Per-entry memory overhead. It counts towards every size limit, so that empty commands are also
+ * bounded.
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
@@ -17,8 +17,8 @@ export function entryBytes(data: Uint8Array): number {
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * The log as the protocol sees it (§5.3): the term of every entry, and a window with the newest
- * entries. Older entries are on disk, and the protocol fetches them from the storage.
+ * The protocol's view of the log (§5.3): every entry's term, plus an in-memory window of recent
+ * entries. Older entries are fetched from the storage.
  *
  *     compacted.index < windowStart <= unsavedFrom <= lastIndex + 1
  *     stableIndex < unsavedFrom
@@ -137,7 +137,7 @@ export class Log {
     this.#slice = NO_ENTRIES
   }
 
-  /** Replaces the whole log by a snapshot at `position`. */
+  /** Replaces the entire log by a snapshot at `position`. */
   reset(position: Position): void {
     this.#entries.length = 0
     this.#bytesUpTo.length = 0

@@ -11,15 +11,15 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 import { startTransfer } from './transfer.ts'
 
-/** The outcome of a membership change: its log index, or why it was refused. */
+/** The outcome of a membership change: its log index, or why it was rejected. */
 export type MembershipOutcome =
   | { readonly index: LogIndex }
   | { readonly refused: 'not-leader' | 'pending' | 'invalid'; readonly why: string }
 
 /**
- * Appends a new membership, which takes effect at once (§6). Only one change may be in progress,
- * and none before this leader has committed an entry of its term: otherwise two independent changes
- * could have majorities that do not overlap.
+ * Appends a new membership, which takes effect immediately (§6). Only one change may be in
+ * progress, and none before this leader has committed an entry from its term: otherwise two
+ * independent changes could have majorities that do not overlap.
  */
 export function changeMembership(
   raft: RaftState,
@@ -44,8 +44,8 @@ export function changeMembership(
 }
 
 /**
- * Completes a committed change: leaves joint consensus, and transfers leadership if this leader was
- * removed. Also completes the change of an earlier leader.
+ * Completes a committed membership change, even if a previous leader started it. Leaves joint
+ * consensus, and transfers leadership if this leader was removed.
  */
 export function continueChange(raft: RaftState): void {
   if (!hasCommittedInTerm(raft) || raft.memberships.currentIndex > raft.commitIndex) return

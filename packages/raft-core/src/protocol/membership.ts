@@ -28,22 +28,22 @@ export class MembershipHistory {
     this.#memberships = [{ index, membership }]
   }
 
-  /** The membership in effect. */
+  /** The current membership. */
   get current(): Membership {
     return this.#newest.membership
   }
 
-  /** The log index of the membership in effect; 0 if it is not from the log. */
+  /** The log index of the current membership; 0 if it is not from the log. */
   get currentIndex(): LogIndex {
     return this.#newest.index
   }
 
-  /** The newest committed membership for this commit index. */
+  /** The latest committed membership for this commit index. */
   committed(commitIndex: LogIndex): Membership {
     return this.#newestUpTo(commitIndex).membership
   }
 
-  /** The log index of the newest committed membership. */
+  /** The log index of the latest committed membership. */
   committedIndex(commitIndex: LogIndex): LogIndex {
     return this.#newestUpTo(commitIndex).index
   }
@@ -57,7 +57,7 @@ export class MembershipHistory {
     return (this.#memberships[0] as IndexedMembership).index
   }
 
-  /** The address of a node in the newest membership that contains it; null if none does. */
+  /** The address of a node in the latest membership that contains it; null if none does. */
   addressOf(id: NodeId): string | null {
     const named = this.#memberships.findLast(({ membership }) =>
       membership.peers.some((peer) => peer.id === id),

@@ -33,7 +33,9 @@ interface Writing {
   ticks: number
   readonly term: Term
   readonly votedFor: NodeId | null
-  /** The last entry that this write makes durable; lowered if the log is truncated meanwhile. */
+  /**
+   * The last index that this write makes durable. Lowered if the log is truncated during the write.
+   */
   lastIndex: LogIndex
   readonly held: readonly Message[]
   /** Messages created after this write started that can be sent as soon as it completes. */

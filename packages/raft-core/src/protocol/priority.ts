@@ -37,7 +37,7 @@ const MEMORY_TIMEOUTS = 600
  */
 const SUCCESS_TIMEOUTS = 60
 
-// The leader's side.
+// Leader side.
 
 /**
  * Transfers leadership to the best higher-priority voter that has completed its probation period.
@@ -99,7 +99,7 @@ export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
   }
 }
 
-// The follower's side.
+// Follower side.
 
 /**
  * A node with priority 0 delays its campaign to let others go first. This cancels the delay when a

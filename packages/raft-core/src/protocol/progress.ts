@@ -29,11 +29,13 @@ export interface Progress {
    * stale.
    */
   fetching: number
-  /** `snapshot`: the index of the snapshot being sent, or 0 before the transfer begins. */
+  /**
+   * In the `snapshot` state, the index of the snapshot being sent, or 0 before the transfer starts.
+   */
   snapshotIndex: LogIndex
-  /** The newest heartbeat round that the follower has acknowledged. */
+  /** The latest heartbeat round that the follower has acknowledged. */
   ackedRound: number
-  /** The newest round whose reply extended the leader lease. */
+  /** The latest round whose reply extended the leader lease. */
   leaseRound: number
   /** Ticks since the follower's last reply. Starts at 0 for a new peer. */
   silentTicks: number

@@ -1,11 +1,11 @@
 import type { Membership, NodeId } from '../types.ts'
 
 /**
- * The largest value that a majority has reached; during joint consensus, a majority of both the old
- * and the new voters (§5.2; §6). Commitment, read rounds and CheckQuorum all use this rule and
- * differ only in the meaning of the value.
+ * Returns the highest value reached by a quorum: a majority of voters or, during joint consensus,
+ * majorities of both the old and new voters (§5.2; §6). Used for commits, read confirmation and
+ * CheckQuorum.
  *
- * An empty set of voters has the value infinity, so the other set decides.
+ * An empty voter set counts as infinity, so it does not affect the result.
  */
 export function quorumValue(membership: Membership, valueOf: (id: NodeId) => number): number {
   const incoming = majorityValue(membership.voters, valueOf)

@@ -158,9 +158,8 @@ export class Raft {
   }
 
   /**
-   * Proposes a membership change. `expectedIndex` is the index of the membership that the caller
-   * has seen, so that concurrent callers do not overwrite each other's change; null skips this
-   * check.
+   * Proposes a membership change. Unless `expectedIndex` is null, it must match the current
+   * membership index, which prevents concurrent callers from overwriting each other's changes.
    */
   changeMembership(
     changes: readonly MembershipChange[],
@@ -175,7 +174,7 @@ export class Raft {
   }
 
   /**
-   * Makes a follower forget its leader, so that it can vote at once. Returns whether it had a
+   * Makes a follower forget its leader, so that it can vote immediately. Returns whether it had a
    * leader.
    */
   forgetLeader(): boolean {
@@ -249,9 +248,9 @@ export class Raft {
   }
 
   /**
-   * Compacts the log up to `index`, but keeps the entries that the receiver of a snapshot will
-   * need, unless `force` is set by a driver that bounds those entries itself. Returns the position up
-   * to which the storage must compact, or null if there is nothing to compact.
+   * Compacts the log up to `index`, retaining entries that a snapshot receiver will need. A driver
+   * that manages retention itself can set `force`. Returns the position to pass to the storage's
+   * `compact`, or null if there is nothing to compact.
    */
   compact(index: LogIndex, options?: { readonly force?: boolean }): Position | null {
     const { log, appliedIndex } = this.#raft
@@ -333,7 +332,7 @@ export class Raft {
     return this.#raft.log.stableIndex
   }
 
-  /** Whether a leadership transfer is in progress. Proposals are rejected meanwhile. */
+  /** Whether a leadership transfer is in progress, during which proposals are rejected. */
   get transferring(): boolean {
     return this.#raft.transfer !== null
   }
@@ -347,7 +346,7 @@ export class Raft {
     return membership(this.#raft)
   }
 
-  /** The log index of the membership in effect. */
+  /** The log index of the current membership. */
   get membershipIndex(): LogIndex {
     return this.#raft.memberships.currentIndex
   }

@@ -15,7 +15,7 @@ import {
 
 /**
  * ReadIndex: linearizable reads without a log entry (thesis 6.4). The leader records its commit
- * index, confirms its leadership with a round of heartbeats, and replies with the recorded index.
+ * index, confirms its leadership with a heartbeat round, and replies with the recorded index.
  */
 
 const LOST = -1
@@ -75,7 +75,7 @@ export function acknowledgeRound(raft: RaftState, peer: Progress, round: number)
   confirmReads(raft)
 }
 
-/** Completes the rounds that a majority of the membership in effect has acknowledged. */
+/** Completes the rounds that a majority of the current membership has acknowledged. */
 export function confirmReads(raft: RaftState): void {
   const { pending } = raft.reads
   if (pending.length === 0) return

@@ -11,7 +11,7 @@ import { membership, progressOf, type RaftState } from './state.ts'
  * indefinitely, so members reply with a removal notice, which stops it.
  */
 
-/** A removed node that sends a request gets replies for this many election timeouts. */
+/** How long to keep replying to a removed node after its last request, in election timeouts. */
 const REPLY_TIMEOUTS = 4
 
 /**

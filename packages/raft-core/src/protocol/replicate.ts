@@ -24,7 +24,7 @@ export function replicate(raft: RaftState, peer: Progress): void {
   while (sendNext(raft, peer));
 }
 
-/** Sends at most one message. Returns whether another may follow at once. */
+/** Sends at most one message. Returns whether another may follow immediately. */
 function sendNext(raft: RaftState, peer: Progress): boolean {
   const { log, options } = raft
   if (peer.state === 'snapshot' || peer.probing || peer.fetching !== 0) return false

@@ -104,7 +104,7 @@ function castVote(raft: RaftState, candidate: NodeId): void {
 }
 
 /**
- * The reason to refuse the vote, or null to grant it (Fig. 2, RequestVote, receiver steps 1 and 2).
+ * The reason to reject the vote, or null to grant it (Fig. 2, RequestVote, receiver steps 1 and 2).
  */
 function refusesVote(raft: RaftState, message: RequestVote): string | null {
   assert(message.term <= raft.term, 'the term rule runs before RequestVote')
@@ -130,7 +130,7 @@ export function handlePreVote(raft: RaftState, message: PreVote): void {
   answerPreVote(raft, message, refusesPreVote(raft, message))
 }
 
-/** Grants the pre-vote, unless there is a reason to refuse it. */
+/** Grants the pre-vote, unless there is a reason to reject it. */
 export function answerPreVote(raft: RaftState, message: PreVote, refusal: string | null): void {
   traceVote(raft, message, refusal)
   sendWhenDurable(raft, {
@@ -191,7 +191,7 @@ function recordVote(raft: RaftState, message: RequestVoteReply | PreVoteReply): 
   if (!raft.votes.has(message.from)) raft.votes.set(message.from, message.granted)
 }
 
-/** A majority of votes wins the election; a majority of refusals ends it (§5.2). */
+/** A majority of votes wins the election; a majority of rejections ends it (§5.2). */
 function countVotes(raft: RaftState): void {
   const result = tallyVotes(raft)
   if (result === 'won') becomeLeader(raft)

@@ -31,9 +31,9 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
 }
 
 /**
- * Snapshot and hard state are written separately, so after a crash the snapshot may be of a later
- * term than the hard state. This node has followed the leader of that term, and has not voted in
- * it.
+ * Advances the term to match the log. The snapshot and hard state are written separately, so after
+ * a crash the snapshot can have a higher term. This node followed that term's leader, but did not
+ * vote in it.
  */
 function adoptTermOfLog(raft: RaftState): void {
   const { term } = raft.log.last

@@ -18,8 +18,8 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | nul
     raft.votedFor = null
     raft.effects.hardStateChanged = true
   } else if (raft.role === 'follower' && raft.leader === leader) return
-  // Candidates and leaders restart their election timer. A follower that only learns of a newer
-  // term does not, or candidates that cannot win could prevent it from ever campaigning.
+  // Reset the election timer only when stepping down. If a follower reset it on every higher term,
+  // unelectable candidates could prevent it from ever campaigning.
   if (raft.role !== 'follower') restartElectionTimer(raft)
   changeRole(raft, 'follower', leader)
 }
@@ -70,8 +70,8 @@ export function becomeLeader(raft: RaftState): void {
 }
 
 /**
- * Randomized in [T, 2T), so that followers that lose their leader at the same time rarely split the
- * vote (§5.2). With priority 0 it is in [2T, 3T), so that the others campaign first.
+ * Picks a random timeout in [T, 2T), to make split votes unlikely (§5.2). A node with priority 0
+ * uses [2T, 3T), so that other nodes campaign first.
  */
 export function restartElectionTimer(raft: RaftState): void {
   raft.electionElapsed = 0

@@ -64,8 +64,7 @@ export interface RaftState {
    */
   commitAtLastTurn: LogIndex
   /**
-   * The index of this leader's no-op: the leader commits nothing before this entry is replicated to
-   * a majority (§5.4.2).
+   * The index of this leader's no-op. Nothing commits until that entry reaches a majority (§5.4.2).
    */
   termStart: LogIndex
   readonly reads: Reads
@@ -104,7 +103,7 @@ export interface RaftState {
 /** Linearizable reads that wait for the leader (thesis 6.4). */
 export interface Reads {
   /**
-   * The newest heartbeat round, sent with every message to a follower. Rounds only increase, so a
+   * The latest heartbeat round, sent with every message to a follower. Rounds only increase, so a
    * reply to an old round can never confirm a new read, however often a client retries.
    */
   round: number
@@ -219,7 +218,7 @@ export function createState(init: RaftInit): RaftState {
   }
 }
 
-/** The membership in effect: the newest in the log, committed or not (§6). */
+/** The current membership: the latest in the log, committed or not (§6). */
 export function membership(raft: RaftState): Membership {
   return raft.memberships.current
 }

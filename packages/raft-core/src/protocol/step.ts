@@ -152,7 +152,7 @@ function follow(raft: RaftState, message: ProtocolMessage): boolean {
   return true
 }
 
-/** TimeoutNow, receiver: campaigns at once and without pre-vote (thesis 3.10). */
+/** TimeoutNow, receiver: campaigns immediately and without pre-vote (thesis 3.10). */
 function handleTimeoutNow(raft: RaftState, message: ProtocolMessage): void {
   if (raft.role !== 'follower') return ignore(raft, message, 'only a follower takes over')
   if (!mayCampaign(raft)) return ignore(raft, message, 'only a voter takes over')

@@ -33,7 +33,7 @@ export class TermRuns {
     this.#term.push(term)
   }
 
-  /** Discards the terms from `index` on. The compacted position stays. */
+  /** Discards the terms at or after `index`, but keeps the compacted position. */
   truncate(index: LogIndex): void {
     while (this.#from.length > 1 && (this.#from.at(-1) as number) >= index) {
       this.#from.pop()

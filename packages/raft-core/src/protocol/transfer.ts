@@ -12,9 +12,9 @@ import { progressOf, membership, type RaftState } from './state.ts'
 const FORCED_TIMEOUTS = 3
 
 /**
- * Leadership transfer to `to`, or to the best successor (thesis 3.10): replicates the whole
- * log to it, then sends TimeoutNow, and rejects proposals meanwhile. Returns the transferee, or
- * null if no voter can take over.
+ * Starts a leadership transfer to `to`, or to the best successor (thesis 3.10). The leader stops
+ * accepting proposals, brings the transferee up to date, then sends TimeoutNow. Returns the
+ * transferee, or null if no voter is eligible.
  */
 export function startTransfer(
   raft: RaftState,
@@ -35,7 +35,7 @@ export function startTransfer(
   return transferee
 }
 
-/** Sends TimeoutNow after the transferee has the whole log. */
+/** Sends TimeoutNow after the transferee has the entire log. */
 export function continueTransfer(raft: RaftState): void {
   const { transfer } = raft
   if (transfer === null || transfer.timeoutNowSent) return

@@ -2,7 +2,7 @@
 export class AddressRotation {
   readonly #addresses: readonly string[]
   #at = 0
-  /** The failures since the last success, or since all addresses were tried. */
+  /** Errors collected since the last success or complete rotation. */
   #failures: string[] = []
 
   /** Takes one address, or several separated by commas, in the order in which they are tried. */

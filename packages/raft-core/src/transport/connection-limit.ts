@@ -2,7 +2,7 @@
 import { formatAddress } from './address.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 
-/** The part of a Node socket that the connection limit uses. */
+/** The subset of Node's socket API that the connection limit uses. */
 export interface InboundSocket {
   /** Undefined for a Unix domain socket. */
   readonly remoteAddress?: string | undefined

@@ -77,7 +77,7 @@ const NUMBERS = {
 /** The maximum signed 32-bit integer, which bounds timer delays and lengths. */
 const MAX_INT32 = 0x7f_ff_ff_ff
 
-/** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
+/** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveNetworkOptions<Tls extends object>(
   options: NetworkTransportOptions<Tls>,
 ): ResolvedNetworkOptions<Tls> {
@@ -97,7 +97,7 @@ export function resolveNetworkOptions<Tls extends object>(
   return { id, cluster, listen, tls, mixed, trace, ...numbers }
 }
 
-/** Adds the defaults of numeric options. Throws a RangeError that names the invalid option. */
+/** Applies defaults to numeric options. Throws a RangeError that names the invalid option. */
 export function resolveNumbers<Name extends string>(
   options: { readonly [name in NoInfer<Name>]?: number },
   defaults: Readonly<Record<Name, number>>,

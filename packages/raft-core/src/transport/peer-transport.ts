@@ -16,7 +16,7 @@ import type { PeerReports, Reconnector } from './reconnector.ts'
 const CONNECTIONS_PER_PEER = 3
 
 /**
- * The part of a transport that depends on its protocol and on the platform.
+ * The protocol- and platform-specific layer of a transport.
  *
  * @internal
  */

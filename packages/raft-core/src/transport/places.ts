@@ -2,7 +2,7 @@
 import { checkOptional, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
-/** An endpoint to listen on. With port 0 the system chooses one: see `address()`. */
+/** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */
 export type Listening = Place & {
   /** Whether this endpoint uses TLS in `mixed` mode. Defaults to the `mixed.listen` setting. */
   readonly secure?: boolean

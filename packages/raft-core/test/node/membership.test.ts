@@ -4,7 +4,7 @@ import { text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
-/** The addresses that a new node knows before it receives the membership. */
+/** Seed addresses that a new node uses until it receives the membership. */
 const contacts = voters(...ids).peers
 const addVoter = (id: string): MembershipChange => ({
   type: 'add-voter',

@@ -73,7 +73,7 @@ describe('thesis 3.10 leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
-    // Another follower catches up meanwhile.
+    // Another follower catches up during the transfer.
     const left = a.receive(accepted({ from: 'c', term: 2, index: 2 }))
     expect(only(left, 'timeout-now')).toEqual([])
     expect(only(a.tick(), 'timeout-now')).toEqual([])

@@ -41,7 +41,7 @@ function leader(options: ServerOptions = {}): Server {
   return a
 }
 
-/** Whether the leader serves a read now without a round of heartbeats. */
+/** Whether the leader serves a read now without a heartbeat round. */
 function serves(a: Server): boolean {
   const before = a.reads.length
   a.takeSent()

@@ -254,7 +254,7 @@ export class Server {
     return this.takeSent()
   }
 
-  /** The terms of the whole log, as the protocol sees it, after the compacted position. */
+  /** The terms of the entire log, as the protocol sees it, after the compacted position. */
   get terms(): readonly Term[] {
     const terms: Term[] = []
     for (let index = this.raft.firstIndex; index <= this.raft.lastIndex; index++)

@@ -88,7 +88,7 @@ export class MemoryState implements StateSnapshots {
   }
 }
 
-/** Restores the newest stored snapshot into the state machine. Resolves with its size. */
+/** Restores the latest stored snapshot into the state machine. Resolves with its size. */
 export async function restoreSnapshot(
   storage: Storage,
   machine: StateMachine,

@@ -78,7 +78,7 @@ export class SnapshotSender {
     })
   }
 
-  /** A transfer is in progress, or was interrupted recently and may resume. */
+  /** True if a transfer is in progress, or was recently interrupted and may resume. */
   get isNeeded(): boolean {
     return this.#sending.size > 0 || this.#parts.ticker.now < this.#resumableUntil
   }
@@ -132,7 +132,7 @@ export class SnapshotSender {
     lifetime.spawn(this.#send(to))
   }
 
-  /** Sends the newest stored snapshot and reports the outcome to the protocol. */
+  /** Sends the latest stored snapshot and reports the outcome to the protocol. */
   async #send(to: NodeId): Promise<void> {
     const { raft, store, retention, scheduler, ticker, options } = this.#parts
     const message = store.newest === null ? null : raft.announceSnapshot(to, store.newest)
@@ -169,8 +169,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Resolves with null if the follower has stored the whole snapshot. Throws if the stored snapshot
-   * cannot be read, which is fatal.
+   * Resolves with null if the follower has stored the entire snapshot. Throws if the stored
+   * snapshot cannot be read, which is fatal.
    */
   async #stream(
     message: InstallSnapshot,

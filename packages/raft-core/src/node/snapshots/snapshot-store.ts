@@ -27,12 +27,12 @@ export class SnapshotStore {
     this.#interval = newest.interval
   }
 
-  /** The metadata of the newest snapshot. */
+  /** The metadata of the latest snapshot. */
   get newest(): SnapshotMeta | null {
     return this.#newest
   }
 
-  /** The last index of the newest snapshot. */
+  /** The last index of the latest snapshot. */
   get index(): LogIndex {
     return this.#newest?.position.index ?? 0
   }

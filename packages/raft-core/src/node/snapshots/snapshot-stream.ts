@@ -29,8 +29,8 @@ function count(counter: Counter, chunk: Uint8Array): Uint8Array {
 }
 
 /**
- * Skips the part of a snapshot that the receiver has. Returns the rest, or null if the checksums
- * differ: two nodes may encode the same state differently.
+ * Skips the prefix that the receiver already has, and returns the rest. Returns null on a checksum
+ * mismatch, which can happen because nodes may encode the same state differently.
  */
 export async function skipHeld(
   chunks: AsyncIterable<Uint8Array>,
@@ -94,7 +94,7 @@ export async function* measured(
   }
 }
 
-/** The sender's side: counts the bytes and appends their checksum. */
+/** Counts outgoing bytes, and appends their checksum to the stream. */
 export async function* withChecksum(
   chunks: AsyncIterable<Uint8Array>,
   counter: Counter,
@@ -108,8 +108,8 @@ export async function* withChecksum(
 }
 
 /**
- * The receiver's side: counts the bytes and removes the checksum. Fails at the end if the checksum
- * does not match: then all received bytes are invalid, and the counter is reset.
+ * Counts incoming bytes, then verifies and strips the trailing checksum. On a mismatch, resets the
+ * counter and throws, because all received data is suspect.
  */
 export async function* verified(
   chunks: AsyncIterable<Uint8Array>,

@@ -68,7 +68,7 @@ export class Snapshots {
     this.#receiver = receiver
   }
 
-  /** The last index of the newest stored snapshot. */
+  /** The last index of the latest stored snapshot. */
   get index(): LogIndex {
     return this.#store.index
   }
