@@ -6,9 +6,9 @@ import type { NodeId } from '@coracle/raft-core'
 import { Metadata } from '@grpc/grpc-js'
 
 /**
- * The protocol versions that this node supports. The client sends the lowest and the highest; the
- * server replies with the highest common one. New message types and fields need no new version,
- * because a reader ignores unknown ones.
+ * The supported protocol versions. The client sends its range, and the server picks the highest
+ * common version. Adding message types or fields needs no version bump, because decoders ignore
+ * them if unknown.
  */
 const MIN_VERSION = 1
 const MAX_VERSION = 1

@@ -25,7 +25,7 @@ export interface Calls {
   onSnapshot(peer: NodeId, call: SnapshotCall): void
 }
 
-/** Graceful shutdown: how long peers have to close their connections. */
+/** How long peers have to close their connections during graceful shutdown. */
 const GRACE_MS = 250
 
 export class Listener {
@@ -45,7 +45,7 @@ export class Listener {
     this.#server.addService(SERVICE, { Messages: messages, Snapshot: snapshot })
   }
 
-  /** Resolves when all endpoints accept connections. If one fails, closes all and rejects. */
+  /** Resolves once all endpoints are listening. If any fails, closes the others and rejects. */
   async listen(): Promise<void> {
     for (const place of this.#options.listen) {
       try {
@@ -69,8 +69,8 @@ export class Listener {
   }
 
   /**
-   * Graceful shutdown: accepts no new connections, waits for `GRACE_MS`, then closes the remaining
-   * ones.
+   * Shuts down gracefully: stops accepting connections, waits up to `GRACE_MS`, then closes any
+   * that remain.
    */
   async close(): Promise<void> {
     let timer: NodeJS.Timeout | undefined

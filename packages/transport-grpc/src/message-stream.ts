@@ -12,7 +12,7 @@ interface Parts {
   readonly address: string
   readonly isBulk: boolean
   readonly onEstablished: (welcome: Metadata) => void
-  /** Called at most once, and never after `close`. */
+  /** Called at most once when the stream ends, and never after `close`. */
   readonly onEnded: (why: string) => void
 }
 
@@ -23,7 +23,7 @@ export class MessageStream {
   #queuedBytes = 0
   #isClosed = false
 
-  /** Throws if the address is invalid. */
+  /** Opens the stream. Throws if the address is invalid. */
   constructor(options: Resolved, { peer: to, address, isBulk, onEstablished, onEnded }: Parts) {
     const { id: from, cluster, incarnation, handshakeTimeoutMs, keepaliveMs } = options
     const { path, requestSerialize, responseDeserialize } = MESSAGES

@@ -11,8 +11,8 @@ import { watchProgress } from './keepalive.ts'
 const BULK_WINDOW_BYTES = 8 << 20
 
 /**
- * grpc-js has no option for a server's flow-control window, so this reaches its HTTP/2 server through
- * a private field. The dependency is therefore restricted to one minor version.
+ * grpc-js has no option for the server's flow-control window, so this accesses the HTTP/2 server
+ * through a private field. The dependency is therefore pinned to one minor version.
  */
 export function createInjector(server: Server, keepaliveMs: number): ConnectionInjector {
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())

@@ -25,7 +25,7 @@ import {
   MAX_CHUNK_BYTES,
 } from './snapshot-frames.ts'
 
-/** Resolves when the peer has stored the whole snapshot. */
+/** Resolves when the peer has stored the entire snapshot. */
 export async function sendSnapshot(options: Resolved, sending: SnapshotTransfer): Promise<void> {
   let failure: unknown = null
   for (const address of sending.addresses) {
