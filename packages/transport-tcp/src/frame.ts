@@ -10,7 +10,7 @@ export const MAGIC: Uint8Array = new TextEncoder().encode('CORACLE\n')
 
 export const KEEPALIVE: Uint8Array = new Uint8Array(FRAME_HEADER_BYTES)
 
-/** The received data violates the protocol. */
+/** Thrown when received data violates the protocol. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError'
 }

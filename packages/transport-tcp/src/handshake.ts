@@ -7,8 +7,8 @@ import { Reader, Writer } from '@coracle/raft-core/codec'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**
- * The protocol versions that this node supports; both ends use the highest common one. New message
- * types and fields need no new version, because a reader ignores unknown ones.
+ * The supported protocol versions. Peers negotiate the highest common version. Adding message types
+ * or fields needs no version bump, because decoders ignore them if unknown.
  */
 export const MIN_VERSION = 1
 export const MAX_VERSION = 1
@@ -21,7 +21,7 @@ const PURPOSES = ['messages', 'snapshot', 'bulk'] as const
 /** The purpose of a connection, fixed in the handshake. */
 export type Purpose = (typeof PURPOSES)[number]
 
-/** Sent by the connecting node. */
+/** The handshake request, sent by the connecting node. */
 export interface Hello {
   readonly cluster: string
   readonly from: NodeId

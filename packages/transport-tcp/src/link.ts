@@ -16,7 +16,7 @@ import type { Resolved } from './options.ts'
 
 interface Connections {
   readonly control: Connection
-  /** The same as `control` if the peer offers no bulk connection. */
+  /** The bulk connection, or `control` if the peer does not support a separate connection. */
   readonly bulk: Connection
 }
 

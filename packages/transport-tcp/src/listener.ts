@@ -30,7 +30,7 @@ const REJECTION_GRACE_MS = 1_000
 
 export type OnCall = (hello: Hello, connection: Connection) => void
 
-/** An endpoint with its server. */
+/** A listen endpoint and its server. */
 interface Endpoint {
   readonly place: Place
   readonly server: Server
@@ -54,7 +54,7 @@ export class Listener {
     })
   }
 
-  /** Resolves when all endpoints accept connections. If one fails, closes all and rejects. */
+  /** Resolves once all endpoints are listening. If any fails, closes the others and rejects. */
   async listen(): Promise<void> {
     try {
       for (const endpoint of this.#endpoints) await this.#bind(endpoint)

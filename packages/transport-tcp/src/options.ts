@@ -69,7 +69,7 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
   readonly incarnation: string
 }
 
-/** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
+/** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: TcpTransportOptions): Resolved {
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })

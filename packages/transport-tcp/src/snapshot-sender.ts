@@ -50,7 +50,7 @@ async function dialAnyAddress(
 }
 
 /**
- * Resolves when the peer has stored the whole snapshot. Always closes the connection and releases
+ * Resolves when the peer has stored the entire snapshot. Always closes the connection and releases
  * the source.
  */
 async function sendOn(

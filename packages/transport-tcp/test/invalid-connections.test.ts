@@ -308,7 +308,8 @@ describe('the send queue for a peer that does not read', () => {
     }
     const grown = process.memoryUsage().arrayBuffers - before
     expect(a.unreachable).toContain('b')
-    // 250 MiB were sent. Uncollected garbage counts too, so the limit is generous.
+    // 250 MiB were sent. The limit is generous to allow for memory that is not yet garbage
+    // collected.
     expect(grown).toBeLessThan(100 << 20)
     let arrived = 0
     peer.socket?.on('data', (chunk) => (arrived += chunk.length)).resume()
