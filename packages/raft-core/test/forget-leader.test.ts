@@ -11,7 +11,7 @@ function follower() {
 }
 
 describe('a follower that forgets its leader', () => {
-  test('keeps its term, and can vote at once', () => {
+  test('keeps its term, and can vote immediately', () => {
     const a = follower()
     expect(a.receive(preVote({ from: 'c', term: 2, last: [2, 5] }))).toMatchObject([
       { granted: false },

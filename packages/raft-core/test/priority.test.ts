@@ -286,7 +286,7 @@ describe('when the leader is down', () => {
   })
 })
 
-test.each([-1, 256, 1.5, '2'])('the priority %j is refused', (leaderPriority) => {
+test.each([-1, 256, 1.5, '2'])('the priority %j is rejected', (leaderPriority) => {
   expect(() => resolveOptions({ leaderPriority: leaderPriority as number })).toThrow(
     /^leaderPriority must be/,
   )

@@ -136,7 +136,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
 function restoreTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
-  test('restore replaces the whole state', async () => {
+  test('restore replaces the entire state', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const count of [0, 1, half, commands.length]) {
       const machine = await bench.after(count)

@@ -67,7 +67,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array()))
   })
 
-  test('empty lists in the membership of a snapshot stay empty', async (bench) => {
+  test("preserves empty lists in a snapshot's membership", async (bench) => {
     const meta = { ...metaAt(1), membership: bootstrapMembership([{ id: 'a', address: '' }]) }
     await bench.session((storage) => storage.writeSnapshot(meta, chunksOf(BYTES, 50_000)))
     await bench.session(async (storage, { snapshot }) => {

@@ -204,7 +204,7 @@ describe('read { atLeast }', () => {
     expect(only(world.sent, 'read-index')).toEqual([])
   })
 
-  test('resolves at once if the index is applied, even without a quorum', async () => {
+  test('resolves immediately if the index is applied, even without a quorum', async () => {
     await using world = await World.of(ids)
     world.isolate('b')
     const { appliedIndex } = world.at('b').node.status()

@@ -61,7 +61,7 @@ describe('recoverCluster', () => {
       expect(world.at(id).node.status()).toMatchObject({ leader: 'a', appliedIndex: 7 })
   })
 
-  test('an old member that restarts learns that it was removed', async () => {
+  test('an old member that restarts is notified of its removal', async () => {
     const disk = survivor()
     const old = diskWith({ term: 9, terms: [2, 2, 3, 4, 9, 9, 9] })
     await recover(disk)

@@ -16,7 +16,7 @@ async function removedC({ isAway }: { readonly isAway: boolean }): Promise<World
 }
 
 describe('a removed node', () => {
-  test('learns of its removal, and stops with REMOVED', async () => {
+  test('detects its removal and stops with REMOVED', async () => {
     await using world = await removedC({ isAway: false })
     await world.tick(3)
     const { node, events } = world.at('c')

@@ -203,7 +203,7 @@ describe('sending and installing snapshots', () => {
     return world
   }
 
-  test('a follower that needs compacted entries receives the newest snapshot, then the later entries', async () => {
+  test('a follower that needs compacted entries receives the latest snapshot, then the later entries', async () => {
     await using world = await lagging()
     world.heal()
     await world.tick(5)

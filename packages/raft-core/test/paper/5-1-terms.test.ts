@@ -53,7 +53,7 @@ describe('§5.1 terms', () => {
   )
 
   test.each(['pre-candidate', 'candidate', 'leader'])(
-    'a %s with an outdated term reverts to follower at once',
+    'a %s with an outdated term reverts to follower immediately',
     (role) => {
       for (const message of newer) {
         // A leader ignores pre-votes, and vote requests outside a leadership transfer (thesis

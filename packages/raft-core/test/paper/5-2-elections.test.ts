@@ -111,7 +111,7 @@ describe('§5.2 elections', () => {
     ])
   })
 
-  test('granting a vote resets the election timer; refusing does not', () => {
+  test('granting a vote resets the election timer; rejecting does not', () => {
     const a = server({ terms: [1] }, plain)
     a.tick(9)
     a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))
@@ -122,7 +122,7 @@ describe('§5.2 elections', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('a new leader sends heartbeats at once', () => {
+  test('a new leader sends heartbeats immediately', () => {
     const a = candidate()
     const sent = only(a.receive(vote({ from: 'b', term: 2 })), 'append-entries')
     expect(sent.map((message) => message.to)).toEqual(['b', 'c'])
@@ -153,7 +153,7 @@ describe('§5.2 elections', () => {
     },
   )
 
-  test('a candidate rejects a leader of an earlier term and continues in candidate state', () => {
+  test('a candidate rejects a leader from an earlier term and continues in candidate state', () => {
     const a = candidate()
     const [reply] = a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1] }))
     expect(reply).toMatchObject({ accepted: false, term: 2 })

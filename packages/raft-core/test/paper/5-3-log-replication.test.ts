@@ -25,7 +25,7 @@ function leaderWithEntryInFlight(): Server {
 }
 
 describe('§5.3 log replication: the leader', () => {
-  test('appends a command to its log and sends it to every other server at once', () => {
+  test('appends a command to its log and sends it to every other server immediately', () => {
     const a = server()
     a.lead()
     a.receive(
@@ -334,7 +334,7 @@ describe('Figure 7', () => {
     }))
   }
 
-  test('all six followers converge to the log of the leader of term 8', () => {
+  test("all six followers converge on the term 8 leader's log", () => {
     const cluster = start()
     cluster.elect('s')
     for (const id of ids) {

@@ -68,7 +68,7 @@ describe('§5.4.1 election restriction', () => {
 })
 
 describe('§5.4.2 committing entries from previous terms', () => {
-  test('entries of an earlier term are not committed by counting replicas', () => {
+  test('entries from an earlier term are not committed by counting replicas', () => {
     const a = server({ terms: [2, 2] }, plain)
     a.lead()
     expect(a.raft.term).toBe(3)

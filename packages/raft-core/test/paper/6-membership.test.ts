@@ -200,7 +200,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('a new leader completes joint consensus only after it has committed an entry of its term', () => {
+  test('a new leader completes joint consensus only after it has committed an entry from its term', () => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'd', term: 2 }))

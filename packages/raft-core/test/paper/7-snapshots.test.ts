@@ -98,7 +98,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.wantsSnapshot(message)).toBe(false)
   })
 
-  test('a snapshot beyond the end of the log replaces the whole log', () => {
+  test('a snapshot beyond the end of the log replaces the entire log', () => {
     const a = server({ terms: [1, 1] })
     expect(a.receiveSnapshot(installSnapshot({ from: 'b', term: 2, at: [2, 9] }), state)).toBe(true)
     expect([a.raft.firstIndex, a.raft.lastIndex]).toEqual([10, 9])
@@ -247,7 +247,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.snapshotsDue).toEqual(['b'])
   })
 
-  test('an empty follower receives the whole state', () => {
+  test('an empty follower receives the entire state', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

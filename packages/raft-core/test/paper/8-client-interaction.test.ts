@@ -23,7 +23,7 @@ describe('§8 client interaction', () => {
     expect(a.state).toEqual(['1/2'])
   })
 
-  test('followers know the leader', () => {
+  test('followers track the current leader', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('b')
     expect([...cluster.servers.values()].map(({ raft }) => raft.leader)).toEqual(['b', 'b', 'b'])

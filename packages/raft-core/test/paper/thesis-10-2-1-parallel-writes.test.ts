@@ -77,7 +77,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.entries).toHaveLength(2)
   })
 
-  test('a pre-vote is sent at once', () => {
+  test('a pre-vote is sent immediately', () => {
     const a = server({}, { slowDisk: true })
     expect(only(a.tick(10), 'pre-vote')).toHaveLength(2)
   })

@@ -95,7 +95,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(server().input((raft) => raft.transferLeadership('b'))).toBe(null)
   })
 
-  test('the transferee campaigns at once and without pre-vote, although the leader is alive', () => {
+  test('the transferee campaigns immediately and without pre-vote, although the leader is alive', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('c').input((raft) => raft.step(timeoutNow({ from: 'a', to: 'c', term: 2 })))
@@ -117,7 +117,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ).toMatchObject([{ granted: true }])
   })
 
-  test('a TimeoutNow of an earlier term is ignored', () => {
+  test('a TimeoutNow from an earlier term is ignored', () => {
     const a = server({ term: 3 })
     expect(a.receive(timeoutNow({ from: 'b', term: 2 }))).toEqual([])
     expect(a.raft.role).toBe('follower')

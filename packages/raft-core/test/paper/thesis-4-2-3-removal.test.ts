@@ -74,7 +74,7 @@ describe('replies to a removed node', () => {
   })
 })
 
-describe('a node that learns of its removal', () => {
+describe('a node that is notified of its removal', () => {
   test('never campaigns again', () => {
     const a = server()
     a.receive(removed({ from: 'b', term: 1, index: 2, membership: without('a') }))
@@ -143,7 +143,7 @@ describe('ids of removed nodes cannot be reused', () => {
   }
   const peer = (id: string) => ({ id, address: `at-${id}` })
 
-  test.each(['add-voter', 'add-learner'] as const)('%s is refused for a removed node', (type) => {
+  test.each(['add-voter', 'add-learner'] as const)('%s is rejected for a removed node', (type) => {
     const left = change(voters('a', 'b', 'c'), { type: 'remove', id: 'c' })
     expect(applyChanges(left, [{ type, peer: peer('c') }], all)).toMatch(/c was removed/)
   })

@@ -49,7 +49,7 @@ function leader(options: ServerOptions = {}): Server {
 }
 
 describe('thesis 4.1 safety', () => {
-  test('a change of one voter takes effect at once, without joint consensus', () => {
+  test('a change of one voter takes effect immediately, without joint consensus', () => {
     const a = leader()
     expect(ask(a, [addVoter('d')])).toEqual({ index: 3 })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
@@ -184,7 +184,7 @@ describe('thesis 4.1 change validation', () => {
     ['removing every voter', [remove('a'), remove('b'), remove('c')], /remove the last voter/],
     ['an empty change', [], /is empty/],
     ['a mix of valid and invalid steps', [addVoter('x'), remove('y')], /y is not a member/],
-  ])('%s is refused, and changes nothing', (_, changes, why) => {
+  ])('%s is rejected, and changes nothing', (_, changes, why) => {
     const a = led()
     const before = a.raft.membership
     expect(ask(a, changes)).toMatchObject({
@@ -195,7 +195,7 @@ describe('thesis 4.1 change validation', () => {
     expect(a.raft.lastIndex).toBe(2)
   })
 
-  test('demoting every voter is refused, even with learners', () => {
+  test('demoting every voter is rejected, even with learners', () => {
     const changes = ['a', 'b', 'c'].map((id) => ({ type: 'demote-voter', id }) as const)
     expect(ask(led(), changes)).toMatchObject({ refused: 'invalid' })
   })
@@ -219,7 +219,7 @@ describe('thesis 4.1 change validation', () => {
     expect(a.peer('b').matchIndex).toBe(matchIndex)
   })
 
-  test('expectedIndex refuses a change if the membership has changed', () => {
+  test('expectedIndex rejects a change if the membership has changed', () => {
     const a = leader()
     expect(ask(a, [addLearner('d')], 1)).toEqual({ index: 3 })
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))

@@ -85,7 +85,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('starts the lease at the last acknowledged round, not at the newest', () => {
+  test('starts the lease at the last acknowledged round, not at the latest', () => {
     const a = leader()
     a.clock(1500)
     a.tick()
@@ -104,7 +104,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     }
   })
 
-  test('serves no read before an entry of its own term is committed', () => {
+  test('serves no read before an entry from its own term is committed', () => {
     const a = elected()
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     a.receive(heartbeatReply({ from: 'c', term: 2, round: 1 }))
@@ -204,7 +204,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('uses a round of heartbeats for each read by default', () => {
+  test('uses a heartbeat round for each read by default', () => {
     const a = leader({ reads: 'quorum' })
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(serves(a)).toBe(false)

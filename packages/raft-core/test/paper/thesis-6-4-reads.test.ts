@@ -21,7 +21,7 @@ function leader(options = {}): Server {
 }
 
 describe('thesis 6.4 read-only queries', () => {
-  test('a leader waits until an entry of its own term is committed', () => {
+  test('a leader waits until an entry from its own term is committed', () => {
     const a = server({ terms: [1], commit: 1 })
     a.lead()
     a.readIndex(7)
@@ -132,7 +132,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 4, index: 9 }])
   })
 
-  test('a server without a leader fails the read at once', () => {
+  test('a server without a leader fails the read immediately', () => {
     const a = server()
     a.readIndex(4)
     expect(a.reads).toEqual([{ id: 4, index: -1 }])

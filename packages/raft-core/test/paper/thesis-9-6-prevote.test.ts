@@ -71,7 +71,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
     ])
   })
 
-  test('a leader refuses pre-votes', () => {
+  test('a leader rejects pre-votes', () => {
     const a = server()
     a.lead()
     expect(

@@ -32,7 +32,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(1)
   })
 
-  test('a follower acknowledges the entries of the message, not its whole log', () => {
+  test('a follower acknowledges the entries of the message, not its entire log', () => {
     const a = server({ term: 3, terms: [1, 2, 2, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 2], entries: [] }))
     expect(reply).toMatchObject({ accepted: true, index: 2 })

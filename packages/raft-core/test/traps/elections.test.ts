@@ -208,7 +208,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.ignored).toEqual(['only voters have a vote', 'only voters have a vote'])
   })
 
-  test('a refusal never counts as a granted vote, whatever its term', () => {
+  test('a rejection never counts as a granted vote, regardless of its term', () => {
     const a = server({}, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }, false))

@@ -224,7 +224,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     return a
   }
 
-  test('starts a heartbeat round at once to confirm its leadership', () => {
+  test('starts a heartbeat round immediately to confirm its leadership', () => {
     const a = leader()
     a.clock(500)
     expect(a.clock(1499)).toEqual([])
@@ -294,7 +294,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('continues at once if it is the only voter', () => {
+  test('continues immediately if it is the only voter', () => {
     const a = server({ members: voters('a') })
     a.clock(500)
     a.clock(9999)
