@@ -97,7 +97,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
-  test('applying the same commands produces the same state and results on every node', async () => {
+  test('the same commands in the same order give the same state and the same results on every node', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')
