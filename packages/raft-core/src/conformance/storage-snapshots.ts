@@ -7,7 +7,7 @@ import { batchOf, checkAgainst, chunksOf, entriesOf, StorageModel } from './stor
 
 const BYTES = seededBytes(200_003, 1)
 
-/** Tests for `writeSnapshot` and `readSnapshot`, and of exclusive access. */
+/** Tests for `writeSnapshot`, `readSnapshot` and exclusive access. */
 export function snapshotTests(
   test: BenchTest,
   areas: { readonly damage: boolean; readonly exclusive: boolean },

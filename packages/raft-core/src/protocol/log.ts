@@ -137,7 +137,7 @@ export class Log {
     this.#slice = NO_ENTRIES
   }
 
-  /** Replaces the entire log by a snapshot at `position`. */
+  /** Replaces the entire log with a snapshot at `position`. */
   reset(position: Position): void {
     this.#entries.length = 0
     this.#bytesUpTo.length = 0
