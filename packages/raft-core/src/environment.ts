@@ -5,13 +5,18 @@
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
-  /** Milliseconds since 1970. No node reads it: a restore does, to get ahead of what was lost. */
+  /**
+   * Wall-clock time in milliseconds since the Unix epoch. Raft does not use it, but higher layers
+   * do, for example to advance counters past lost history after a restore.
+   */
   timeOfDay?(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number
-  /** Runs `turn` once, in a later task of the event loop, after all pending input was delivered. */
+  /** Runs the callback once in a later macrotask, after pending input has been delivered. */
   schedule(turn: () => void): void
-  /** Runs `beat` about every `intervalMs`, until the returned function is called. */
+  /**
+   * Runs the callback approximately every `intervalMs`. Returns a function that cancels the timer.
+   */
   every(intervalMs: number, beat: () => void): () => void
 }
 
@@ -53,15 +58,15 @@ function every(intervalMs: number, callback: () => void): () => void {
 
 type Schedule = (turn: () => void) => void
 
-/** The part of a message port that the types of all platforms share. */
+/** The subset of `MessagePort` that is common to all platforms. */
 interface Port {
   onmessage: (() => void) | null
   postMessage(message: null): void
 }
 
 /**
- * A macrotask, not a microtask: one turn then handles all messages that the sockets delivered
- * together, and one disk write covers them (batching).
+ * Schedules a macrotask rather than a microtask, so that messages that arrive together are batched
+ * into one iteration and one disk write.
  */
 function createSchedule(): Schedule {
   const { setImmediate } = globalThis as { setImmediate?: Schedule }

@@ -2,23 +2,26 @@ import { recognizeCopies } from './copies.ts'
 import type { NodeId } from './types.ts'
 
 /**
- * The error codes answer the caller's question after a failure: did it happen?
+ * Error codes, and whether the failed operation took effect.
  *
- * | code | did it happen? | what now? |
+ * | code | took effect | action |
  * |---|---|---|
  * | `NOT_LEADER` | no | retry at `leader`, if it is known |
  * | `PROPOSAL_DROPPED` | no | retry later |
  * | `PROPOSAL_TOO_LARGE` | no | send a smaller command |
- * | `MEMBERSHIP_CHANGE_PENDING` | no | wait for the change in progress; with a new leader, wait for a `read` |
+ * | `MEMBERSHIP_CHANGE_PENDING` | no | wait for the change in progress; with a new leader, wait for
+ * a `read` |
  * | `MEMBERSHIP_CHANGE_REFUSED` | no | correct the change: the message says what is invalid |
- * | `OUTCOME_UNKNOWN` | perhaps | retry only if the command is idempotent |
+ * | `OUTCOME_UNKNOWN` | unknown | retry only if the command is idempotent |
  * | `UNAVAILABLE` | not applicable | no quorum, or a limit is reached: retry later |
  * | `COMPACTED` | not applicable | the log no longer contains these entries |
  * | `RECOVERY_REFUSED` | no | correct the recovery: the message says what is unsafe |
- * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy, or cannot be copied: see the message |
- * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's durable state machine, or replace the member |
- * | `REMOVED` | perhaps | the node was removed from the cluster; also the `cause` of `STOPPED` |
- * | `STOPPED` | perhaps | the node was disposed, or failed for the reason in `cause` |
+ * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy,
+ * or cannot be copied: see the message |
+ * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's
+ * durable state machine, or replace the member |
+ * | `REMOVED` | unknown | the node was removed from the cluster; also the `cause` of `STOPPED` |
+ * | `STOPPED` | unknown | the node was disposed, or failed for the reason in `cause` |
  */
 export type RaftErrorCode =
   | 'NOT_LEADER'
@@ -38,8 +41,8 @@ export type RaftErrorCode =
 /** An operational error. The `code` is part of the API; the message may change. */
 export class RaftError extends Error {
   /**
-   * An error of any copy of this package is an instance. It is recognized by its name, because that is
-   * how copies of version 0.2 are recognized, too.
+   * Matches errors from any loaded copy of this package. Compares by name, for compatibility with
+   * version 0.2.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof Error && value.name === 'RaftError'
@@ -47,7 +50,7 @@ export class RaftError extends Error {
 
   override readonly name = 'RaftError'
   readonly code: RaftErrorCode
-  /** The leader that the node knew at that time, or null. */
+  /** The leader at the time of the error, or null if unknown. */
   readonly leader: NodeId | null
 
   constructor(
@@ -73,7 +76,10 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** Also runs in production. The message is a constant, so that a check costs almost nothing. */
+/**
+ * Asserts an invariant. Enabled in production; messages are constants to keep the overhead
+ * negligible.
+ */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(rule)
 }

@@ -1,4 +1,4 @@
-/** A node runs in the `AsyncLocalStorage` context of its start, whichever caller wakes it. */
+/** A node always runs in the `AsyncLocalStorage` context in which it was started. */
 import { expect, test } from 'vitest'
 import { builtinModule } from '../src/builtin.ts'
 import { type Environment, startNode, systemEnvironment } from '../src/index.ts'
@@ -6,7 +6,7 @@ import { Disk } from './support/disk.ts'
 import { text, voters } from './support/messages.ts'
 import { ListMachine, TestStorage, World } from './support/world.ts'
 
-/** This package has no types of Node. */
+/** This package does not depend on Node's type definitions. */
 const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
   AsyncLocalStorage: new () => {
     run<Result>(store: string, action: () => Result): Result
@@ -16,7 +16,7 @@ const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
 const USERS = ['ada', 'bob', 'eve']
 const user = new AsyncLocalStorage()
 
-/** Adds the context of each call of a method to `seen`. */
+/** Records the async context of every method call in `seen`. */
 function spied<Part extends object>(part: Part, seen: Set<unknown>): Part {
   return new Proxy(part, {
     get(_, name) {
@@ -51,7 +51,7 @@ function startAlone(seen = new Set<unknown>()) {
   )
 }
 
-test('the state machine, the storage, the trace and the timer have the context of the start', async () => {
+test('the state machine, storage, trace and timer run in the startup async context', async () => {
   const seen = new Set<unknown>()
   await using node = await startAlone(seen)
   await node.read()
@@ -61,7 +61,7 @@ test('the state machine, the storage, the trace and the timer have the context o
   expect([...seen]).toEqual(['service'])
 })
 
-test('isWanted has the context of its proposal', async () => {
+test('isWanted runs in the async context of the propose call', async () => {
   await using node = await startAlone()
   const seen: unknown[] = []
   const isWanted = (): boolean => seen.push(user.getStore()) > 0
@@ -71,7 +71,7 @@ test('isWanted has the context of its proposal', async () => {
   expect(seen).toEqual(USERS)
 })
 
-test('a snapshot is stored in the context of its receiver', async () => {
+test("a snapshot is stored in the receiving node's async context", async () => {
   await using world = await World.of(['a'], { keepEntries: 0 })
   const seen = new Set<unknown>()
   const storage = new TestStorage(new Disk())

@@ -16,8 +16,8 @@ const bytes = fc.uint8Array({ maxLength: 300 })
 const id = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
 const position = fc.record({ term: integer, index: integer })
 
-/** With the cluster of the sender, or without, if that is not known. */
-function perhapsNamed<Fields extends object>(
+/** Generates the fields with or without the sender's cluster id. */
+function withOptionalClusterId<Fields extends object>(
   fields: fc.Arbitrary<Fields>,
 ): fc.Arbitrary<Fields | (Fields & { clusterId: number })> {
   const clusterId = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
@@ -26,7 +26,7 @@ function perhapsNamed<Fields extends object>(
     .map(([rest, known]) => (known === null ? rest : { ...rest, clusterId: known }))
 }
 
-/** A run of entries after some position, with terms that never decrease. */
+/** Generates consecutive entries with non-decreasing terms. */
 const appended = fc
   .record({
     term: fc.nat(1000),
@@ -80,9 +80,11 @@ interface Head {
 }
 
 const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: number }> } = {
-  'pre-vote': perhapsNamed(fc.record({ lastLog: position, address: fc.string({ maxLength: 80 }) })),
+  'pre-vote': withOptionalClusterId(
+    fc.record({ lastLog: position, address: fc.string({ maxLength: 80 }) }),
+  ),
   'pre-vote-reply': fc.record({ granted: fc.boolean() }),
-  'request-vote': perhapsNamed(
+  'request-vote': withOptionalClusterId(
     fc.record({
       lastLog: position,
       transfer: fc.boolean(),
@@ -90,7 +92,7 @@ const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: nu
     }),
   ),
   'request-vote-reply': fc.record({ granted: fc.boolean() }),
-  'append-entries': perhapsNamed(
+  'append-entries': withOptionalClusterId(
     fc
       .tuple(appended, fc.record({ commitIndex: integer, round: integer }))
       .map(([log, rest]) => ({ ...log, ...rest })),
@@ -102,11 +104,11 @@ const fields: { [Type in MessageType]: fc.Arbitrary<FieldsOf<Type> & { term?: nu
     round: integer,
   }),
   commit: fc.record({ commitIndex: integer }),
-  heartbeat: perhapsNamed(
+  heartbeat: withOptionalClusterId(
     fc.record({ commitIndex: integer, round: integer, address: fc.string() }),
   ),
   'heartbeat-reply': fc.record({ round: integer, promiseMs: integer }),
-  'install-snapshot': perhapsNamed(
+  'install-snapshot': withOptionalClusterId(
     fc.record({
       meta: fc
         .record({ position, membership })
@@ -138,7 +140,7 @@ function messageOf(type: MessageType): fc.Arbitrary<Message> {
 const anyMessage = fc.constantFrom(...types).chain(messageOf)
 const ENDS = { from: 'a', to: 'b' }
 
-/** Decodes, or answers null if the bytes were refused in the only way they may be. */
+/** Decodes the input, or returns null on a CodecError. Any other error fails the test. */
 function tryDecode(input: Uint8Array): Message | null {
   try {
     return decodeMessage(input, ENDS)
@@ -148,8 +150,8 @@ function tryDecode(input: Uint8Array): Message | null {
   }
 }
 
-describe('a message is decoded as it was encoded', () => {
-  test.each(types)('%s', (type) => {
+describe('message round trip', () => {
+  test.each(types)('preserves a %s message', (type) => {
     fc.assert(
       fc.property(messageOf(type), (message) => {
         expect(decodeMessage(encodeMessage(message), message)).toEqual(message)
@@ -157,7 +159,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('however many bytes are reserved in front of it', () => {
+  test('works with any number of reserved header bytes', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(40), (message, reserveBytes) => {
         const encoded = encodeMessage(message, { reserveBytes })
@@ -166,7 +168,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('as parts that are the same bytes, and share large commands', () => {
+  test('encodeMessageParts produces the same bytes without copying large commands', () => {
     const large = new Uint8Array(8_192).fill(7)
     const enlarged = (data: Uint8Array): Uint8Array => (data.length % 2 === 0 ? large : data)
     fc.assert(
@@ -186,7 +188,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('from anywhere within a larger buffer', () => {
+  test('decodes from any offset in a larger buffer', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(9), (message, at) => {
         const encoded = encodeMessage(message)
@@ -199,8 +201,8 @@ describe('a message is decoded as it was encoded', () => {
   })
 })
 
-describe('invalid bytes', () => {
-  test('throw a CodecError when truncated at any place', () => {
+describe('decoding invalid input', () => {
+  test('throws a CodecError for input truncated at any offset', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -211,7 +213,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError if any bytes are left', () => {
+  test('throws a CodecError for trailing bytes', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -222,7 +224,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError or are another valid message when modified', () => {
+  test('returns a valid message or throws a CodecError for corrupted input', () => {
     const flips = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), {
       minLength: 1,
       maxLength: 8,
@@ -242,7 +244,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError or are a valid message when random', () => {
+  test('returns a valid message or throws a CodecError for random input', () => {
     const random = fc.tuple(fc.nat(20), fc.uint8Array({ maxLength: 200 }))
     fc.assert(
       fc.property(random, ([type, rest]) => {
@@ -253,27 +255,27 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw before allocation when the count of entries exceeds their size', () => {
+  test('rejects an oversized entry count before allocating', () => {
     const claim = encodeMessage(append([]))
     new DataView(claim.buffer).setUint32(claim.length - 13, 0xff_ff_ff_ff, true)
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
-  test('throw for version 0, and for an unknown type of this or an earlier version', () => {
+  test('rejects version 0, and unknown types in known versions', () => {
     const encoded = encodeMessage({ type: 'timeout-now', ...ENDS, term: 1 })
     expect(() => decodeMessage(encoded.with(0, 0), ENDS)).toThrow(CodecError)
     expect(() => decodeMessage(encoded.with(1, 200), ENDS)).toThrow(CodecError)
   })
 
-  test('are refused when an integer is beyond 2^53 - 1', () => {
+  test('rejects integers above 2^53 - 1', () => {
     const encoded = encodeMessage({ type: 'timeout-now', ...ENDS, term: Number.MAX_SAFE_INTEGER })
     expect(tryDecode(encoded.with(encoded.length - 2, 0x20))).toBeNull()
   })
 })
 
-describe('a message of an earlier version', () => {
+describe('a message from an older version', () => {
   const CLUSTER_ID_BYTES = 8
-  /** What leaders and candidates say of themselves. */
+  /** Message types that carry the sender's cluster id. */
   const NAMED: readonly MessageType[] = [
     'pre-vote',
     'request-vote',
@@ -304,7 +306,7 @@ describe('a message of an earlier version', () => {
     )
   })
 
-  test('knows no copies of a batch before version 7', () => {
+  test('has no batch retry metadata before version 7', () => {
     const asVersion6 = (message: Message) =>
       decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
     const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
@@ -361,7 +363,7 @@ describe('a message of an earlier version', () => {
     )
   })
 
-  test('of any other type is decoded as today', () => {
+  test('decodes as in the current version if its type has not changed', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(
@@ -373,7 +375,7 @@ describe('a message of an earlier version', () => {
   })
 })
 
-describe('a message of a later version', () => {
+describe('a message from a newer version', () => {
   const added = fc.uint8Array({ maxLength: 30 })
   const later = (message: Message, more: Uint8Array): Uint8Array => {
     const bytes = new Uint8Array([...encodeMessage(message), ...more])
@@ -389,7 +391,7 @@ describe('a message of a later version', () => {
     )
   })
 
-  test('is null if its type is unknown', () => {
+  test('decodes to null if its type is unknown', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 100, max: 255 }), added, (message, type, more) => {
         expect(decodeMessage(later(message, more).with(1, type), message)).toBeNull()
@@ -412,14 +414,14 @@ describe('a message of a later version', () => {
 describe('entries', () => {
   const first = entry(5, 2)
 
-  test('are views into the bytes, so that a transport decides when to copy', () => {
+  test('are decoded as zero-copy views', () => {
     const encoded = encodeMessage(append([first]))
     const decoded = decodeMessage(encoded, ENDS)
     if (decoded?.type !== 'append-entries') throw new Error('another message')
     expect(decoded.entries[0]?.data.buffer).toBe(encoded.buffer)
   })
 
-  test('have the same layout as in a storage', () => {
+  test('use the same layout on the wire and in storage', () => {
     fc.assert(
       fc.property(messageOf('append-entries'), (message) => {
         if (message.type !== 'append-entries') throw new Error('another message')
@@ -433,10 +435,10 @@ describe('entries', () => {
   })
 
   test.each([
-    ['start after the position before them', [entry(6, 2)]],
+    ['start directly after prevLog', [entry(6, 2)]],
     ['have consecutive indexes', [first, entry(7, 2)]],
-    ['never fall back in term', [first, entry(6, 3), entry(7, 2)]],
-    ['are of no later term than their sender', [first, entry(6, 10)]],
+    ['have non-decreasing terms', [first, entry(6, 3), entry(7, 2)]],
+    ['cannot have a higher term than the sender', [first, entry(6, 10)]],
   ])('%s', (_rule, entries) => {
     expect(() => encodeMessage(append(entries))).toThrow(RangeError)
     expect(() => decodeMessage(forged(entries), ENDS)).toThrow(CodecError)
@@ -452,7 +454,9 @@ function append(entries: readonly Entry[]): Message {
   return { type: 'append-entries', ...ENDS, term: 9, prevLog, entries, commitIndex: 0, round: 0 }
 }
 
-/** Entries as no honest node sends them: encoded in order, then given other indexes and terms. */
+/**
+ * Builds an invalid message by encoding valid entries, then overwriting their indexes and terms.
+ */
 function forged(entries: readonly Entry[]): Uint8Array {
   const encoded = encodeMessage(append(entries.map((_, at) => entry(5 + at, 2))))
   const view = new DataView(encoded.buffer)

@@ -87,8 +87,8 @@ interface Kind {
   readonly values: fc.Arbitrary<unknown>
   readonly encode: (value: unknown) => Uint8Array
   readonly decode: (bytes: Uint8Array) => unknown
-  /** An older node may meet it. */
-  readonly travels: boolean
+  /** Whether the record is sent between nodes, so that an older node may receive it. */
+  readonly isReplicated: boolean
 }
 
 function kindOf<T>(
@@ -96,23 +96,23 @@ function kindOf<T>(
   values: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,
   decode: (bytes: Uint8Array) => T,
-  { travels }: { readonly travels: boolean } = { travels: false },
+  { isReplicated }: { readonly isReplicated: boolean } = { isReplicated: false },
 ): Kind {
-  return { name, values, encode: (value) => encode(value as T), decode, travels }
+  return { name, values, encode: (value) => encode(value as T), decode, isReplicated }
 }
 
 const KINDS: readonly Kind[] = [
   kindOf('an entry', entry, encodeEntry, decodeEntry),
   kindOf('a hard state', hardState, encodeHardState, decodeHardState),
-  kindOf('a membership', membership, encodeMembership, decodeMembership, { travels: true }),
-  kindOf('what describes a snapshot', snapshotMeta, encodeSnapshotMeta, decodeSnapshotMeta, {
-    travels: true,
+  kindOf('a membership', membership, encodeMembership, decodeMembership, { isReplicated: true }),
+  kindOf('snapshot metadata', snapshotMeta, encodeSnapshotMeta, decodeSnapshotMeta, {
+    isReplicated: true,
   }),
   kindOf('a list of term runs', termRuns, encodeTermRuns, decodeTermRuns),
 ]
 
-/** Decodes or throws a CodecError; a decoded value has an encoding, for it is one that could be written. */
-function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
+/** Asserts that decoding either throws a CodecError or returns a value that can be re-encoded. */
+function checkDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
   let value: unknown
   try {
     value = decode(bytes)
@@ -120,12 +120,12 @@ function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
     expect(error).toBeInstanceOf(CodecError)
     return
   }
-  // A later version may have added something that is passed over.
+  // Only version 1 round-trips exactly, because unknown fields from newer versions are dropped.
   if (bytes[0] === 1) expect(encode(value)).toEqual(bytes)
 }
 
 describe.each(KINDS)('$name', (kind) => {
-  test('is decoded as it was encoded', () => {
+  test('round-trips through the codec', () => {
     fc.assert(
       fc.property(kind.values, (value) => {
         expect(kind.decode(kind.encode(value))).toEqual(value)
@@ -133,7 +133,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('truncated or extended is a CodecError', () => {
+  test('throws a CodecError for truncated input or trailing bytes', () => {
     fc.assert(
       fc.property(kind.values, share, (value, where) => {
         const bytes = kind.encode(value)
@@ -144,7 +144,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('of an invalid version is a CodecError', () => {
+  test('throws a CodecError for an invalid version', () => {
     fc.assert(
       fc.property(kind.values, (value) => {
         const bytes = kind.encode(value)
@@ -154,7 +154,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('modified anywhere throws only a CodecError', () => {
+  test('throws only CodecError for corrupted input', () => {
     const changes = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { minLength: 1 })
     fc.assert(
       fc.property(kind.values, changes, (value, changed) => {
@@ -163,16 +163,16 @@ describe.each(KINDS)('$name', (kind) => {
           const at = where % bytes.length
           bytes[at] = (bytes[at] ?? 0) ^ flip
         }
-        surviveDecoding(kind, bytes)
+        checkDecoding(kind, bytes)
       }),
       { numRuns: 500 },
     )
   })
 
-  test('of random bytes throws only a CodecError', () => {
+  test('throws only CodecError for random input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (noise) => {
-        surviveDecoding(kind, new Uint8Array([1, ...noise]))
+        checkDecoding(kind, new Uint8Array([1, ...noise]))
       }),
       { numRuns: 500 },
     )
@@ -185,8 +185,8 @@ function ofLaterVersion(kind: Kind, value: unknown, added: Uint8Array): Uint8Arr
   return bytes
 }
 
-describe('of a later version', () => {
-  test.each(KINDS.filter((kind) => kind.travels))(
+describe('records from a newer version', () => {
+  test.each(KINDS.filter((kind) => kind.isReplicated))(
     '$name is decoded without its unknown fields',
     (kind) => {
       fc.assert(
@@ -197,8 +197,8 @@ describe('of a later version', () => {
     },
   )
 
-  test.each(KINDS.filter((kind) => !kind.travels))(
-    '$name is a CodecError that names both versions',
+  test.each(KINDS.filter((kind) => !kind.isReplicated))(
+    'decoding $name throws a CodecError that names both versions',
     (kind) => {
       fc.assert(
         fc.property(kind.values, (value) => {
@@ -217,7 +217,7 @@ function voteFor(votedFor: string): HardState {
 
 const GONE = { id: 'x', address: '' }
 
-describe('the rules of the records', () => {
+describe('record validation', () => {
   const peers = [
     { id: 'a', address: '1' },
     { id: 'b', address: '2' },
@@ -226,24 +226,24 @@ describe('the rules of the records', () => {
 
   test.each<[string, Membership]>([
     ['unsorted', { ...good, voters: ['b', 'a'] }],
-    ['with an id twice', { ...good, voters: ['a', 'a', 'b'] }],
+    ['with a duplicate id', { ...good, voters: ['a', 'a', 'b'] }],
     ['with a node that has no address', { ...good, learners: ['c'] }],
-    ['with an address of no node', { ...good, voters: ['a'] }],
+    ['with an address for a non-member', { ...good, voters: ['a'] }],
     ['with unsorted addresses', { ...good, peers: peers.toReversed() }],
     ['with a removed member', { ...good, removed: [peers[0]!] }],
     ['with a node removed twice', { ...good, removed: [GONE, GONE] }],
-  ])('an invalid membership %s is not encoded', (_, bad) => {
+  ])('rejects a membership %s', (_, bad) => {
     expect(() => encodeMembership(bad)).toThrow(RangeError)
   })
 
-  test('a node id takes at most 255 bytes', () => {
+  test('limits node ids to 255 bytes', () => {
     const longest = 'é'.repeat(127) + 'x'
     expect(decodeHardState(encodeHardState(voteFor(longest))).votedFor).toBe(longest)
     expect(() => encodeHardState(voteFor('é'.repeat(128)))).toThrow(RangeError)
     expect(() => encodeHardState(voteFor('x'.repeat(256)))).toThrow(RangeError)
   })
 
-  test('term runs that do not ascend are a RangeError', () => {
+  test('throws a RangeError for out-of-order term runs', () => {
     const runs = [
       { from: 1, term: 2 },
       { from: 5, term: 2 },
@@ -251,7 +251,7 @@ describe('the rules of the records', () => {
     expect(() => encodeTermRuns(runs)).toThrow(RangeError)
   })
 
-  test('an entry takes its data and a fixed overhead', () => {
+  test("an entry's encoded size is its data length plus a fixed overhead", () => {
     const data = new Uint8Array(100)
     const bytes = encodeEntry({ index: 1, term: 1, type: 'command', data })
     expect(bytes.length).toBe(ENTRY_OVERHEAD_BYTES + 100)
@@ -263,7 +263,7 @@ describe('the rules of the records', () => {
   })
 })
 
-test('a snapshot with a later membership is rejected', () => {
+test('rejects a snapshot whose membership index is past its last index', () => {
   const meta = { position: { term: 2, index: 5 }, membership: NOBODY_YET, membershipIndex: 6 }
   expect(() => decodeSnapshotMeta(encodeSnapshotMeta(meta))).toThrow(CodecError)
   const fitting = { ...meta, membershipIndex: 5 }

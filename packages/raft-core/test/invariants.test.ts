@@ -13,15 +13,15 @@ import { server } from './support/server.ts'
 
 type Damage = (raft: RaftState) => void
 
-/** Makes a log say something else of itself than it would by its own rules. */
-function pretend(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
+/** Overrides log properties to simulate an invalid state. */
+function overrideLog(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
   for (const [name, value] of Object.entries(says)) Object.defineProperty(raft.log, name, { value })
 }
 
 const BEFORE_ALL = { term: 0, index: -1 }
 const BEYOND_THE_LOG = { matchIndex: 9, nextIndex: 10 }
 
-/** Of another leader, as it should be. */
+/** Converts the state into a valid follower of b. */
 function follower(raft: RaftState): RaftState {
   return Object.assign(raft, { role: 'follower', leader: 'b', peers: [] })
 }
@@ -48,17 +48,26 @@ describe('an invalid state is detected', () => {
     ['only a leader has pending reads', (raft) => (follower(raft).reads.count = 1)],
     ['only a leader confirms its leadership', (raft) => (follower(raft).confirmingRound = 1)],
     ['a candidate has no leader', (raft) => (follower(raft).role = 'pre-candidate')],
-    ['the window starts after the compacted entries', (raft) => pretend(raft, { windowStart: 0 })],
-    ['unsaved entries are in the window', (raft) => pretend(raft, { unsavedFrom: 1 })],
-    ['unsaved entries are in the log', (raft) => pretend(raft, { unsavedFrom: 9 })],
-    ['durable entries were passed to the storage', (raft) => pretend(raft, { stableIndex: 9 })],
-    ['compacted entries are durable', (raft) => pretend(raft, { stableIndex: -1 })],
-    ['entries evicted from the window are durable', (raft) => pretend(raft, { stableIndex: 1 })],
+    [
+      'the window starts after the compacted entries',
+      (raft) => overrideLog(raft, { windowStart: 0 }),
+    ],
+    ['unsaved entries are in the window', (raft) => overrideLog(raft, { unsavedFrom: 1 })],
+    ['unsaved entries are in the log', (raft) => overrideLog(raft, { unsavedFrom: 9 })],
+    ['durable entries were passed to the storage', (raft) => overrideLog(raft, { stableIndex: 9 })],
+    ['compacted entries are durable', (raft) => overrideLog(raft, { stableIndex: -1 })],
+    [
+      'entries evicted from the window are durable',
+      (raft) => overrideLog(raft, { stableIndex: 1 }),
+    ],
     [
       'a write covers only entries passed to the storage',
       ({ effects }) => Object.assign(effects, { writing: { lastIndex: 5 } }),
     ],
-    ['a leader appends only entries of its term', (raft) => pretend(raft, { last: BEFORE_ALL })],
+    [
+      'a leader appends only entries of its term',
+      (raft) => overrideLog(raft, { last: BEFORE_ALL }),
+    ],
     ['a leader is not its own peer', ({ peers }) => Object.assign(peers[0]!, { id: 'a' })],
     ['matchIndex is in the log', ({ peers }) => Object.assign(peers[0]!, BEYOND_THE_LOG)],
     [
@@ -87,7 +96,7 @@ describe('an invalid state is detected', () => {
       'the lease ends before TimeoutNow is sent',
       (raft) => (raft.transfer = { to: 'b', elapsed: 0, timeoutNowSent: true, isForced: false }),
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = leader()
     expect(() => checkState(raft)).not.toThrow()
     damage(raft)
@@ -111,7 +120,7 @@ describe('an invalid lease is detected', () => {
       'only a leader has a lease',
       (raft) => Object.assign(raft, { role: 'follower', leader: null, peers: [] }),
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const a = server({ terms: [1, 1] }, { reads: 'lease' })
     a.clock(5000)
     a.lead()
@@ -131,7 +140,7 @@ describe('an invalid transition is detected', () => {
     ['a committed entry never changes', (raft) => raft.log.truncate(4)],
     ['rounds only increase', (raft) => (raft.reads.round = -1)],
     ['time never decreases', (raft) => (raft.now = -1)],
-    ['the compacted index never decreases', (raft) => pretend(raft, { compacted: BEFORE_ALL })],
+    ['the compacted index never decreases', (raft) => overrideLog(raft, { compacted: BEFORE_ALL })],
     ['a disabled lease stays disabled', (raft) => (raft.lease.isDisabled = false)],
     ['matchIndex never decreases', (raft) => (raft.peers[0]!.matchIndex = 1)],
     ['a leader leads only one term', (raft) => (raft.term = 3)],
@@ -142,7 +151,7 @@ describe('an invalid transition is detected', () => {
         raft.log.append(command(5, 3))
       },
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = leader()
     raft.log.append(command(5, 2))
     raft.lease.isDisabled = true
@@ -176,7 +185,7 @@ describe('an invalid initial state is detected', () => {
         for (const index of [3, 4]) log.append(command(index, 1))
       },
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = stateOf(server({ votedFor: 'b', terms: [1, 2] }).raft)
     expect(() => checkStart(stored, raft)).not.toThrow()
     damage(raft)
@@ -186,11 +195,11 @@ describe('an invalid initial state is detected', () => {
 
 test('a snapshot beyond the commit index is detected', () => {
   const raft = leader()
-  pretend(raft, { compacted: { term: 2, index: 5 } })
+  overrideLog(raft, { compacted: { term: 2, index: 5 } })
   expect(() => summarize(raft)).toThrow('a snapshot covers only committed entries')
 })
 
-test('every invariant is violated by a test in this file', async () => {
+test('every invariant is covered by a test in this file', async () => {
   const rules = await textOf('src/protocol/invariants.ts')
   const tests = await textOf('test/invariants.test.ts')
   const named = [...rules.matchAll(/'(\S+ [^'\n]+)'\)$/gm)].map(([, rule]) => rule)
@@ -211,14 +220,14 @@ describe('CheckedRaft', () => {
   test('checks the invariants after every input', () => {
     const inputs = methodsOf(Raft)
     expect(inputs).toContain('step')
-    // It only tells what is there.
+    // These methods do not modify state.
     const outputs = ['constructor', 'committedEntries', 'termAt', 'hasCaughtUp', 'awaitsFetch']
     expect(methodsOf(CheckedRaft)).toEqual(
       inputs.filter((name) => name === 'constructor' || !outputs.includes(name)),
     )
   })
 
-  test('throws from the input that leads to an invalid state', () => {
+  test('throws as soon as an input produces an invalid state', () => {
     const raft = new CheckedRaft(init)
     raft.tick()
     stateOf(raft).votedFor = 'b'
@@ -228,7 +237,7 @@ describe('CheckedRaft', () => {
   })
 })
 
-/** By name, in order. */
+/** Returns the sorted method names of a class. */
 function methodsOf({ prototype }: { readonly prototype: object }): readonly string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(prototype))
     .flatMap(([name, { value }]) => (typeof value === 'function' ? [name] : []))

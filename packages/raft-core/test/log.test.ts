@@ -4,7 +4,7 @@ import { Log } from '../src/protocol/log.ts'
 import { type Entry, INITIAL_HARD_STATE, ORIGIN, type Position } from '../src/types.ts'
 import { share } from './support/share.ts'
 
-/** What an entry counts for beside its data. */
+/** Per-entry memory overhead, in bytes. */
 const OVERHEAD = 160
 
 const empty = (): Log =>
@@ -17,8 +17,8 @@ const empty = (): Log =>
     memberships: [],
   })
 
-/** The same log as nothing but an array and four numbers. */
-class SlowLog {
+/** A simple array-based reference model of the log. */
+class ReferenceLog {
   compacted: Position = ORIGIN
   entries: Entry[] = []
   stable = 0
@@ -45,7 +45,7 @@ class SlowLog {
   }
 }
 
-/** `at` is a place between the least and the most that the operation allows. */
+/** `at` is a fraction that selects an index within the operation's valid range. */
 type Operation =
   | { readonly type: 'append'; readonly rise: number; readonly size: number }
   | { readonly type: 'take' }
@@ -81,11 +81,11 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   },
 )
 
-/** A whole number in [least, most]. */
+/** Maps a fraction to an integer in [least, most]. */
 const place = (least: number, most: number, at: number): number =>
   least + Math.min(most - least, Math.floor(at * (most - least + 1)))
 
-function run(real: Log, slow: SlowLog, op: Operation): void {
+function run(real: Log, slow: ReferenceLog, op: Operation): void {
   switch (op.type) {
     case 'append': {
       const index = slow.last + 1
@@ -146,7 +146,7 @@ function run(real: Log, slow: SlowLog, op: Operation): void {
   }
 }
 
-function expectSame(real: Log, slow: SlowLog): void {
+function expectSame(real: Log, slow: ReferenceLog): void {
   expect(real.compacted).toEqual(slow.compacted)
   expect(real.firstIndex).toBe(slow.compacted.index + 1)
   expect(real.last).toEqual({ term: slow.termAt(slow.last), index: slow.last })
@@ -159,7 +159,7 @@ function expectSame(real: Log, slow: SlowLog): void {
     expect(real.termAt(index)).toBe(slow.termAt(index))
 }
 
-function expectSameSlices(real: Log, slow: SlowLog): void {
+function expectSameSlices(real: Log, slow: ReferenceLog): void {
   for (let from = slow.window; from <= slow.last + 1; from++)
     for (let to = from; to <= slow.last + 1; to++) {
       expect(real.bytesBetween(from, to)).toBe(slow.bytes(from, to))
@@ -168,7 +168,7 @@ function expectSameSlices(real: Log, slow: SlowLog): void {
     }
 }
 
-/** As many as fit, but at least one. */
+/** Limits the entries to `maxBytes`, keeping at least one. */
 function cut(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   let bytes = 0
   const end = entries.findIndex(({ data }, at) => {
@@ -179,11 +179,11 @@ function cut(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
 }
 
 describe('Log', () => {
-  test('behaves like an array of entries through appends, writes, truncations, compactions, evictions and resets', () => {
+  test('matches the reference model under appends, writes, truncation, compaction, eviction and resets', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const real = empty()
-        const slow = new SlowLog()
+        const slow = new ReferenceLog()
         for (const op of operations) {
           run(real, slow, op)
           expectSame(real, slow)

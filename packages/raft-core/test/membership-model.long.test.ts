@@ -58,8 +58,11 @@ const modelOf = (membership: Membership): Model => ({
   address: new Map([...membership.removed, ...membership.peers].map((of) => [of.id, of.address])),
 })
 
-/** One change after the other, on a map of who is what; null if any of them makes no sense. */
-function slowly(membership: Membership, asked: readonly MembershipChange[]): Model | null {
+/**
+ * Reference model that applies the changes sequentially to a role map. Returns null if any change
+ * is invalid.
+ */
+function applyToModel(membership: Membership, asked: readonly MembershipChange[]): Model | null {
   const { standing, address } = modelOf(membership)
   const names = asked.map((one) => ('peer' in one ? one.peer.id : one.id))
   if (new Set(names).size < names.length) return null
@@ -85,8 +88,8 @@ function slowly(membership: Membership, asked: readonly MembershipChange[]): Mod
 
 const caughtUp = (): boolean => true
 
-/** All sets of nodes that together can elect and commit. */
-function deciding(membership: Membership): readonly (readonly NodeId[])[] {
+/** Returns every quorum of the membership. */
+function quorumsOf(membership: Membership): readonly (readonly NodeId[])[] {
   const subsets = ids.reduce<NodeId[][]>(
     (before, name) => [...before, ...before.map((subset) => [...subset, name])],
     [[]],
@@ -94,19 +97,19 @@ function deciding(membership: Membership): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => tally(membership, (name) => subset.includes(name)) === 'won')
 }
 
-function sharesDecisions(before: Membership, after: Membership): boolean {
-  const others = deciding(after)
-  return deciding(before).every((some) =>
+function quorumsOverlap(before: Membership, after: Membership): boolean {
+  const others = quorumsOf(after)
+  return quorumsOf(before).every((some) =>
     others.every((other) => some.some((name) => other.includes(name))),
   )
 }
 
-describe('a change of membership (§6)', () => {
-  test('applies all of its steps or none', () => {
+describe('a membership change (§6)', () => {
+  test('is applied atomically', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
-        const model = slowly(before, asked)
+        const model = applyToModel(before, asked)
         expect(typeof next === 'string').toBe(model === null)
         if (typeof next === 'string' || model === null) return
         const final = leaveJoint(next)
@@ -118,7 +121,7 @@ describe('a change of membership (§6)', () => {
     )
   })
 
-  test('is joint exactly if it changes more than one voter, with all previous voters as outgoing', () => {
+  test('uses joint consensus if and only if more than one voter changes', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -137,10 +140,10 @@ describe('a change of membership (§6)', () => {
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
         fc.pre(typeof next !== 'string')
-        expect(sharesDecisions(before, next)).toBe(true)
-        expect(sharesDecisions(next, leaveJoint(next))).toBe(true)
-        // A later leader may decide again by the same rules.
-        expect(sharesDecisions(next, next)).toBe(true)
+        expect(quorumsOverlap(before, next)).toBe(true)
+        expect(quorumsOverlap(next, leaveJoint(next))).toBe(true)
+        // Quorums within the new membership must also overlap.
+        expect(quorumsOverlap(next, next)).toBe(true)
       }),
       { numRuns: 100 },
     )
@@ -168,18 +171,18 @@ describe('a change of membership (§6)', () => {
     )
   })
 
-  test('that promotes a learner is refused until it has caught up', () => {
+  test('cannot promote a learner that has not caught up', () => {
     const before: Membership = { ...voters('a', 'b'), voters: ['a'], learners: ['b'] }
     const asked: MembershipChange[] = [{ type: 'promote-learner', id: 'b' }]
     expect(applyChanges(before, asked, () => false)).toMatch(/caught up/)
     expect(applyChanges(before, asked, caughtUp)).toMatchObject({ voters: ['a', 'b'] })
   })
 
-  test('without any step is refused', () => {
+  test('is rejected if it is empty', () => {
     expect(typeof applyChanges(voters('a', 'b', 'c'), [], caughtUp)).toBe('string')
   })
 
-  test('a demoted voter counts until joint consensus ends', () => {
+  test('keeps a demoted voter in the quorum until joint consensus ends', () => {
     const asked: MembershipChange[] = [
       { type: 'demote-voter', id: 'a' },
       { type: 'demote-voter', id: 'b' },
@@ -191,7 +194,7 @@ describe('a change of membership (§6)', () => {
   })
 })
 
-describe('the memberships of a log (§6)', () => {
+describe('membership history (§6)', () => {
   const step = fc.oneof(
     fc.record({ do: fc.constant('append' as const), gap: fc.integer({ min: 1, max: 4 }) }),
     fc.record({ do: fc.constant('truncate' as const), back: fc.integer({ min: 0, max: 10 }) }),
@@ -202,13 +205,13 @@ describe('the memberships of a log (§6)', () => {
     fc.record({ do: fc.constant('reset' as const), gap: fc.integer({ min: 1, max: 4 }) }),
   )
 
-  test('behave like a list whose last element is in effect, through appends, truncations and compactions', () => {
+  test('matches a list model under appends, truncation and compaction', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (taken) => {
         const named = (index: number): Membership => voters(`at-${index}`)
         const history = new MembershipHistory(0, named(0))
         let model = [0]
-        /** Nothing up to here is truncated any more. */
+        /** Entries up to this index are never truncated. */
         let committed = 0
         for (const one of taken) {
           const last = model.at(-1) as number
@@ -242,7 +245,7 @@ describe('the memberships of a log (§6)', () => {
     )
   })
 
-  test('two uncommitted ones are truncated together', () => {
+  test('truncates two uncommitted memberships together', () => {
     const history = new MembershipHistory(0, voters('a'))
     history.append(3, voters('a', 'b'))
     history.append(4, voters('a', 'b', 'c'))
@@ -250,7 +253,7 @@ describe('the memberships of a log (§6)', () => {
     expect([history.currentIndex, history.current.voters]).toEqual([0, ['a']])
   })
 
-  test('the last remaining one is never truncated, and indexes must ascend', () => {
+  test('rejects out-of-order indexes and truncation of the only membership', () => {
     const history = new MembershipHistory(5, voters('a'))
     expect(() => history.truncate(5)).toThrow(InvariantError)
     expect(() => history.append(5, voters('b'))).toThrow(InvariantError)

@@ -5,7 +5,7 @@ import { Cluster } from './support/cluster.ts'
 import { Server, type ServerOptions } from './support/server.ts'
 
 const founders = ['a', 'b', 'c'] as const
-/** Those who leave never come back, so there are several to take their places. */
+/** Spare nodes. Several are needed, because removed nodes cannot rejoin. */
 const strangers = ['d', 'e', 'f', 'g'] as const
 const everybody = [...founders, ...strangers] as const
 const id = fc.constantFrom(...everybody)
@@ -22,7 +22,7 @@ function peerOf(of: fc.Arbitrary<NodeId>): fc.Arbitrary<{ id: NodeId; address: s
   return of.map((name) => ({ id: name, address: name }))
 }
 
-/** Each is possible at any moment; what it does depends on how things stand. */
+/** Random actions, each of which is valid in any cluster state. */
 const action = fc.oneof(
   { weight: 14, arbitrary: fc.record({ do: fc.constant('deliver-all' as const) }) },
   { weight: 10, arbitrary: fc.record({ do: fc.constant('deliver' as const), at: fc.nat(20) }) },
@@ -111,7 +111,7 @@ function walk(steps: readonly Action[], options: ServerOptions): Cluster {
   return cluster
 }
 
-/** When all goes well again, those who take part serve, and have the same history. */
+/** Heals all faults, then checks that the members serve requests and have identical histories. */
 function recover(cluster: Cluster): void {
   cluster.heal()
   const servers = [...cluster.servers.values()]
@@ -133,7 +133,7 @@ function recover(cluster: Cluster): void {
 
 const steps = fc.array(action, { minLength: 30, maxLength: 150, size: 'max' })
 
-test('through random membership changes the logs match, and the members serve afterwards', () => {
+test('logs stay consistent and the cluster recovers after random membership changes', () => {
   fc.assert(
     fc.property(steps, (taken) => {
       recover(walk(taken, { maxPromotionLag: 3, minBatchBytes: 0 }))
@@ -142,7 +142,7 @@ test('through random membership changes the logs match, and the members serve af
   )
 })
 
-test('the same without PreVote and CheckQuorum', () => {
+test('random membership changes are safe without PreVote and CheckQuorum', () => {
   fc.assert(
     fc.property(steps, (taken) => {
       walk(taken, { preVote: false, checkQuorum: false, maxPromotionLag: 3, minBatchBytes: 0 })

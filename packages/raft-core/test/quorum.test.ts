@@ -14,7 +14,7 @@ const members = (voters: readonly NodeId[], outgoing: readonly NodeId[] = []): M
   removed: [],
 })
 
-/** All subsets of `of` that hold more than half of it. */
+/** Returns every majority subset of the given nodes. */
 function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   const subsets = of.reduce<NodeId[][]>(
     (before, id) => [...before, ...before.map((subset) => [...subset, id])],
@@ -23,8 +23,8 @@ function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => subset.length * 2 > of.length)
 }
 
-/** The best that any majority has reached as a whole. */
-function slowValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
+/** Computes by brute force the highest value reached by every node in some majority. */
+function referenceValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (of.length === 0) return Number.POSITIVE_INFINITY
   return Math.max(...majorities(of).map((majority) => Math.min(...majority.map(valueOf))))
 }
@@ -36,7 +36,10 @@ describe('quorumValue', () => {
     fc.assert(
       fc.property(half, half, values, (voters, outgoing, value) => {
         const valueOf = (id: NodeId) => value[id] as number
-        const expected = Math.min(slowValue(voters, valueOf), slowValue(outgoing, valueOf))
+        const expected = Math.min(
+          referenceValue(voters, valueOf),
+          referenceValue(outgoing, valueOf),
+        )
         expect(quorumValue(members(voters, outgoing), valueOf)).toBe(expected)
       }),
       { numRuns: 2000 },
@@ -63,7 +66,7 @@ describe('quorumValue', () => {
     expect(quorumValue(members(['a'], []), one)).toBe(1)
   })
 
-  test('a call with fewer voters is not affected by an earlier one with more', () => {
+  test('does not leak state from an earlier call with more voters', () => {
     quorumValue(members(ids), () => 9)
     expect(quorumValue(members(['a', 'b', 'c']), (id) => (id === 'a' ? 1 : 0))).toBe(0)
   })
@@ -74,7 +77,7 @@ describe('tally', () => {
     Object.fromEntries(ids.map((id) => [id, fc.constantFrom(true, false, null)])),
   )
 
-  test('is won with a majority of both memberships, and lost when that is impossible', () => {
+  test('reports a win with both majorities, and a loss once a win is impossible', () => {
     fc.assert(
       fc.property(half, half, ballots, (voters, outgoing, ballot) => {
         const halves = [voters, outgoing].filter((of) => of.length > 0)

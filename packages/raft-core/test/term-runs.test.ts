@@ -4,8 +4,8 @@ import { TermRuns } from '../src/protocol/term-runs.ts'
 import type { Term } from '../src/types.ts'
 import { share } from './support/share.ts'
 
-/** One term per index, from the compacted one on. */
-interface Slow {
+/** Reference model that stores one term per index, starting at the compacted index. */
+interface ReferenceModel {
   first: number
   terms: Term[]
 }
@@ -26,7 +26,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('reset' as const), at: fc.nat(40) }) },
 )
 
-function run(runs: TermRuns, slow: Slow, op: Operation): void {
+function run(runs: TermRuns, slow: ReferenceModel, op: Operation): void {
   const last = slow.first + slow.terms.length - 1
   const lastTerm = slow.terms.at(-1) as Term
   switch (op.type) {
@@ -55,7 +55,7 @@ function run(runs: TermRuns, slow: Slow, op: Operation): void {
   }
 }
 
-function expectSame(runs: TermRuns, { first, terms }: Slow): void {
+function expectSame(runs: TermRuns, { first, terms }: ReferenceModel): void {
   expect(runs.lastTerm).toBe(terms.at(-1))
   for (const [at, term] of terms.entries()) expect(runs.termAt(first + at)).toBe(term)
   const most = (terms.at(-1) as Term) + 1
@@ -67,11 +67,11 @@ function expectSame(runs: TermRuns, { first, terms }: Slow): void {
 }
 
 describe('TermRuns', () => {
-  test('behaves like a term per entry through appends, truncations, compactions and resets', () => {
+  test('matches the reference model under appends, truncation, compaction and resets', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
-        const slow: Slow = { first: 0, terms: [0] }
+        const slow: ReferenceModel = { first: 0, terms: [0] }
         for (const op of operations) run(runs, slow, op)
         expectSame(runs, slow)
       }),
@@ -79,7 +79,7 @@ describe('TermRuns', () => {
     )
   })
 
-  test('starts with the term runs of a storage', () => {
+  test('initializes from stored term runs', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [
       { from: 6, term: 2 },
       { from: 8, term: 4 },
@@ -98,11 +98,11 @@ describe('TermRuns', () => {
   })
 })
 
-test('many terms need only a binary search', () => {
+test('lookups stay fast with many terms', () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)
-  // Walking from the end, this would be ten thousand million steps.
+  // A linear scan would take ten billion steps.
   for (let index = 1; index <= count; index++) {
     if (terms.termAt(index) !== 2 * index - 1) throw new Error(`the term of ${index}`)
     if (terms.lastAtMost(count, 2 * index) !== index) throw new Error(`the last up to ${index}`)

@@ -1,15 +1,16 @@
 /**
- * The outbound connections to one peer: reconnects, and drops messages when a send queue is full.
+ * Manages the outbound connections to one peer. Reconnects automatically, and drops messages when a
+ * send queue is full.
  *
- * Bulk messages have their own connection if the peer offers one, because nothing can overtake the data
- * in a socket's buffers. Both connections fail together, and the reported loss lets a leader detect
- * that only its heartbeats arrive.
+ * Bulk messages use a separate connection if the peer supports it, to avoid head-of-line blocking.
+ * If either connection fails, both are closed and the loss is reported. This lets a leader detect
+ * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { isHangUp } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import { offersBulk } from './handshake.ts'
 import { MessageStream } from './message-stream.ts'
 import type { Resolved } from './options.ts'
@@ -52,7 +53,7 @@ export class Link {
     try {
       const frame = encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })
       const { maxMessageBytes } = this.#options
-      if (frame.byteLength <= maxMessageBytes) return seal(frame)
+      if (frame.byteLength <= maxMessageBytes) return encodeFrame(frame)
       this.reconnector.refused(
         `a message of ${frame.byteLength} bytes exceeds the limit of ${maxMessageBytes}`,
       )

@@ -4,12 +4,15 @@ import type { Http2Server, ServerHttp2Session } from 'node:http2'
 import { BULK_KEY } from './handshake.ts'
 import { watchProgress } from './keepalive.ts'
 
-/** The default `maxInflightBytes` of a node. HTTP/2 defaults to 64 KiB per round trip. */
+/**
+ * Flow-control window for bulk calls, matching a node's default `maxInflightBytes`. The HTTP/2
+ * default allows only 64 KiB per round trip.
+ */
 const BULK_WINDOW_BYTES = 8 << 20
 
 /**
- * grpc-js has no option for a server's flow-control window, so this reaches its HTTP/2 server through
- * a private field. The dependency is therefore restricted to one minor version.
+ * grpc-js has no option for the server's flow-control window, so this accesses the HTTP/2 server
+ * through a private field. The dependency is therefore pinned to one minor version.
  */
 export function createInjector(server: Server, keepaliveMs: number): ConnectionInjector {
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
@@ -18,8 +21,9 @@ export function createInjector(server: Server, keepaliveMs: number): ConnectionI
   if (created === undefined)
     throw new Error('unsupported version of @grpc/grpc-js: install version 1.14')
   created.on('session', (session) => {
-    closeWhenSilent(session, keepaliveMs)
-    // Other clients keep the small window, which limits the data that their pings queue behind.
+    closeWhenUnresponsive(session, keepaliveMs)
+    // Enlarge the window only for bulk calls. On other connections, a small window keeps pings from
+    // queuing behind too much data.
     session.on('stream', (_stream, headers) => {
       if (BULK_KEY in headers) widenWindow(session)
     })
@@ -33,8 +37,11 @@ function widenWindow(session: ServerHttp2Session): void {
   session.setLocalWindowSize(BULK_WINDOW_BYTES)
 }
 
-/** Any received byte shows that the client is alive. Pings make an idle client send some. */
-function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number): void {
+/**
+ * Closes the session if the client stops sending data. Idle clients are pinged to prompt a
+ * response.
+ */
+function closeWhenUnresponsive(session: ServerHttp2Session, keepaliveMs: number): void {
   let isPinging = false
   const poll = (): number => {
     if (session.destroyed) return 0

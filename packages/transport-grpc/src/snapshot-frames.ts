@@ -1,4 +1,4 @@
-/** The frames of a snapshot transfer after the install-snapshot message, in both directions. */
+/** Encodes and decodes the snapshot transfer frames that follow the install-snapshot message. */
 import type { HeldSnapshot } from '@coracle/raft-core'
 import {
   CodecError,
@@ -7,17 +7,17 @@ import {
   writeHeldSnapshot,
   Writer,
 } from '@coracle/raft-core/codec'
-import { FRAME_HEADER_BYTES, seal, unseal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame, decodeFrame } from './frame.ts'
 
-/** The first byte of a payload. */
+/** Sender frame types, stored in the first payload byte. */
 const CHUNK = 1
 const END = 2
 const START = 3
 
-/** The first byte of the receiver's only payload. */
+/** The receiver's only frame type, which carries its resume state. */
 const HELD = 1
 
-/** Longer chunks are split, so that a slow receiver buffers little. */
+/** Larger chunks are split, to limit buffering on a slow receiver. */
 export const MAX_CHUNK_BYTES: number = 256 << 10
 
 export type SnapshotFrame =
@@ -29,7 +29,7 @@ export function encodeChunk(bytes: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + 1 + bytes.byteLength)
   frame[FRAME_HEADER_BYTES] = CHUNK
   frame.set(bytes, FRAME_HEADER_BYTES + 1)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 export function encodeStart(offset: number): Uint8Array {
@@ -45,7 +45,7 @@ function encodeNumber(kind: number, value: number): Uint8Array {
   writer.raw(new Uint8Array(FRAME_HEADER_BYTES))
   writer.u8(kind)
   writer.u64(value)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
 export function encodeHeld(held: HeldSnapshot): Uint8Array {
@@ -53,12 +53,12 @@ export function encodeHeld(held: HeldSnapshot): Uint8Array {
   writer.raw(new Uint8Array(FRAME_HEADER_BYTES))
   writer.u8(HELD)
   writeHeldSnapshot(writer, held)
-  return seal(writer.finish())
+  return encodeFrame(writer.finish())
 }
 
-/** Throws a CodecError. */
+/** Decodes the receiver's resume state. Throws a CodecError on invalid input. */
 export function decodeHeld(frame: Uint8Array): HeldSnapshot {
-  const reader = new Reader(unseal(frame))
+  const reader = new Reader(decodeFrame(frame))
   if (reader.u8() !== HELD)
     throw new CodecError('unknown frame type from the receiver of a snapshot')
   const held = readHeldSnapshot(reader)
@@ -66,9 +66,9 @@ export function decodeHeld(frame: Uint8Array): HeldSnapshot {
   return held
 }
 
-/** Throws a CodecError. */
+/** Decodes a sender frame. Throws a CodecError on invalid input. */
 export function decodeSnapshotFrame(frame: Uint8Array): SnapshotFrame {
-  const payload = unseal(frame)
+  const payload = decodeFrame(frame)
   if (payload[0] === CHUNK) return { kind: 'chunk', bytes: payload.subarray(1) }
   const reader = new Reader(payload)
   const kind = reader.u8()

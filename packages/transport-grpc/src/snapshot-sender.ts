@@ -1,6 +1,6 @@
 /**
- * Sending a snapshot: the install-snapshot message, then the part that the peer lacks, then waiting
- * for the outcome.
+ * Sends a snapshot: writes the install-snapshot message, streams the data from the peer's resume
+ * offset, and waits for the result.
  */
 import {
   type HeldSnapshot,
@@ -12,7 +12,7 @@ import { CodecError, encodeMessage } from '@coracle/raft-core/codec'
 import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import { type Client, type ClientDuplexStream, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import { helloMetadata, replyRejection } from './handshake.ts'
 import { expectKeepalives, isKeepalive } from './keepalive.ts'
 import type { Resolved } from './options.ts'
@@ -25,7 +25,7 @@ import {
   MAX_CHUNK_BYTES,
 } from './snapshot-frames.ts'
 
-/** Resolves when the peer has stored the whole snapshot. */
+/** Resolves when the peer has stored the entire snapshot. */
 export async function sendSnapshot(options: Resolved, sending: SnapshotTransfer): Promise<void> {
   let failure: unknown = null
   for (const address of sending.addresses) {
@@ -51,10 +51,9 @@ async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): 
   const onAbort = (): void => call.fail(signal.reason)
   signal.addEventListener('abort', onAbort)
   try {
-    // The peer may send the outcome before it has received everything, if it does not need the
-    // snapshot or rejects it.
-    await Promise.race([call.answered, stream(call, message, open)])
-    await call.answered
+    // The peer may respond early if it rejects the snapshot or does not need it.
+    await Promise.race([call.result, stream(call, message, open)])
+    await call.result
   } finally {
     signal.removeEventListener('abort', onAbort)
     call.close()
@@ -62,12 +61,12 @@ async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): 
 }
 
 async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
-  const opening = seal(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
+  const opening = encodeFrame(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
   await call.identified
   await call.write(opening)
   const { offset, chunks } = await open(await call.held)
   const source = chunks[Symbol.asyncIterator]()
-  // Not awaited: a source that hangs must not delay the error of the stream.
+  // Close the source without waiting, so that a hung source cannot delay the stream error.
   call.onClosed(() => {
     source.return?.().catch(() => {})
   })
@@ -85,13 +84,13 @@ async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot):
   call.end()
 }
 
-/** The gRPC call, with promises instead of the events of grpc-js. */
+/** A promise-based wrapper around a grpc-js call. */
 class Call {
-  /** Settles with the outcome, or rejects if the call fails first. */
-  readonly answered: Promise<void>
+  /** Resolves when the peer reports success. Rejects if it reports an error or the call fails. */
+  readonly result: Promise<void>
   /** Resolves after the handshake. */
   readonly identified: Promise<void>
-  /** Resolves with the part that the peer already has. */
+  /** Resolves with the peer's resume state: how much of the snapshot it already has. */
   readonly held: Promise<HeldSnapshot>
   closed = false
   isIdentified = false
@@ -105,7 +104,7 @@ class Call {
     options: Resolved,
     { message: { to }, hasBulk = false }: SnapshotTransfer,
   ) {
-    this.answered = new Promise((resolve, reject) => {
+    this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
     })
@@ -120,7 +119,7 @@ class Call {
       metadata,
       {},
     )
-    // Ignored: the status event follows in any case, with the same information.
+    // Ignore errors here, because a status event with the same details always follows.
     this.#call.on('error', () => {})
     this.#call.on('status', ({ code, details }) => {
       if (code === status.OK) this.#resolve()
@@ -132,7 +131,7 @@ class Call {
     })
     this.identified = new Promise((resolve) => {
       const deadline = setTimeout(() => this.#fail(to, 'handshake timeout'), handshakeTimeoutMs)
-      this.answered.catch(() => {}).finally(() => clearTimeout(deadline))
+      this.result.catch(() => {}).finally(() => clearTimeout(deadline))
       this.#call.on('metadata', (answer) => {
         const objection = replyRejection(answer, cluster, to)
         if (objection !== null) return this.#fail(to, objection)
@@ -144,8 +143,8 @@ class Call {
   }
 
   /**
-   * Backpressure: resolves when more can be written. Never settles if the call ends first: see
-   * {@link answered}.
+   * Writes a frame, and resolves when the stream can accept more data. Never settles if the call
+   * closes first, so race it with {@link result}.
    */
   write(frame: Uint8Array): Promise<void> {
     return new Promise((resolve) => {
@@ -162,16 +161,16 @@ class Call {
     this.close()
   }
 
-  /** Calls `react` once, when the call has ended; at once if it already has. */
-  onClosed(react: () => void): void {
-    if (this.closed) react()
-    else this.#onClosed.push(react)
+  /** Calls `listener` once when the call closes, or immediately if it is already closed. */
+  onClosed(listener: () => void): void {
+    if (this.closed) listener()
+    else this.#onClosed.push(listener)
   }
 
   close(): void {
     this.closed = true
     this.#call.cancel()
-    for (const react of this.#onClosed.splice(0)) react()
+    for (const listener of this.#onClosed.splice(0)) listener()
   }
 
   #receiveHeld(peer: string, frame: Bytes, resolve: (held: HeldSnapshot) => void): void {

@@ -1,4 +1,4 @@
-/** What the tests of a live server share: nodes that remember, and callers that do as they like. */
+/** Test helpers: nodes that record their messages and events, and raw gRPC clients. */
 import type { Message, Transport } from '@coracle/raft-core'
 import { freeAddresses, until } from '@coracle/tooling-test-support'
 import {
@@ -12,7 +12,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { FRAME_HEADER_BYTES, seal } from '../src/frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { type Hello, helloMetadata } from '../src/handshake.ts'
 import {
   type GrpcEvent,
@@ -32,7 +32,7 @@ export interface TestNode {
   readonly down: string[]
 }
 
-/** A running node that is disposed when the test is over. */
+/** Starts a node that is disposed when the test finishes. */
 export async function startNode(
   id: string,
   options: Partial<GrpcTransportOptions> = {},
@@ -64,19 +64,19 @@ export async function startNode(
   return { transport, address, port, events, received, unreachable, down }
 }
 
-/** A port at which nobody listens. */
+/** Returns an address with an unused port. */
 export async function vacantAddress(): Promise<string> {
   return (await freeAddresses(1))[0]!
 }
 
-/** Where a socket can be; its directory is gone when the test is over. */
+/** Returns a Unix socket path in a temporary directory that is deleted after the test. */
 export async function vacantPath(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
 }
 
-/** Reasons for which callers were turned away. */
+/** Returns the reasons for the node's rejected connections. */
 export function refusals(node: TestNode): string[] {
   return node.events.flatMap((event) => (event.type === 'connection-refused' ? [event.why] : []))
 }
@@ -88,10 +88,10 @@ export function hello(over: Partial<Hello> = {}): Metadata {
 export function framed(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(payload, FRAME_HEADER_BYTES)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
-/** Calls a node as one that is no transport would, and answers with the status that ends the call. */
+/** Makes a raw gRPC call to a node, and returns the final status. */
 export async function call(
   node: TestNode,
   purpose: 'messages' | 'snapshot',
@@ -123,7 +123,7 @@ function openMessages(client: Client, metadata: Metadata): ClientWritableStream<
     metadata,
     {},
   )
-  // Without a reader the end of the call would never be seen.
+  // Drain the stream, or the call would never complete.
   stream.resume()
   return stream
 }
@@ -140,8 +140,8 @@ function openSnapshot(client: Client, metadata: Metadata): ClientWritableStream<
   )
 }
 
-/** Fails unless a peer can still reach the node. */
-export async function stillServes(node: TestNode): Promise<void> {
+/** Asserts that a peer can still reach the node. */
+export async function expectReachable(node: TestNode): Promise<void> {
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])
   const before = node.received.length

@@ -1,21 +1,22 @@
 /**
- * The outbound connections to one peer: reconnects, and drops messages when a send queue is full.
+ * Manages the outbound connections to one peer. Reconnects automatically, and drops messages when a
+ * send queue is full.
  *
- * Bulk messages have their own connection if the peer offers one, because nothing can overtake the data
- * in a socket's buffers. Both connections fail together, and the reported loss lets a leader detect
- * that only its heartbeats arrive.
+ * Bulk messages use a separate connection if the peer supports it, to avoid head-of-line blocking.
+ * If either connection fails, both are closed and the loss is reported. This lets a leader detect
+ * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessageParts } from '@coracle/raft-core/codec'
 import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'
-import { FRAME_HEADER_BYTES, seal } from './frame.ts'
+import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import type { Resolved } from './options.ts'
 
 interface Connections {
   readonly control: Connection
-  /** The same as `control` if the peer offers no bulk connection. */
+  /** The bulk connection, or `control` if the peer does not support a separate connection. */
   readonly bulk: Connection
 }
 
@@ -56,7 +57,7 @@ export class Link {
       const length = countBytes(frame) - FRAME_HEADER_BYTES
       const { maxMessageBytes } = this.#options
       const [head, ...rest] = frame
-      if (length <= maxMessageBytes) return [seal(head as Uint8Array, rest), ...rest]
+      if (length <= maxMessageBytes) return [encodeFrame(head as Uint8Array, rest), ...rest]
       this.reconnector.refused(
         `a message of ${length} bytes exceeds the limit of ${maxMessageBytes}`,
       )
@@ -83,7 +84,7 @@ export class Link {
       const second = await dial(this.#options, { peer, address, purpose: 'bulk' }, signal)
       return { control, bulk: second.connection }
     } catch (cause) {
-      // Never a HangUp: the peer has just responded.
+      // Do not report this as a HangUp, because the peer just responded on the control connection.
       const why = cause instanceof Error ? cause.message : String(cause)
       const error = new Error(`cannot open the bulk connection: ${why}`, { cause })
       control.destroy(error)

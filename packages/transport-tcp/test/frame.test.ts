@@ -5,8 +5,8 @@ import {
   FrameParser,
   MAGIC,
   ProtocolError,
-  seal,
-  sealHead,
+  encodeFrame,
+  encodeFrameHead,
 } from '../src/frame.ts'
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 3_000 }), { maxLength: 12 })
@@ -14,21 +14,21 @@ const payloads = fc.array(fc.uint8Array({ maxLength: 3_000 }), { maxLength: 12 }
 function framed(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(payload, FRAME_HEADER_BYTES)
-  return seal(frame)
+  return encodeFrame(frame)
 }
 
 function streamOf(payloadsToSend: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(Buffer.concat([MAGIC, ...payloadsToSend.map(framed)]))
 }
 
-/** Passes the stream in chunks with these boundaries. */
+/** Feeds the stream to a parser, split at the given offsets. */
 function parse(stream: Uint8Array, cuts: readonly number[], maxFrameBytes = 1 << 20): Uint8Array[] {
   const parser = new FrameParser(maxFrameBytes)
   const found: Uint8Array[] = []
   let from = 0
   for (const to of [...cuts.toSorted((a, b) => a - b), stream.length]) {
     const at = Math.min(to, stream.length)
-    // Copies, like those of a socket, to detect a parser that keeps a view of a chunk.
+    // Give each chunk its own buffer, as a socket does, to detect views retained by the parser.
     parser.push(stream.slice(from, at), (payload) => found.push(payload) > 0)
     from = at
   }
@@ -45,19 +45,19 @@ describe('the parser', () => {
     )
   })
 
-  test('returns them from chunks of one byte', () => {
+  test('parses input delivered one byte at a time', () => {
     const sent = [new Uint8Array([1]), new Uint8Array(0), new Uint8Array(300).fill(7)]
     const stream = streamOf(sent)
     expect(parse(stream, [...stream.keys()])).toEqual(sent)
   })
 
-  test('copies a frame that is less than half of its chunk, so that it does not pin the chunk', () => {
+  test('copies a frame smaller than half of its chunk, to avoid retaining the chunk', () => {
     const small = new Uint8Array(20).fill(1)
     const found = parse(streamOf([small, new Uint8Array(5_000)]), [])
     expect(found[0]?.buffer.byteLength).toBe(small.length)
   })
 
-  test('returns a view of a frame that is most of its chunk', () => {
+  test('does not copy a frame that fills most of its chunk', () => {
     const chunk = framed(new Uint8Array(5_000).fill(1))
     const parser = new FrameParser(1 << 20)
     parser.push(MAGIC, () => true)
@@ -113,11 +113,11 @@ describe('the parser', () => {
   })
 })
 
-test('a frame written in two parts equals one written at once', () => {
+test('encoding a frame in two parts produces the same bytes as encoding it in one', () => {
   fc.assert(
     fc.property(fc.nat(255), fc.uint8Array(), (kind, rest) => {
       const whole = framed(new Uint8Array([kind, ...rest]))
-      expect(new Uint8Array([...sealHead(kind, rest), ...rest])).toEqual(whole)
+      expect(new Uint8Array([...encodeFrameHead(kind, rest), ...rest])).toEqual(whole)
     }),
   )
 })

@@ -5,15 +5,15 @@ const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
 type Crc32 = (bytes: Uint8Array, continued: number) => number
 
-/** zlib's function, if the runtime has it: tens of times faster on long input. */
+/** The native zlib implementation, if available. It is tens of times faster on large inputs. */
 const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undefined)?.crc32
-/** For shorter input, the call costs more than it saves. */
+/** Below this size, the native call overhead outweighs the speedup. */
 const MIN_NATIVE_BYTES = 32
 
 /**
- * CRC-32 as in Ethernet, gzip and zlib. Runs in browsers, too.
+ * Computes the CRC-32 used by Ethernet, gzip and zlib. Also works in browsers.
  *
- * To compute the checksum of two parts, continue from the first: `crc32(b, crc32(a))`.
+ * To checksum incrementally, pass the previous result: `crc32(b, crc32(a))`.
  */
 export function crc32(bytes: Uint8Array, continued: number = 0): number {
   checkBytes('bytes', bytes)

@@ -1,11 +1,10 @@
 /**
- * The wire format of messages: version, type, term, then the fields of that type in the order of
- * their interface. Node ids are omitted: they are exchanged once, in the handshake of a connection.
+ * The message wire format: version, type, term, then the type's fields in declaration order. Node
+ * ids are omitted, because they are exchanged in the connection handshake.
  *
- * Nodes of different versions are compatible, so that a cluster can be upgraded one node at a time
- * (rolling upgrade). A later version may add message types, and fields at the end of a type; a
- * reader drops unknown types and ignores unknown fields. Any other change needs a new protocol
- * version, which the two ends of a connection negotiate in the handshake.
+ * The format supports rolling upgrades. A newer version may add message types and trailing fields;
+ * decoders drop unknown types and ignore unknown fields. Any other change requires a new protocol
+ * version, negotiated in the handshake.
  */
 import type {
   AppendEntries,
@@ -38,10 +37,10 @@ import {
   writeSnapshotMeta,
 } from './records.ts'
 
-/** The version that is written. All versions from 1 on can be read. */
+/** The message format version used for encoding. All versions since 1 can be decoded. */
 export const MESSAGE_VERSION = 8
 
-/** The position of a type in this list is its byte on the wire: append new types at the end. */
+/** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
   'pre-vote',
   'pre-vote-reply',
@@ -65,7 +64,7 @@ const MESSAGE_TYPES = [
 
 const TYPE_BYTES = new Map<MessageType, number>(MESSAGE_TYPES.map((type, byte) => [type, byte]))
 
-/** Sufficient for every message without entries, commands or a membership. */
+/** Buffer size that fits any message without entries, commands or a membership. */
 const FIXED_BYTES = 64
 const COMMAND_OVERHEAD_BYTES = 4
 const NO_RUN = { entries: Object.freeze([]) as readonly Entry[], length: 0 }
@@ -93,8 +92,8 @@ export function encodeMessage(
 }
 
 /**
- * The bytes of {@link encodeMessage} in one or more parts, the first of which begins with the
- * reserved bytes. Large commands are parts themselves, not copies.
+ * Like {@link encodeMessage}, but returns a list of buffers, so that large commands are not copied.
+ * The first buffer starts with the reserved bytes.
  */
 export function encodeMessageParts(
   message: Message,
@@ -143,7 +142,7 @@ function hasLargeCommand(message: Message): boolean {
   return message.type === 'append-entries' && message.entries.some(({ data }) => isLarge(data))
 }
 
-/** All of a message but the entries of AppendEntries and what follows them. */
+/** Writes the message fields. For AppendEntries, stops before the entries. */
 function writeHead(writer: Writer, message: Message): void {
   writer.u8(MESSAGE_VERSION)
   writer.u8(TYPE_BYTES.get(message.type) ?? MESSAGE_TYPES.length)
@@ -212,14 +211,14 @@ const CLUSTERS_SINCE = 4
 const INCREMENTAL_SINCE = 5
 /** The first version with receipts. */
 const RECEIPTS_SINCE = 6
-/** The first version in which a batch may be sent again. */
+/** The first version with batch retransmission. */
 const COPIES_SINCE = 7
 /** The first version with priorities. */
 const PRIORITIES_SINCE = 8
 /** The size of an encoded receipt without the id of its node. */
 const RECEIPT_BYTES = 29
 
-/** 0 means unknown: no cluster has this id. */
+/** Writes the cluster id, or the reserved value 0 if it is unknown. */
 function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterId'>): void {
   writer.u64(clusterId ?? 0)
 }
@@ -242,7 +241,7 @@ function readPriority(reader: Reader, version: number): WithPriority {
 
 type Tail = Pick<Heartbeat, 'clusterId' | 'receipts'>
 
-/** The last fields of heartbeats and AppendEntries. */
+/** Writes the trailing fields shared by heartbeats and AppendEntries. */
 function writeTail(writer: Writer, message: Tail): void {
   const { receipts } = message
   writeClusterId(writer, message)
@@ -275,7 +274,7 @@ function readTail(reader: Reader, version: number): Tail {
   return { ...cluster, receipts: recognizesCopies ? { ...receipts, recognizesCopies } : receipts }
 }
 
-/** The origin of a message, and whether a later version may have added fields to it. */
+/** A message's sender and receiver, and whether it may have unknown trailing fields. */
 interface Source extends Ends {
   readonly version: number
   readonly isLater: boolean

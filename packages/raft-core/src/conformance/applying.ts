@@ -3,20 +3,20 @@ import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Position } from '../types.ts'
 import { checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 
-/** The part that all kinds of state machines share. */
+/** The interface common to in-memory and durable state machines. */
 export type Applying = Pick<StateMachine, 'apply'>
 
-/** The commands of a test, and the state machines that they are applied to. */
+/** Test fixture that provides commands and state machines. */
 export interface ApplyBench<Machine extends Applying> {
   readonly commands: readonly Command[]
   readonly half: number
-  /** A machine with the first `count` commands applied, one at a time. */
+  /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Throws unless both have the same state, and return the same results for the commands from
-   * `from` on. Their indexes continue after `last`, which defaults to index `from`.
+   * Asserts that both machines have the same state and return the same results for the commands
+   * starting at `from`. Log indexes continue after `last`, which defaults to index `from`.
    */
-  checkAlike(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
+  checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
 
 const LEAST_COMMANDS = 12
@@ -28,7 +28,7 @@ export function applyBench<Machine extends Applying>(suite: {
 }): ApplyBench<Machine> {
   const { create, observe = () => null } = suite
   if (suite.commands.length < LEAST_COMMANDS)
-    throw new RangeError(`${suite.commands.length} commands do not show much`)
+    throw new RangeError(`too few commands for the suite: ${suite.commands.length}`)
   const commands = suite.commands.map((data, at) => ({
     index: at + 1,
     term: 1,
@@ -42,7 +42,7 @@ export function applyBench<Machine extends Applying>(suite: {
       await applyEach(machine, commands.slice(0, count))
       return machine
     },
-    checkAlike: async (actual, expected, from, last = { index: from, term: 1 }) => {
+    checkEquivalent: async (actual, expected, from, last = { index: from, term: 1 }) => {
       checkEqual(await observe(actual), await observe(expected), 'the observed state')
       const later = [...commands.slice(from), ...commands].map(({ data }, at) => ({
         index: last.index + 1 + at,
@@ -64,7 +64,7 @@ export async function applyEach(
   return results
 }
 
-/** The tests of `apply`. */
+/** Registers the `apply` tests. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
   // Copied before any test runs, because the tests share the commands.
@@ -87,27 +87,27 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
         results.push(...(await machine.apply(commands.slice(at, at + size))))
       }
       checkEqual(results, expected, `the results in groups of ${size}`)
-      await bench.checkAlike(machine, await bench.after(commands.length), commands.length)
+      await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
     }
   })
 
-  test('a call without commands has no results and changes nothing', async () => {
+  test('applying an empty batch is a no-op', async () => {
     const machine = await bench.after(bench.half)
     checkEqual(await machine.apply([]), [], 'the results')
-    await bench.checkAlike(machine, await bench.after(bench.half), bench.half)
+    await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
   test('the same commands in the same order give the same state and the same results on every node', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')
-    await bench.checkAlike(a, b, commands.length)
+    await bench.checkEquivalent(a, b, commands.length)
   })
 
   test('state machines share no state', async () => {
     const a = await bench.after(bench.half)
     await bench.after(commands.length)
-    await bench.checkAlike(a, await bench.after(bench.half), bench.half)
+    await bench.checkEquivalent(a, await bench.after(bench.half), bench.half)
   })
 
   test('an invalid command returns a result', async () => {
@@ -120,7 +120,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
       checkEqual(results.length, 1, 'the number of results')
       checkEqual(results, await b.apply([command]), 'the result')
     }
-    await bench.checkAlike(a, b, bench.half, { index, term: 1 })
+    await bench.checkEquivalent(a, b, bench.half, { index, term: 1 })
   })
 
   test('the data of a command may be a view into a larger buffer', async () => {
@@ -128,7 +128,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     const expected = await bench.after(0)
     const views = commands.map((command) => ({ ...command, data: embedded(command.data) }))
     checkEqual(await applyEach(machine, views), await applyEach(expected, commands), 'the results')
-    await bench.checkAlike(machine, expected, commands.length)
+    await bench.checkEquivalent(machine, expected, commands.length)
   })
 
   test('commands are not modified', async () => {
@@ -141,7 +141,9 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
   })
 }
 
-/** Takes a snapshot as the node does: a live one is read before anything else happens. */
+/**
+ * Takes a snapshot the way a node does. A snapshot of live state is read in full before returning.
+ */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()
   const { chunks, isLive } = beginSnapshot(machine)

@@ -8,28 +8,28 @@ import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
 import { NODE_IDS } from './transport-cluster.ts'
 
-/** The parameters of the suite. */
+/** Options for {@link durableStateMachineConformance}. */
 export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
   Disk,
   DurableStateMachine<Result> & Partial<AsyncDisposable>
 > {
   /**
-   * Simulates a power loss: all data that is not durable at the time of the call is lost. The open
-   * state machine is neither called again nor disposed; pending calls may settle or not.
+   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
+   * disposes the open state machine again. Pending calls need not settle.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * The data of at least twelve commands, in a valid order. Results should depend on earlier
-   * commands, because states are compared by their results; include some commands that fail.
+   * At least twelve command payloads, in a valid order. States are compared through command
+   * results, so results should depend on earlier commands. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. May return a promise. */
+  /** Returns additional state to compare by value. May return a promise. */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
 
 /**
- * Registers one test per sentence of the contract of {@link DurableStateMachine}, most of them with
- * crashes.
+ * Registers conformance tests for each requirement of {@link DurableStateMachine}, most of them
+ * with crashes.
  *
  * @example
  * durableStateMachineConformance({
@@ -43,7 +43,7 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 export function durableStateMachineConformance<Disk, Result>(
   suite: DurableStateMachineConformance<Disk, Result>,
 ): void {
-  // Each test has its own node, and others to compare it with.
+  // Each test uses one node under test, plus reference nodes for comparison.
   const nodes: Node<Disk, Result>[] = []
   const create = (): Node<Disk, Result> => {
     const node = new Node(suite)
@@ -81,12 +81,12 @@ interface Bench extends ApplyBench<Machine> {
   create(): Member
 }
 
-/** A state machine on a disk of its own, over crashes and restarts. */
+/** A state machine with its own disk, which persists across crashes and restarts. */
 interface Member {
   readonly machine: Machine
   /** Disposes any open state machine, opens the disk, and resolves with the loaded snapshot. */
   open(): Promise<SnapshotMeta | null>
-  /** Loses power and opens the disk again. */
+  /** Simulates a power loss, then reopens the disk. */
   crash(): Promise<SnapshotMeta | null>
 }
 
@@ -141,16 +141,16 @@ class Node<Disk, Result> implements Member {
 }
 
 function persistTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
 
   test('an empty disk opens as an empty state, without a snapshot', async () => {
     const node = bench.create()
     checkEqual(await node.open(), null, 'the snapshot')
     checkEqual(await node.machine.readSnapshot(), null, 'the snapshot to read')
-    await checkAlike(node.machine, await after(0), 0)
+    await checkEquivalent(node.machine, await after(0), 0)
   })
 
-  test('after persist has resolved, the state opens at that snapshot, also after a crash', async () => {
+  test('a persisted snapshot survives a restart or crash', async () => {
     const node = bench.create()
     await node.open()
     for (const [at, command] of commands.entries()) {
@@ -160,10 +160,10 @@ function persistTests(test: TestFunction, bench: Bench): void {
       const snapshot = await (at % 2 === 0 ? node.crash() : node.open())
       checkEqual(snapshot, metaAt(at + 1), 'the snapshot')
     }
-    await checkAlike(node.machine, await after(commands.length), commands.length)
+    await checkEquivalent(node.machine, await after(commands.length), commands.length)
   })
 
-  test('the state opens without the commands after the newest snapshot, which are applied again', async () => {
+  test('commands after the latest snapshot are discarded on restart and can be replayed', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -172,10 +172,10 @@ function persistTests(test: TestFunction, bench: Bench): void {
       await applyEach(node.machine, commands.slice(half, half + count))
       checkEqual(await node.crash(), metaAt(half), 'the snapshot')
     }
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('commands applied during persist do not belong to the snapshot', async () => {
+  test('a snapshot excludes commands applied during persist', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -183,10 +183,10 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await applyEach(node.machine, commands.slice(half))
     await persisted
     await node.crash()
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a crash during persist leaves the old snapshot or the new one, complete', async () => {
+  test('a crash during persist leaves either the old or the new snapshot intact', async () => {
     const node = bench.create()
     await node.open()
     let old = 0
@@ -200,25 +200,25 @@ function persistTests(test: TestFunction, bench: Bench): void {
       old = left
       if (old === commands.length) break
     }
-    await checkAlike(node.machine, await after(old), old)
+    await checkEquivalent(node.machine, await after(old), old)
   })
 
   test('a state without new commands can be persisted', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
-    // An entry without a command, such as that of a new leader, moves the index alone.
+    // Entries without a command, such as a new leader's no-op, only advance the index.
     for (const index of [half, half + 1, half + 2])
       await node.machine.persist(metaAt(index), { signal })
     checkEqual(await node.crash(), metaAt(half + 2), 'the snapshot')
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 }
 
 function readTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
 
-  test('readSnapshot returns the newest snapshot, and not the commands after it', async () => {
+  test('readSnapshot returns the latest snapshot without later commands', async () => {
     const node = bench.create()
     await node.open()
     for (const count of [1, half]) {
@@ -227,10 +227,10 @@ function readTests(test: TestFunction, bench: Bench): void {
     }
     await applyEach(node.machine, commands.slice(half))
     const copy = await copied(bench, node.machine, half)
-    await checkAlike(copy.machine, await after(half), half)
+    await checkEquivalent(copy.machine, await after(half), half)
   })
 
-  test('the chunks can be read to the end even if there are newer snapshots meanwhile', async () => {
+  test('an open snapshot stays readable after newer snapshots are taken', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -255,10 +255,10 @@ function readTests(test: TestFunction, bench: Bench): void {
     const copy = bench.create()
     await copy.open()
     await receive(copy.machine, half, whole)
-    await checkAlike(copy.machine, await after(half), half)
+    await checkEquivalent(copy.machine, await after(half), half)
   })
 
-  test('the chunks need not be read, or not to the end', async () => {
+  test('a snapshot may be left unread or partially read', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -271,15 +271,15 @@ function readTests(test: TestFunction, bench: Bench): void {
     await applyEach(node.machine, commands.slice(half))
     await node.machine.persist(metaAt(commands.length), { signal })
     await node.open()
-    await checkAlike(node.machine, await after(commands.length), commands.length)
+    await checkEquivalent(node.machine, await after(commands.length), commands.length)
   })
 }
 
 function writeTests(test: TestFunction, bench: Bench): void {
-  const { commands, half, after, checkAlike } = bench
+  const { commands, half, after, checkEquivalent } = bench
   const all = commands.length
 
-  /** The bytes of the snapshot after all commands. */
+  /** Returns the snapshot data after `count` commands. */
   const snapshotOf = async (count: number): Promise<Uint8Array> => {
     const machine = await after(count)
     await machine.persist(metaAt(count), { signal })
@@ -296,30 +296,30 @@ function writeTests(test: TestFunction, bench: Bench): void {
     return node
   }
 
-  test('adopt replaces the whole state by the received snapshot', async () => {
+  test('adopt replaces the entire state with the received snapshot', async () => {
     const bytes = await snapshotOf(half)
     for (const count of [0, 1, half - 1]) {
       const node = bench.create()
       await node.open()
       await applyEach(node.machine, commands.slice(0, count))
       await receive(node.machine, half, bytes)
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
-  test('an adopted state can be persisted, read and received', async () => {
+  test('an adopted snapshot can be persisted and sent to another node', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))
     await node.machine.persist(metaAt(all), { signal })
     const copy = await copied(bench, node.machine, all)
     checkEqual(await node.crash(), metaAt(all), 'the snapshot')
-    await checkAlike(node.machine, await after(all), all)
+    await checkEquivalent(node.machine, await after(all), all)
     checkEqual(await copy.crash(), metaAt(all), 'the snapshot of the copy')
-    await checkAlike(copy.machine, await after(all), all)
+    await checkEquivalent(copy.machine, await after(all), all)
   })
 
-  test('the chunks for the base of a node give it the whole state, also after a crash', async () => {
+  test('an incremental snapshot restores the full state and survives a crash', async () => {
     const leader = await after(half)
     await leader.persist(metaAt(half), { signal })
     for (const count of [0, 1, half - 1]) {
@@ -333,11 +333,11 @@ function writeTests(test: TestFunction, bench: Bench): void {
       check(snapshot !== null, 'there is a snapshot')
       await receive(node.machine, half, await collect(snapshot.chunks))
       await node.crash()
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
-  test('chunk boundaries may differ, and chunks may be empty', async () => {
+  test('writeSnapshot accepts different chunk boundaries and empty chunks', async () => {
     const bytes = await snapshotOf(half)
     for (const size of [1, 7, 64, bytes.byteLength]) {
       const node = await behind()
@@ -349,11 +349,11 @@ function writeTests(test: TestFunction, bench: Bench): void {
       }
       await node.machine.writeSnapshot(metaAt(half), chunks())
       await node.machine.adopt({ signal })
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 
-  test('the current state stays in use until adopt', async () => {
+  test('the current state stays in use until adopt is called', async () => {
     const node = await behind()
     const bytes = await snapshotOf(all)
     let at = 2
@@ -365,26 +365,26 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
     await node.machine.writeSnapshot(metaAt(all), chunks())
     await applyEach(node.machine, commands.slice(at, half))
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('without adopt, the current state stays in use for good, and can be persisted', async () => {
+  test('the current state can still be used and persisted if adopt is never called', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     await applyEach(node.machine, commands.slice(2))
     await node.machine.persist(metaAt(all), { signal })
     checkEqual(await node.crash(), metaAt(all), 'the snapshot')
-    await checkAlike(node.machine, await after(all), all)
+    await checkEquivalent(node.machine, await after(all), all)
   })
 
-  test('after writeSnapshot has resolved, a crash keeps the received snapshot', async () => {
+  test('a received snapshot survives a crash once writeSnapshot resolves', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     checkEqual(await node.crash(), metaAt(half), 'the snapshot')
-    await checkAlike(node.machine, await after(half), half)
+    await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a crash during writeSnapshot leaves the old snapshot or the new one, complete', async () => {
+  test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
     const bytes = await snapshotOf(half)
     for (let moment = 0; moment < 16; moment++) {
       const node = await behind()
@@ -392,11 +392,11 @@ function writeTests(test: TestFunction, bench: Bench): void {
       await rounds(moment * 4)
       const left = (await node.crash())?.position.index ?? 0
       check(left === 2 || left === half, `the snapshot ends at ${left}, not at 2 or ${half}`)
-      await checkAlike(node.machine, await after(left), left)
+      await checkEquivalent(node.machine, await after(left), left)
     }
   })
 
-  test('if the chunks fail, the promise rejects with that error and the old snapshot stays', async () => {
+  test('writeSnapshot propagates a stream error and keeps the old snapshot', async () => {
     const bytes = await snapshotOf(half)
     const failure = new Error('the stream broke')
     for (const length of [0, 1, bytes.byteLength - 1, bytes.byteLength]) {
@@ -406,23 +406,23 @@ function writeTests(test: TestFunction, bench: Bench): void {
       }
       const node = await behind()
       const error = await rejection(node.machine.writeSnapshot(metaAt(half), broken()), 'a stream')
-      check(error === failure, `the stream’s own error comes through, not ${String(error)}`)
+      check(error === failure, `expected the original stream error, but got ${String(error)}`)
       await applyEach(node.machine, commands.slice(2, 3))
       const copy = await copied(bench, node.machine, 2)
-      await checkAlike(copy.machine, await after(2), 2)
+      await checkEquivalent(copy.machine, await after(2), 2)
       checkEqual(await node.crash(), metaAt(2), 'the snapshot')
       await receive(node.machine, half, bytes)
-      await checkAlike(node.machine, await after(half), half)
+      await checkEquivalent(node.machine, await after(half), half)
     }
   })
 }
 
-/** Random histories, reproducible by their seed. */
+/** Registers tests that run seeded random operation sequences. */
 function historyTests(test: TestFunction, bench: Bench): void {
-  const { commands, after, checkAlike } = bench
+  const { commands, after, checkEquivalent } = bench
 
   for (const seed of [1, 2, 3, 4])
-    test(`any history gives the state of its commands, history ${seed}`, async () => {
+    test(`a random operation sequence produces the expected state (seed ${seed})`, async () => {
       const random = seededRandom(seed)
       const node = bench.create()
       await node.open()
@@ -454,15 +454,15 @@ function historyTests(test: TestFunction, bench: Bench): void {
           applied = snapshot
         }
       }
-      await checkAlike(node.machine, await after(applied), applied)
+      await checkEquivalent(node.machine, await after(applied), applied)
     })
 }
 
-/** Another node with the newest snapshot of this one, which ends at `index`. */
+/** Creates a new node from this machine's latest snapshot, which ends at `index`. */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')
-  checkEqual(snapshot.meta, metaAt(index), 'what describes the snapshot')
+  checkEqual(snapshot.meta, metaAt(index), 'the snapshot metadata')
   const copy = bench.create()
   await copy.open()
   await receive(copy.machine, index, await collect(snapshot.chunks))

@@ -1,8 +1,8 @@
-/** The tests for transports that carry bulk messages on a second connection. */
+/** Tests for transports that carry bulk messages on a second connection. */
 import type { Propose } from '../messages.ts'
 import { check, checkEqual } from './check.ts'
 import type {
-  Networked,
+  NetworkTest,
   NetworkNode,
   NetworkTransportConformance,
   ProxiedConnection,
@@ -15,7 +15,7 @@ import { collect, each, forever, NOTHING, opening, whole } from './transport-str
 interface Pair {
   readonly a: NetworkNode
   readonly b: NetworkNode
-  /** The newest connection from a to b. */
+  /** The latest connection from a to b. */
   readonly newest: () => ProxiedConnection
   readonly connections: readonly ProxiedConnection[]
 }
@@ -29,7 +29,7 @@ type PairTest = (
 const NO_KEEPALIVE = { keepaliveMs: 600_000 }
 
 export function bulkTests(
-  promise: Networked,
+  promise: NetworkTest,
   startProxy: NonNullable<NetworkTransportConformance['startProxy']>,
 ): void {
   const test: PairTest = (name, options, body) =>
@@ -48,36 +48,44 @@ export function bulkTests(
 }
 
 function deliveryTests(test: PairTest): void {
-  test('blocked bulk messages delay no other message', NO_KEEPALIVE, async ({ a, b, newest }) => {
-    const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
-    const bulk = messages.filter(({ type }) => type === 'append-entries' || type === 'propose')
-    const control = messages.filter((message) => !bulk.includes(message))
-    newest().toServer.bytesPerMs = 0
-    for (const message of messages) a.transport.send(message)
-    await a.reaches(b)
-    checkEqual(b.received.splice(0), control, 'the control messages')
-    newest().toServer.bytesPerMs = Infinity
-    await eventually('the bulk messages have arrived', () => b.received.length >= bulk.length)
-    checkEqual(b.received, bulk, 'the bulk messages')
-  })
+  test(
+    'blocked bulk messages do not delay control messages',
+    NO_KEEPALIVE,
+    async ({ a, b, newest }) => {
+      const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
+      const bulk = messages.filter(({ type }) => type === 'append-entries' || type === 'propose')
+      const control = messages.filter((message) => !bulk.includes(message))
+      newest().toServer.bytesPerMs = 0
+      for (const message of messages) a.transport.send(message)
+      await a.reaches(b)
+      checkEqual(b.received.splice(0), control, 'the control messages')
+      newest().toServer.bytesPerMs = Infinity
+      await eventually('the bulk messages have arrived', () => b.received.length >= bulk.length)
+      checkEqual(b.received, bulk, 'the bulk messages')
+    },
+  )
 
-  test('a full bulk queue drops no heartbeat', { maxQueuedBytes: 65_536 }, async (pair) => {
-    const { a, b } = pair
-    // Empties the queues, so that the large message is accepted.
-    await deliver(pair, 1)
-    a.transport.send(proposal(1 << 20))
-    a.count('b', 1, 1)
-    await a.reaches(b)
-    checkEqual(b.rounds('a'), [1], 'the heartbeats')
-  })
+  test(
+    'heartbeats are not dropped when the bulk queue is full',
+    { maxQueuedBytes: 65_536 },
+    async (pair) => {
+      const { a, b } = pair
+      // Empties the queues, so that the large message is accepted.
+      await deliver(pair, 1)
+      a.transport.send(proposal(1 << 20))
+      a.count('b', 1, 1)
+      await a.reaches(b)
+      checkEqual(b.rounds('a'), [1], 'the heartbeats')
+    },
+  )
 
-  test('a message of 2 MiB needs no round trip', NO_KEEPALIVE, async (pair) => {
+  test('a 2 MiB message is delivered without a round trip', NO_KEEPALIVE, async (pair) => {
     await deliver(pair, 1)
     pair.newest().toClient.bytesPerMs = 0
     await deliver(pair, 2 << 20)
   })
 
-  test('a slow message or snapshot outlasts the keepalive timeout', {}, async (pair) => {
+  test('a slow message or snapshot does not trigger the keepalive timeout', {}, async (pair) => {
     const { a, b, newest, connections } = pair
     const [bytes, bytesPerMs] = [550_000, 100]
     newest().toServer.bytesPerMs = bytesPerMs
@@ -93,7 +101,7 @@ function deliveryTests(test: PairTest): void {
   })
 
   test(
-    'a low connection limit keeps capacity for a snapshot',
+    'a snapshot can still be sent when the connection limit is low',
     { maxConnections: 2 },
     async (pair) => {
       await deliver(pair, 1)
@@ -126,7 +134,7 @@ function failureTests(test: PairTest): void {
 
   test('onDown reports a peer after both its connections have closed', {}, async ({ a, b }) => {
     await a.transport[Symbol.asyncDispose]()
-    await eventually('b knows that a is down', () => b.down.includes('a'))
+    await eventually('b reports a as down', () => b.down.includes('a'))
   })
 }
 

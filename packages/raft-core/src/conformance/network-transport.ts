@@ -1,4 +1,4 @@
-/** The tests for network transports: the transport contract and the additional features. */
+/** Tests for network transports: the transport contract and the additional features. */
 import type { Transport } from '../contracts/transport.ts'
 import { parseAddress } from '../transport/address.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'
@@ -7,7 +7,7 @@ import { check, checkEqual } from './check.ts'
 import { bulkTests } from './network-bulk.ts'
 import {
   ANY_PORT,
-  type Networked,
+  type NetworkTest,
   networked,
   type NetworkTransportConformance,
   type OpenNetworkTransport,
@@ -20,7 +20,7 @@ import { transportConformance } from './transport.ts'
 
 export type { NetworkTransportConformance } from './network-nodes.ts'
 
-/** Registers the tests of the contract, and those of options, addresses, places, and TLS. */
+/** Registers the transport contract tests, plus tests for options, addresses, endpoints and TLS. */
 export function networkTransportConformance(conformance: NetworkTransportConformance): void {
   const { test, open, vacantAddress } = conformance
   transportConformance({
@@ -34,13 +34,13 @@ export function networkTransportConformance(conformance: NetworkTransportConform
   optionTests(promise)
   messageTests(promise)
   traceTests(promise, vacantAddress)
-  placeTests(promise, conformance)
+  endpointTests(promise, conformance)
   tlsTests(promise, conformance)
   if (conformance.startProxy !== undefined) bulkTests(promise, conformance.startProxy)
 }
 
 const MOST_QUEUED_BYTES = 32 << 20
-/** At 64 KiB each these are 37.5 MiB: more than the queue and the kernel buffers. */
+/** 600 messages of 64 KiB total 37.5 MiB, which overflows the send queue and kernel buffers. */
 const FLOOD_MESSAGES = 600
 
 function networkOf(open: OpenNetworkTransport): TransportNetwork {
@@ -59,12 +59,12 @@ function networkOf(open: OpenNetworkTransport): TransportNetwork {
 
 function placeAt(address: string): Listening {
   const place = parseAddress(address)
-  if (place === null) throw new TypeError(`${address} is no place to listen at`)
+  if (place === null) throw new TypeError(`${address} is not a valid listen address`)
   const { secure: _, ...rest } = place
   return rest
 }
 
-function optionTests(promise: Networked): void {
+function optionTests(promise: NetworkTest): void {
   const outOfRange: readonly Partial<SuiteOptions>[] = [
     { id: '' },
     { cluster: 'x'.repeat(256) },
@@ -75,13 +75,13 @@ function optionTests(promise: Networked): void {
     { listen: { ...ANY_PORT, secure: true } },
   ]
   for (const options of outOfRange)
-    promise(`options out of range are refused: ${JSON.stringify(options)}`, async (nodes) => {
+    promise(`rejects out-of-range options: ${JSON.stringify(options)}`, async (nodes) => {
       const reason = await rejection('starting it', nodes.start('a', options))
-      check(reason instanceof RangeError, `${String(reason)} is no RangeError`)
+      check(reason instanceof RangeError, `${String(reason)} is not a RangeError`)
     })
 }
 
-function messageTests(promise: Networked): void {
+function messageTests(promise: NetworkTest): void {
   promise('a message that is too large is dropped, and traced once', async (nodes) => {
     const a = await nodes.start('a', { maxMessageBytes: 1_000 })
     const b = await nodes.start('b')
@@ -91,8 +91,8 @@ function messageTests(promise: Networked): void {
     for (let id = 0; id < 3; id++)
       a.transport.send({ type: 'propose', from: 'a', to: 'b', term: 1, id, commands })
     a.count('b', 1, 1)
-    await eventually('the next message is there', () => b.received.length > 0)
-    checkEqual(b.received, [heartbeat('a', 'b', 1)], 'what b got')
+    await eventually('the next message arrives', () => b.received.length > 0)
+    checkEqual(b.received, [heartbeat('a', 'b', 1)], 'the messages received by b')
     const refused = a.events.filter(({ type }) => type === 'message-refused')
     checkEqual(refused.length, 1, 'the number of message-refused events')
   })
@@ -104,13 +104,13 @@ function messageTests(promise: Networked): void {
     await a.reaches(b)
     a.count('b', -1, -1)
     a.count('b', 2, 2)
-    await eventually('the next message is there', () => b.received.length > 0)
-    checkEqual(b.received, [heartbeat('a', 'b', 2)], 'what b got')
+    await eventually('the next message arrives', () => b.received.length > 0)
+    checkEqual(b.received, [heartbeat('a', 'b', 2)], 'the messages received by b')
     check(a.has('message-refused'), 'no message-refused event')
   })
 }
 
-function traceTests(promise: Networked, vacantAddress: () => Promise<string>): void {
+function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>): void {
   promise('no failure is traced if the next address works', async (nodes) => {
     const a = await nodes.start('a')
     const b = await nodes.start('b')
@@ -126,11 +126,11 @@ function traceTests(promise: Networked, vacantAddress: () => Promise<string>): v
     const a = await nodes.start('a', { minReconnectMs: 1, maxReconnectMs: 1 })
     const why = await a.whyUnreachable(nowhere)
     const [there = '', ...elsewhere] = why.split('; ')
-    check(there.startsWith(`${vacant}: `), `it says nothing of ${vacant}: ${why}`)
-    check(there.includes('ECONNREFUSED'), `it is not said why: ${why}`)
+    check(there.startsWith(`${vacant}: `), `the error does not mention ${vacant}: ${why}`)
+    check(there.includes('ECONNREFUSED'), `the error lacks the reason: ${why}`)
     check(
       elsewhere.join('; ').startsWith('nonsense: invalid address nonsense'),
-      `it says nothing of nonsense: ${why}`,
+      `the error does not mention the invalid address: ${why}`,
     )
     const c = await nodes.start('c')
     a.meet(nowhere, c)
@@ -141,8 +141,8 @@ function traceTests(promise: Networked, vacantAddress: () => Promise<string>): v
   })
 }
 
-function placeTests(
-  promise: Networked,
+function endpointTests(
+  promise: NetworkTest,
   { vacantPath, isThere }: Pick<NetworkTransportConformance, 'vacantPath' | 'isThere'>,
 ): void {
   promise('a port in use is named in the error', async (nodes) => {
@@ -160,7 +160,7 @@ function placeTests(
     a.meet({ id: 'b', address })
     await a.reaches(b)
     await b.transport[Symbol.asyncDispose]()
-    check(!isThere(path), 'the socket is still there')
+    check(!isThere(path), 'the socket file was not removed')
   })
 
   promise('if one endpoint fails, the others are closed, and the error names it', async (nodes) => {
@@ -168,10 +168,13 @@ function placeTests(
     const { address } = await nodes.start('a')
     const second = nodes.start('b', { listen: [{ path }, placeAt(address)] })
     checkWords(await rejection('starting there', second), `cannot listen on ${address}: `)
-    check(!isThere(path), 'the socket is still there')
+    check(!isThere(path), 'the socket file was not removed')
   })
 }
 
 function checkWords(reason: unknown, words: string): void {
-  check(reason instanceof Error && reason.message.includes(words), `it says ${String(reason)}`)
+  check(
+    reason instanceof Error && reason.message.includes(words),
+    `unexpected error: ${String(reason)}`,
+  )
 }

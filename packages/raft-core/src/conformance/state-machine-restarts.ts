@@ -1,4 +1,4 @@
-/** The tests of `durableIndex`. */
+/** Tests for `durableIndex`. */
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { ORIGIN } from '../types.ts'
 import { type ApplyBench, applyEach, snapshotOf, stream } from './applying.ts'
@@ -24,7 +24,10 @@ export function restartTests<Machine extends StateMachine>(
   const snapshotAfter = async (count: number): Promise<Uint8Array> =>
     collect(await snapshotOf(await after(count)))
 
-  /** Recovers like a node that has committed `count` commands, with `compacted` in its snapshot. */
+  /**
+   * Simulates restarting a node with `count` committed commands, the first `compacted` of which are
+   * in its snapshot.
+   */
   async function restart(previous: Machine, count: number, compacted = 0): Promise<Machine> {
     const machine = await reopen(previous)
     const durableIndex = machine.durableIndex ?? 0
@@ -41,7 +44,7 @@ export function restartTests<Machine extends StateMachine>(
   }
 
   async function checkState(machine: Machine, count: number): Promise<void> {
-    await bench.checkAlike(machine, await after(count), count, positionAfter(count))
+    await bench.checkEquivalent(machine, await after(count), count, positionAfter(count))
   }
 
   test('replaying the commands after durableIndex recovers the state', async () => {

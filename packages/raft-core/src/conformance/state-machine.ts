@@ -11,18 +11,18 @@ import { check, checkEqual, collect, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { restartTests } from './state-machine-restarts.ts'
 
-/** The parameters of the suite. */
+/** Options for {@link stateMachineConformance}. */
 export interface StateMachineConformance<Result> {
-  /** Registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   /** Creates an empty state machine. */
   readonly create: () => StateMachine<Result> | Promise<StateMachine<Result>>
   /**
-   * The data of at least twelve commands, in a valid order. Results should depend on earlier
-   * commands, because states are compared by their results; include some commands that fail.
+   * At least twelve command payloads, in a valid order. States are compared through command
+   * results, so results should depend on earlier commands. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. May return a promise. */
+  /** Returns additional state to compare by value. May return a promise. */
   readonly observe?: (machine: StateMachine<Result>) => unknown
   /**
    * Simulates a restart: closes the state machine and returns a new instance on the same persistent
@@ -34,7 +34,7 @@ export interface StateMachineConformance<Result> {
 }
 
 /**
- * Registers one test per sentence of the contract of {@link StateMachine}.
+ * Registers conformance tests for each requirement of {@link StateMachine}.
  *
  * @example
  * stateMachineConformance({
@@ -46,7 +46,7 @@ export interface StateMachineConformance<Result> {
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {
   const { test, create, reopen } = suite
   const bench = applyBench(suite)
-  test('the durable index of a machine that nothing was applied to is 0', async () => {
+  test('durableIndex is 0 for a new state machine', async () => {
     checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
   })
   applyTests(test, bench)
@@ -73,7 +73,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
-    await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, snapshot), await bench.after(half), half)
   })
 
   test('the chunks of a snapshot may be read while later commands are applied', async () => {
@@ -85,8 +85,12 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
       await machine.apply(rest.splice(0, 1))
     }
     await applyEach(machine, rest)
-    await bench.checkAlike(await restored(bench, stream(chunks)), await bench.after(half), half)
-    await bench.checkAlike(machine, await bench.after(commands.length), commands.length)
+    await bench.checkEquivalent(
+      await restored(bench, stream(chunks)),
+      await bench.after(half),
+      half,
+    )
+    await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
   })
 
   test('returned chunks are not modified', async () => {
@@ -105,17 +109,17 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     await machine.prepareSnapshot?.()
     const snapshot = machine.snapshot()
-    check(Symbol.asyncIterator in snapshot, 'a snapshot is there at once, not in a promise')
-    await bench.checkAlike(machine, await bench.after(half), half)
+    check(Symbol.asyncIterator in snapshot, 'snapshot must not return a promise')
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
-  test('reading may stop early', async () => {
+  test('a snapshot may be partially read', async () => {
     const machine = await bench.after(half)
     for await (const chunk of await snapshotOf(machine)) {
       check(chunk instanceof Uint8Array, 'a chunk is bytes')
       break
     }
-    await bench.checkAlike(machine, await bench.after(half), half)
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
   test('several snapshots can be read in any order', async () => {
@@ -124,20 +128,20 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await applyEach(machine, commands.slice(half))
     const late = await snapshotOf(machine)
     const { length } = commands
-    await bench.checkAlike(await restored(bench, late), await bench.after(length), length)
-    await bench.checkAlike(await restored(bench, early), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, late), await bench.after(length), length)
+    await bench.checkEquivalent(await restored(bench, early), await bench.after(half), half)
   })
 }
 
 function restoreTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
-  test('restore replaces the whole state', async () => {
+  test('restore replaces the entire state', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const count of [0, 1, half, commands.length]) {
       const machine = await bench.after(count)
       await machine.restore(stream([snapshot]))
-      await bench.checkAlike(machine, await bench.after(half), half)
+      await bench.checkEquivalent(machine, await bench.after(half), half)
     }
   })
 
@@ -145,35 +149,35 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     const snapshot = await collect(await snapshotOf(await bench.after(0)))
     const machine = await bench.after(commands.length)
     await machine.restore(stream([snapshot]))
-    await bench.checkAlike(machine, await bench.after(0), 0)
+    await bench.checkEquivalent(machine, await bench.after(0), 0)
   })
 
-  test('chunk boundaries may differ', async () => {
+  test('restore accepts different chunk boundaries', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const size of [1, 2, 3, 7, 64, snapshot.byteLength]) {
       const machine = await restored(bench, stream(cut(snapshot, size)))
-      await bench.checkAlike(machine, await bench.after(half), half)
+      await bench.checkEquivalent(machine, await bench.after(half), half)
     }
   })
 
-  test('chunks may be empty', async () => {
+  test('restore accepts empty chunks', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     const chunks = cut(snapshot, 5).flatMap((chunk) => [new Uint8Array(0), chunk])
     const machine = await restored(bench, stream([...chunks, new Uint8Array(0)]))
-    await bench.checkAlike(machine, await bench.after(half), half)
+    await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
   test('a restored state can be snapshotted', async () => {
     const first = await restored(bench, await snapshotOf(await bench.after(half)))
     const second = await restored(bench, await snapshotOf(first))
-    await bench.checkAlike(second, await bench.after(half), half)
+    await bench.checkEquivalent(second, await bench.after(half), half)
   })
 
   test('a snapshot taken before a restore is not affected by it', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await machine.restore(await snapshotOf(await bench.after(0)))
-    await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
+    await bench.checkEquivalent(await restored(bench, snapshot), await bench.after(half), half)
   })
 }
 

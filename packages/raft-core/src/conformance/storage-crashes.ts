@@ -17,7 +17,7 @@ import { checkSnapshot, metaAt } from './storage-snapshots.ts'
 const OLD = seededBytes(50_000, 1)
 const NEW = seededBytes(90_000, 2)
 
-/** The tests for power loss. */
+/** Tests for power loss. */
 export function crashTests(test: BenchTest): void {
   appendTests(test)
   compactionTests(test)
@@ -31,7 +31,7 @@ async function loaded(bench: Bench): Promise<Storage> {
 }
 
 function appendTests(test: BenchTest): void {
-  test('after append has resolved, a crash keeps the whole batch', async (bench) => {
+  test('a batch survives a crash once append resolves', async (bench) => {
     const random = seededRandom(6)
     const model = new StorageModel()
     for (let crashes = 0; crashes < 12; crashes++) {
@@ -47,7 +47,7 @@ function appendTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('a crash during append leaves all of the batch or none of it', async (bench) => {
+  test('append is atomic across a crash', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
     for (let moment = 0; moment < 16; moment++) {
@@ -123,7 +123,7 @@ function appendTests(test: BenchTest): void {
     abandon(storage.append(batchOf({ entries: entriesOf(5, 9, 1) })))
     await bench.crash()
     await bench.session(async (reopened, { lastIndex }) => {
-      check(lastIndex === 4 || lastIndex === 8, 'all of the batch or none of it')
+      check(lastIndex === 4 || lastIndex === 8, 'the batch is atomic')
       await reopened.append(batchOf({ entries: entriesOf(3, 4, 2) }))
     })
     await bench.session(async (reopened, { lastIndex }) => {
@@ -135,7 +135,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function compactionTests(test: BenchTest): void {
-  test('a crash after compact may restore entries, without a gap', async (bench) => {
+  test('a crash after compaction may restore entries but leaves no gap', async (bench) => {
     const entries = [...entriesOf(1, 40, 1), ...entriesOf(40, 101, 3)]
     const compaction = { index: 60, term: 3 }
     for (const resolved of [true, false]) {
@@ -147,9 +147,15 @@ function compactionTests(test: BenchTest): void {
       await bench.session((reopened, stored) => checkSuffix(reopened, stored))
     }
 
-    /** Checks that the log starts at or before the compaction, and is unchanged from there on. */
+    /**
+     * Checks that the log starts at or before the compaction index, and that the remaining entries
+     * are intact.
+     */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
-      check(stored.compacted.index <= compaction.index, 'nothing beyond the position is forgotten')
+      check(
+        stored.compacted.index <= compaction.index,
+        'entries after the compaction position are kept',
+      )
       const model = new StorageModel()
       model.append(batchOf({ entries }))
       const last = model.entries[stored.compacted.index - 1]
@@ -160,7 +166,7 @@ function compactionTests(test: BenchTest): void {
 }
 
 function snapshotTests(test: BenchTest): void {
-  test('after writeSnapshot has resolved, a crash keeps the snapshot', async (bench) => {
+  test('a snapshot survives a crash once writeSnapshot resolves', async (bench) => {
     const storage = await loaded(bench)
     await storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000))
     await storage.writeSnapshot(metaAt(2), chunksOf(NEW, 9_000))
@@ -168,7 +174,7 @@ function snapshotTests(test: BenchTest): void {
     await bench.session((reopened) => checkSnapshot(reopened, 2, NEW))
   })
 
-  test('a crash between two chunks leaves the complete old snapshot', async (bench) => {
+  test('a crash between chunks leaves the old snapshot intact', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
     for (const chunksBefore of [0, 1, 5]) {
       const storage = await loaded(bench)
@@ -183,7 +189,7 @@ function snapshotTests(test: BenchTest): void {
       await bench.crash()
       await bench.session((reopened) => checkSnapshot(reopened, 1, OLD))
     }
-    // The remains of the crashes must not appear in a later snapshot.
+    // Data left over from the crashes must not leak into a later snapshot.
     const short = seededBytes(9_001, 3)
     await bench.session((storage) => storage.writeSnapshot(metaAt(3), chunksOf(short, 9_000)))
     await bench.session((storage) => checkSnapshot(storage, 3, short))

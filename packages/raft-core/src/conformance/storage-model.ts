@@ -35,7 +35,7 @@ export function entryOf(index: LogIndex, term: Term, type: EntryType = 'command'
   return { index, term, type, data }
 }
 
-/** Entries of one term with the indexes of [from, to). */
+/** Creates entries with indexes [from, to), all in the same term. */
 export function entriesOf(from: LogIndex, to: LogIndex, term: Term): readonly Entry[] {
   return Array.from({ length: to - from }, (_, i) => entryOf(from + i, term))
 }
@@ -144,10 +144,10 @@ async function checkReads(model: StorageModel, storage: Storage): Promise<void> 
 /** Model-based tests with random histories, reproducible by their seed. */
 export function historyTests(test: BenchTest): void {
   for (const seed of [1, 2, 3, 4])
-    test(`any history gives the same answers as the model, history ${seed}`, async (bench) => {
+    test(`a random operation sequence matches the reference model (seed ${seed})`, async (bench) => {
       const model = new StorageModel()
       await randomHistory(seededRandom(seed), model, bench)
-      check(model.lastIndex > 0, 'the history should have come to something')
+      check(model.lastIndex > 0, 'the random operations should have made progress')
     })
 
   test('indexes and terms are exact across 2^31 and 2^32, and up to 2^53', async (bench) => {
@@ -197,7 +197,7 @@ async function randomHistory(
     })
 }
 
-/** Applies a random valid operation to both. */
+/** Applies a random valid operation to the storage and the model. */
 export async function randomStep(
   random: Random,
   model: StorageModel,

@@ -7,14 +7,14 @@ import { batchOf, checkAgainst, chunksOf, entriesOf, StorageModel } from './stor
 
 const BYTES = seededBytes(200_003, 1)
 
-/** The tests of `writeSnapshot` and `readSnapshot`, and of exclusive access. */
+/** Tests for `writeSnapshot`, `readSnapshot` and exclusive access. */
 export function snapshotTests(
   test: BenchTest,
   areas: { readonly damage: boolean; readonly exclusive: boolean },
 ): void {
   writeTests(test)
-  besideTests(test)
-  if (areas.damage) damageTests(test)
+  concurrencyTests(test)
+  if (areas.damage) corruptionTests(test)
   if (areas.exclusive) exclusiveTests(test)
 }
 
@@ -33,7 +33,7 @@ export async function checkSnapshot(
 ): Promise<void> {
   const snapshot = await storage.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')
-  checkEqual(snapshot.meta, metaAt(index), 'what describes the snapshot')
+  checkEqual(snapshot.meta, metaAt(index), 'the snapshot metadata')
   checkEqual(await collect(snapshot.chunks), bytes, 'the snapshot’s bytes')
   checkEqual(snapshot.bytes, bytes.byteLength, 'the snapshot size')
 }
@@ -53,7 +53,7 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('a snapshot of 8 MiB in one chunk and an empty one are stored unchanged', async (bench) => {
+  test('stores an empty snapshot and a single-chunk 8 MiB snapshot unchanged', async (bench) => {
     const large = seededBytes(8 << 20, 2)
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(large, large.byteLength))
@@ -67,7 +67,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array()))
   })
 
-  test('empty lists in the membership of a snapshot stay empty', async (bench) => {
+  test("preserves empty lists in a snapshot's membership", async (bench) => {
     const meta = { ...metaAt(1), membership: bootstrapMembership([{ id: 'a', address: '' }]) }
     await bench.session((storage) => storage.writeSnapshot(meta, chunksOf(BYTES, 50_000)))
     await bench.session(async (storage, { snapshot }) => {
@@ -87,7 +87,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 1, new Uint8Array([1, 2, 3])))
   })
 
-  test('a snapshot replaces the previous one, longer or shorter', async (bench) => {
+  test('a new snapshot replaces the previous one, regardless of size', async (bench) => {
     for (const [index, length] of [
       [1, 100_000],
       [2, 10],
@@ -101,7 +101,7 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('if the chunks fail, the promise rejects with that error and the old snapshot stays', async (bench) => {
+  test('writeSnapshot propagates a stream error and keeps the old snapshot', async (bench) => {
     const failure = new Error('the stream broke')
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield* chunksOf(BYTES, 9_999)
@@ -109,7 +109,7 @@ function writeTests(test: BenchTest): void {
     }
     await bench.session(async (storage) => {
       const error = await rejection(storage.writeSnapshot(metaAt(1), broken()), 'a broken stream')
-      check(error === failure, `the stream’s own error comes through, not ${String(error)}`)
+      check(error === failure, `expected the original stream error, but got ${String(error)}`)
       checkEqual(await storage.readSnapshot(), null, 'the snapshot')
       await storage.writeSnapshot(metaAt(2), chunksOf(BYTES, 5_000))
       check((await rejection(storage.writeSnapshot(metaAt(3), broken()), '')) === failure, 'again')
@@ -130,7 +130,7 @@ function writeTests(test: BenchTest): void {
           const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(at, cut)), {
             after: at,
           })
-          await rejection(part, 'a part of a snapshot')
+          await rejection(part, 'an interrupted snapshot write')
           at = cut
         }
         const rest = chunksOf(BYTES.subarray(at), 33_333)
@@ -141,15 +141,15 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 200_004, BYTES))
   })
 
-  test('resuming at another offset is a RangeError, and changes nothing', async (bench) => {
+  test('resuming at the wrong offset fails with a RangeError and has no effect', async (bench) => {
     await bench.session(async (storage) => {
       const none = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 1 })
-      await checkRejects(none, RangeError, 'going on from nothing')
+      await checkRejects(none, RangeError, 'resuming without a partial snapshot')
       const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 99_999)))
-      await rejection(part, 'a part of a snapshot')
+      await rejection(part, 'an interrupted snapshot write')
       for (const after of [99_998, 100_000]) {
         const wrong = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after })
-        await checkRejects(wrong, RangeError, `going on from ${after}`)
+        await checkRejects(wrong, RangeError, `resuming at offset ${after}`)
       }
       checkEqual(await storage.readSnapshot(), null, 'the snapshot')
       const rest = chunksOf(BYTES.subarray(99_999), 999)
@@ -160,11 +160,11 @@ function writeTests(test: BenchTest): void {
 
   const setAside = async (storage: Storage): Promise<void> => {
     const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 90_000)))
-    await rejection(part, 'a part of a snapshot')
+    await rejection(part, 'an interrupted snapshot write')
   }
   const checkGone = async (storage: Storage): Promise<void> => {
     const late = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 90_000 })
-    await checkRejects(late, RangeError, 'going on from what is gone')
+    await checkRejects(late, RangeError, 'resuming a discarded snapshot')
   }
 
   test('dropUnfinished discards an interrupted snapshot', async (bench) => {
@@ -230,8 +230,8 @@ async function* brokenAt(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   throw new Error('the stream broke')
 }
 
-function besideTests(test: BenchTest): void {
-  test('the chunks can be read to the end even when newer snapshots are stored meanwhile', async (bench) => {
+function concurrencyTests(test: BenchTest): void {
+  test('an open snapshot stays readable after newer snapshots are stored', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
       const unread = await storage.readSnapshot()
@@ -252,7 +252,7 @@ function besideTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array([3])))
   })
 
-  test('chunks need not be read to the end', async (bench) => {
+  test('a snapshot may be partially read', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
       await storage.readSnapshot()
@@ -294,7 +294,7 @@ function besideTests(test: BenchTest): void {
   })
 }
 
-function damageTests(test: BenchTest): void {
+function corruptionTests(test: BenchTest): void {
   test('reading a corrupted snapshot fails', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 10_000)))
     await bench.damageSnapshot()
@@ -304,14 +304,14 @@ function damageTests(test: BenchTest): void {
       let at = 0
       const reading = (async () => {
         for await (const chunk of snapshot.chunks) {
-          checkEqual(chunk, BYTES.slice(at, at + chunk.byteLength), 'a chunk before the damage')
+          checkEqual(chunk, BYTES.slice(at, at + chunk.byteLength), 'a chunk before the corruption')
           at += chunk.byteLength
         }
       })()
-      const error = await rejection(reading, 'reading a damaged snapshot')
+      const error = await rejection(reading, 'reading a corrupted snapshot')
       check(
         !String(error).includes('differs at byte'),
-        `a wrong byte came through: ${String(error)}`,
+        `corrupted data was returned: ${String(error)}`,
       )
     })
   })

@@ -10,13 +10,13 @@ import {
 } from '../types.ts'
 import type { AppendBatch, Stored } from './storage.ts'
 
-/** The part of {@link Stored} that follows from the log alone. */
+/** The fields of {@link Stored} that are derived from the log. */
 export type StoredLog = Pick<Stored, 'compacted' | 'lastIndex' | 'termRuns' | 'memberships'>
 
 /**
- * The metadata of a log: its bounds, terms and memberships. Its size depends on the number of
- * terms, not on the number of entries. A storage can keep one to validate requests and to answer
- * `load` without reading the log.
+ * Log metadata: index bounds, terms and memberships. Its size grows with the number of terms rather
+ * than entries. A storage can use it to validate requests, and to implement `load` without reading
+ * the log.
  */
 export class LogOutline {
   #compacted: Position
@@ -24,7 +24,7 @@ export class LogOutline {
   #termRuns: TermRun[]
   #memberships: Entry[]
 
-  /** The outline of an empty log, or of a stored one. */
+  /** Creates an outline from stored log metadata, or an empty outline by default. */
   constructor(
     stored: StoredLog = { compacted: ORIGIN, lastIndex: 0, termRuns: [], memberships: [] },
   ) {
@@ -48,7 +48,7 @@ export class LogOutline {
     return this.#termRuns.findLast((run) => run.from <= index)?.term
   }
 
-  /** A copy, which later changes do not affect. */
+  /** Returns an independent copy of the log metadata. */
   stored(): StoredLog {
     return {
       compacted: this.#compacted,
@@ -78,7 +78,7 @@ export class LogOutline {
         throw new RangeError(`entry ${first.index + i} is missing from a batch`)
   }
 
-  /** Throws the error of `entries(from, to)` if the range is invalid or compacted. */
+  /** Validates the range for `entries(from, to)`. Throws if it is invalid or compacted. */
   checkRange(from: LogIndex, to: LogIndex): void {
     checkInteger('from', from)
     checkInteger('to', to)
@@ -134,7 +134,7 @@ export class LogOutline {
     this.#memberships = []
   }
 
-  /** Discards the metadata of the entries from `index` on. */
+  /** Discards the metadata for entries at or after `index`. */
   #truncate(index: LogIndex): void {
     while ((this.#termRuns.at(-1)?.from ?? 0) >= index) this.#termRuns.pop()
     while ((this.#memberships.at(-1)?.index ?? 0) >= index) this.#memberships.pop()

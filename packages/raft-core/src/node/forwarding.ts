@@ -7,28 +7,35 @@ import { MAX_BLIND_RESEND_BYTES } from '../protocol/replicate.ts'
 import { type NodeId, ORIGIN, type Term } from '../types.ts'
 import { isAwaited, type Proposal } from './proposal.ts'
 import type { Batch, Proposals } from './proposals.ts'
-import { ReceiptBook } from './receipts.ts'
-import { AppendedBatches, isRepeat, LossDetector, type Placement } from './repeats.ts'
+import { ReceiptTracker } from './receipts.ts'
+import {
+  AppendedBatches,
+  isRetransmission,
+  LossDetector,
+  type Placement,
+} from './retransmission.ts'
 
 type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 
-/** The maximum size of a batch to the leader, so that it does not delay the messages behind it. */
+/** Maximum size of a forwarded batch, to limit head-of-line blocking. */
 const MAX_BATCH_BYTES = 1 << 20
 
 /**
- * Forwards a follower's proposals to the leader (§8). The leader replies only with their log
- * position; the follower resolves them after it has applied them itself.
+ * Forwards a follower's proposals to the leader (§8). The leader replies with their log position,
+ * and the follower resolves them once it has applied them locally.
  *
- * A follower may forward a batch again if the term of the first attempt has ended without it. It can
- * be sure of that because a leader appends a batch only in the term in which it was sent, and because
- * the entries of a batch come with its receipt. Within the term, the rules of repeats.ts apply.
+ * A follower may forward a batch again if the original term ended without committing it. The
+ * follower can detect this because a leader appends a batch only in the term in which it was sent,
+ * and replicates a receipt along with its entries. For retries within a term, see
+ * retransmission.ts.
  *
- * These invariants make a command take effect at most once. Each is asserted where it could break:
+ * The following invariants guarantee at-most-once execution, and are enforced by assertions:
  *
- * 1. A pending proposal is in exactly one stage, and only a queued proposal is sent (proposal.ts).
- * 2. No batch is forwarded while the outcome of a proposal of an earlier term is open (proposals.ts).
- * 3. A proposal returns to the queue with its command, and the quotas drain to zero (proposals.ts).
- * 4. A batch is sent only in its term, and resent only to a leader that recognizes copies.
+ * 1. A pending proposal is in exactly one stage, and only queued proposals are sent (proposal.ts).
+ * 2. No batch is forwarded while a proposal from an earlier term is unresolved (proposals.ts).
+ * 3. A requeued proposal still has its command, and the quotas drain to zero (proposals.ts).
+ * 4. A batch is sent only in its own term, and is resent only to a leader that deduplicates
+ *    batches.
  * 5. A leader appends a batch only in the batch's term.
  * 6. A leader records a receipt for every batch that it appends, in log order (receipts.ts).
  */
@@ -37,12 +44,15 @@ export class Forwarding<Result> {
   readonly #proposals: Proposals<Result>
   readonly #transport: Pick<Transport, 'send'>
   readonly #options: Options
-  readonly #receipts: ReceiptBook
+  readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
-  /** The newest term whose leader sends receipts. One that does not appends a batch in any term. */
+  /**
+   * The latest term whose leader sends receipts. Leaders without receipt support may append a batch
+   * in any term.
+   */
   #termWithReceipts: Term | null = null
-  /** The newest term whose leader recognizes the copies of a batch. */
-  #termWithCopies: Term | null = null
+  /** The latest term whose leader deduplicates batches. */
+  #termWithDeduplication: Term | null = null
   readonly #losses = new LossDetector()
 
   constructor(parts: {
@@ -55,30 +65,33 @@ export class Forwarding<Result> {
     this.#proposals = parts.proposals
     this.#transport = parts.transport
     this.#options = parts.options
-    this.#receipts = new ReceiptBook(parts.raft)
+    this.#receipts = new ReceiptTracker(parts.raft)
     this.#appended = new AppendedBatches(this.#receipts)
   }
 
-  // The follower's side.
+  // Follower side.
 
-  /** Sends all queued proposals, at the tick `now`. */
+  /** Forwards all queued proposals. `now` is the current tick. */
   forward(leader: NodeId, now: number): void {
     const { term, commitIndex: after } = this.#raft
     const isTraceable = this.#termWithReceipts === term
-    const sent = this.#termWithCopies === term ? { number: 1, after, tick: now } : null
+    const sent = this.#termWithDeduplication === term ? { number: 1, after, tick: now } : null
     for (const proposals of inBatches(this.#proposals.takeQueue())) {
       const id = this.#proposals.forward(proposals, { term, isTraceable, sent })
       this.#send(leader, id, { proposals, term, sent })
     }
   }
 
-  /** The transport reports that messages to this peer were lost. */
+  /** Records that the transport lost messages to `peer`. */
   noteLoss(peer: NodeId, now: number): void {
     if (peer === this.#raft.leader) this.#losses.noteReport(now)
   }
 
-  /** Resends lost batches and probes for overdue ones, while their leader stays and a caller waits. */
-  repeatOverdue(now: number): void {
+  /**
+   * Resends lost batches and sends a probe for overdue batches, provided that the leader is
+   * unchanged and a caller is still waiting.
+   */
+  resendOverdue(now: number): void {
     const { leader, term } = this.#raft
     if (leader === null) return
     const { electionTicks } = this.#options
@@ -106,8 +119,8 @@ export class Forwarding<Result> {
     const { proposals, term, sent } = batch
     assert(term === this.#raft.term, 'a batch is sent only in its term')
     assert(
-      !isRepeat(sent) || this.#termWithCopies === term,
-      'a batch is resent only to a leader that recognizes copies',
+      !isRetransmission(sent) || this.#termWithDeduplication === term,
+      'a batch is resent only to a leader that deduplicates batches',
     )
     const commands = proposals.map((proposal) => proposal.command)
     const message: Propose = { type: 'propose', from: this.#raft.id, to, term, id, commands }
@@ -117,19 +130,19 @@ export class Forwarding<Result> {
   }
 
   /**
-   * The leader's reply, or its receipt: accepted proposals have a position in the log, the others go
-   * back to the queue.
+   * Handles a reply or receipt from the leader. Records the log position of accepted proposals, and
+   * requeues the rest.
    */
   handleReply({ id, accepted, first }: Pick<ProposeReply, 'id' | 'accepted' | 'first'>): void {
     this.#losses.noteReply(id)
     const proposals = this.#proposals
-    if (accepted === 0 && isRepeat(proposals.forwarded.get(id)?.sent)) return
+    if (accepted === 0 && isRetransmission(proposals.forwarded.get(id)?.sent)) return
     const batch = proposals.takeForwarded(id)
     if (batch === null) return
     const [head] = batch
     if (accepted === 0 && first.index === 0 && head !== undefined) {
       proposals.refusedAsTooLarge(head)
-      proposals.putBack(batch.slice(1))
+      proposals.requeue(batch.slice(1))
       return
     }
     const { term, appliedIndex } = this.#raft
@@ -145,18 +158,19 @@ export class Forwarding<Result> {
     const { receipts } = message
     const isOfLeader = message.term === term && message.from === leader
     if (receipts !== undefined && isOfLeader) this.#termWithReceipts = term
-    if (receipts?.recognizesCopies === true && isOfLeader) this.#termWithCopies = term
+    if (receipts?.recognizesCopies === true && isOfLeader) this.#termWithDeduplication = term
     if (message.type === 'heartbeat') return
     if (receipts !== undefined)
       for (const receipt of receipts.batches) if (receipt.node === id) this.handleReply(receipt)
     const unknown = this.#receipts.copyFrom(message)
-    if (unknown.length > 0) this.#proposals.loseTrack(new Set(unknown.map((entry) => entry.term)))
+    if (unknown.length > 0)
+      this.#proposals.markUntraceable(new Set(unknown.map((entry) => entry.term)))
   }
 
-  // The leader's side.
+  // Leader side.
 
   /** Appends as many commands as the limits allow, and replies with their position. */
-  answer(message: Propose): void {
+  handlePropose(message: Propose): void {
     const { id, from: node } = message
     const { accepted, first } = this.#appendOnce(message)
     const { id: from, term } = this.#raft
@@ -165,7 +179,7 @@ export class Forwarding<Result> {
 
   #appendOnce(message: Propose): Placement {
     const raft = this.#raft
-    // The sender may have seen that term end, and have forwarded the commands again.
+    // Reject batches from another term, because the sender may already have forwarded them again.
     if (message.term !== raft.term) return raft.propose([])
     const earlier = this.#appended.find(message)
     if (earlier === 'unknown') return raft.propose([])
@@ -178,8 +192,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * The leader's own limit on command size applies too: it appends only the commands before one that
-   * is too large, and rejects that one when it is the first.
+   * Appends commands up to the first one that exceeds the leader's size limit. An oversized command
+   * is rejected only when it is first in the batch.
    */
   #append({ commands }: Propose): Placement {
     const raft = this.#raft
@@ -188,7 +202,7 @@ export class Forwarding<Result> {
     return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
   }
 
-  /** The message of the protocol as it is sent. */
+  /** Attaches receipts to an outgoing AppendEntries or heartbeat message. */
   addReceipts(message: Message): Message {
     if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
     const { completeFrom, batches } = this.#receipts.select(message)

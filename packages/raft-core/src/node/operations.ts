@@ -2,10 +2,10 @@ import { RaftError } from '../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { LogIndex, Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
-import { type Access, addMember, replaceMember, type Replacement } from './add-member.ts'
+import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
 import type { Waiting } from './requests.ts'
-import type { Ticking } from './ticking.ts'
-import type { Turns } from './turns.ts'
+import type { Ticker } from './ticker.ts'
+import type { Scheduler } from './scheduler.ts'
 
 const REFUSALS = {
   'not-leader': 'NOT_LEADER',
@@ -13,28 +13,28 @@ const REFUSALS = {
   invalid: 'MEMBERSHIP_CHANGE_REFUSED',
 } as const
 
-/** The administrative operations of a node: rare, and possibly slow. */
+/** Implements administrative operations, which are infrequent and may be slow. */
 export class Operations {
   readonly #raft: Raft
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   /**
-   * The node's options, shared by all its parts. Changed in place, so that all see the change at
-   * once.
+   * Options shared by all node components. Mutated in place, so that changes apply everywhere
+   * immediately.
    */
   readonly #options: NodeOptions
-  readonly #ticking: Ticking
+  readonly #ticker: Ticker
   #count = 0
 
   constructor(parts: {
     readonly raft: Raft
-    readonly turns: Turns
+    readonly scheduler: Scheduler
     readonly options: NodeOptions
-    readonly ticking: Ticking
+    readonly ticker: Ticker
   }) {
     this.#raft = parts.raft
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#options = parts.options
-    this.#ticking = parts.ticking
+    this.#ticker = parts.ticker
   }
 
   /** Counts an operation against `maxPendingOperations` until it is done. */
@@ -55,9 +55,9 @@ export class Operations {
 
   transferLeadership(to: NodeId | null, { signal }: Waiting): Promise<void> {
     return this.count(async () => {
-      const { deadline } = this.#ticking
-      const { transferee, term } = await this.#turns.enter(() => this.#startTransfer(to))
-      await this.#turns.eventually(() => {
+      const { deadline } = this.#ticker
+      const { transferee, term } = await this.#scheduler.submit(() => this.#startTransfer(to))
+      await this.#scheduler.waitFor(() => {
         if (this.#raft.term === term && this.#raft.role === 'leader')
           return this.#whileLeader(transferee)
         return this.#afterLeadership(to, deadline)
@@ -75,7 +75,10 @@ export class Operations {
     return { transferee, term }
   }
 
-  /** While this node is still leader: null during the transfer, and an error after its timeout. */
+  /**
+   * Checks the transfer while this node is still leader. Returns null if it is in progress, and
+   * throws if it timed out.
+   */
   #whileLeader(transferee: NodeId): null {
     if (this.#raft.transferring) return null
     throw new RaftError(
@@ -85,7 +88,9 @@ export class Operations {
     )
   }
 
-  /** After this node lost leadership: the result depends on the next known leader. */
+  /**
+   * Checks the transfer after this node stepped down. The outcome depends on which node is elected.
+   */
   #afterLeadership(to: NodeId | null, deadline: number): true | null {
     const { leader, id } = this.#raft
     if (leader !== null) {
@@ -96,7 +101,7 @@ export class Operations {
         { leader },
       )
     }
-    if (this.#ticking.now < deadline) return null
+    if (this.#ticker.now < deadline) return null
     throw new RaftError(
       'UNAVAILABLE',
       'transfer failed: no new leader is known within the request timeout',
@@ -118,11 +123,11 @@ export class Operations {
     return this.count(() => replaceMember(replacement, this.#access(waiting), waiting))
   }
 
-  #access(waiting: Waiting): Access {
+  #access(waiting: Waiting): NodeContext {
     return {
       raft: this.#raft,
-      turns: this.#turns,
-      ticking: this.#ticking,
+      scheduler: this.#scheduler,
+      ticker: this.#ticker,
       options: this.#options,
       change: (changes: readonly MembershipChange[]) => this.#changeMembership(changes, waiting),
     }
@@ -133,31 +138,34 @@ export class Operations {
     { signal, expectedIndex }: Waiting & { readonly expectedIndex?: LogIndex },
   ): Promise<Membership> {
     signal?.throwIfAborted()
-    const { deadline } = this.#ticking
-    const term = await this.#turns.enter(() => {
+    const { deadline } = this.#ticker
+    const term = await this.#scheduler.submit(() => {
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)
       if ('refused' in outcome)
         throw new RaftError(REFUSALS[outcome.refused], outcome.why, { leader: this.#raft.leader })
       return this.#raft.term
     })
-    return this.#turns.eventually(() => this.#membershipOf(term, deadline), signal)
+    return this.#scheduler.waitFor(() => this.#membershipOf(term, deadline), signal)
   }
 
-  /** The membership requested in `term`, after the change is complete; null until then. */
+  /**
+   * Returns the new membership once the change requested in `term` completes, or null while it is
+   * pending.
+   */
   #membershipOf(term: Term, deadline: number): Membership | null {
     const { membership, membershipIndex, appliedIndex, leader } = this.#raft
     const unknown = (why: string): RaftError => new RaftError('OUTCOME_UNKNOWN', why, { leader })
     if (this.#raft.term !== term) throw unknown('leadership changed before the change was complete')
     if (membershipIndex <= appliedIndex && membership.outgoing.length === 0) return membership
-    if (this.#ticking.now < deadline) return null
+    if (this.#ticker.now < deadline) return null
     throw unknown(
       `the change was not complete within the request timeout${this.#foreignMembersHint()}`,
     )
   }
 
   /**
-   * A likely reason for the timeout: a node of another cluster never replies as a member of this
-   * one.
+   * Builds an error hint listing members that belong to another cluster, a likely cause of the
+   * timeout.
    */
   #foreignMembersHint(): string {
     const { foreignMembers } = this.#raft
@@ -169,13 +177,13 @@ export class Operations {
     return this.count(async () => {
       if (this.#options.reads === 'lease')
         throw new TypeError("forgetLeader is not possible with reads: 'lease'")
-      return this.#turns.enter(() => this.#raft.forgetLeader())
+      return this.#scheduler.submit(() => this.#raft.forgetLeader())
     })
   }
 
   reconfigure(changes: Partial<LiveOptions>): Promise<NodeOptions> {
     return this.count(async () => {
-      const outcome = await this.#turns.enter(() => this.#reconfigure(changes))
+      const outcome = await this.#scheduler.submit(() => this.#reconfigure(changes))
       if (outcome instanceof RangeError) throw outcome
       return outcome
     })
@@ -186,12 +194,12 @@ export class Operations {
     try {
       Object.assign(this.#options, changeOptions(this.#options, changes))
     } catch (error) {
-      // An error of the caller, which must not stop the node.
+      // An invalid option is a caller error, and must not stop the node.
       if (error instanceof RangeError) return error
       throw error
     }
     this.#raft.reconfigure(this.#options)
-    if (tickMs !== this.#options.tickMs) this.#ticking.start()
+    if (tickMs !== this.#options.tickMs) this.#ticker.start()
     return { ...this.#options }
   }
 }

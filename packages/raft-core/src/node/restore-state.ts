@@ -8,7 +8,7 @@ import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
-/** Takes the place of a snapshot that the state machine has taken over. */
+/** Placeholder written to the storage once its snapshot has moved to the state machine. */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
   membership: bootstrapMembership([]),
@@ -16,16 +16,16 @@ const NO_SNAPSHOT: SnapshotMeta = {
 }
 
 export interface RestoredState {
-  /** The newest snapshot, behind which the log continues. */
+  /** The latest snapshot. The log continues from its last index. */
   readonly snapshot: SnapshotMeta | null
-  /** The last index whose effects the state machine has. */
+  /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /** The interval after the snapshot; 0 if it is not known. */
+  /** Bytes to apply before the next snapshot, or 0 if unknown. */
   readonly interval: SnapshotInterval
 }
 
-/** What a node has at its start. */
-interface Parts<Machine> {
+/** Inputs for restoring state at startup. */
+interface Dependencies<Machine> {
   readonly storage: Storage
   /** The result of loading the storage. */
   readonly stored: Stored
@@ -33,9 +33,9 @@ interface Parts<Machine> {
   readonly signal: AbortSignal
 }
 
-/** Restores the state machine at the start of its node. */
+/** Restores the state machine at node startup. */
 export async function restoreState(
-  parts: Parts<StateMachine | DurableStateMachine>,
+  parts: Dependencies<StateMachine | DurableStateMachine>,
 ): Promise<RestoredState> {
   const { stateMachine, stored } = parts
   if (!isDurable(stateMachine)) return await restoreMemory({ ...parts, stateMachine })
@@ -55,8 +55,8 @@ export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMe
 }
 
 /**
- * Throws `STATE_MISSING` if the storage has a compacted log but no snapshot, which is how a node with
- * a durable state machine leaves it.
+ * Throws `STATE_MISSING` if the storage has a compacted log but no snapshot. This happens if the
+ * node previously ran with a durable state machine.
  */
 export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
   if (compacted.index === 0 || indexOf(snapshot) > 0) return
@@ -68,7 +68,7 @@ export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
   )
 }
 
-async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState> {
+async function restoreMemory(parts: Dependencies<StateMachine>): Promise<RestoredState> {
   const { storage, stateMachine, signal } = parts
   checkStoredSnapshot(parts.stored)
   const { snapshot } = parts.stored
@@ -80,10 +80,11 @@ async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState>
 }
 
 /**
- * Opens a durable state machine, and returns its newest snapshot. One in the storage is newer if the
- * state was in memory until now, or was restored from a backup: the state machine takes it over.
+ * Opens a durable state machine and returns its latest snapshot. Imports the storage's snapshot if
+ * that is newer, which happens after migrating from an in-memory state machine or restoring a
+ * backup.
  */
-async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotMeta | null> {
+async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<SnapshotMeta | null> {
   const { storage, stateMachine, signal } = parts
   const { snapshot } = parts.stored
   const own = await stateMachine.loadSnapshot({ signal })
@@ -91,7 +92,7 @@ async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotM
   const newest = newerOf(own, snapshot)
   if (newest === snapshot) {
     const source = await storage.readSnapshot()
-    assert(source !== null, 'the snapshot that the storage describes can be read')
+    assert(source !== null, 'the snapshot returned by load is readable')
     await stateMachine.writeSnapshot(source.meta, untilAborted(source.chunks, signal))
     await stateMachine.adopt({ signal })
   }
@@ -99,7 +100,7 @@ async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotM
   return newest
 }
 
-/** The snapshot that ends later; the first one if both end at the same entry. */
+/** Returns the snapshot with the higher index, or `a` if they are equal. */
 export function newerOf(a: SnapshotMeta | null, b: SnapshotMeta | null): SnapshotMeta | null {
   return indexOf(b) > indexOf(a) ? b : a
 }

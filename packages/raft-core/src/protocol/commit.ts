@@ -9,17 +9,18 @@ import { membership, progressOf, type RaftState } from './state.ts'
 /**
  * Commits entries that are durable on a majority (Fig. 2, Rules for Servers, last rule).
  *
- * Computed from all matchIndexes each time: no second state to keep consistent, and it costs a few
- * nanoseconds.
+ * The index is recomputed from every matchIndex on each call. This takes a few nanoseconds, and
+ * avoids keeping derived state in sync.
  */
 export function advanceCommitIndex(raft: RaftState): void {
   assert(raft.role === 'leader', 'only a leader advances the commit index by counting replicas')
   const index = quorumValue(membership(raft), (id) => durableIndexOf(raft, id))
-  // Entries of earlier terms commit only together with one of the current term (§5.4.2, Fig. 8).
+  // Entries from earlier terms commit only indirectly, with an entry from the current term (§5.4.2,
+  // Fig. 8).
   if (index >= raft.termStart) commitUpTo(raft, index)
 }
 
-/** The last entry that is durable on a voter. The leader counts itself like any other. */
+/** Returns the last durable index of a voter, which may be the leader itself. */
 function durableIndexOf(raft: RaftState, id: string): LogIndex {
   if (id === raft.id) return raft.log.stableIndex
   return progressOf(raft, id)?.matchIndex ?? 0
@@ -33,9 +34,9 @@ export function commitUpTo(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Sends the commit index to followers, one turn after it advanced: waiting clients get their reply
- * first, and an append in between carries the commit index at no cost. Returns whether any follower
- * still lacks it.
+ * Sends the commit index to followers one iteration after it advances. The delay lets client
+ * replies go out first, and lets the index piggyback on an append. Returns whether any follower
+ * still needs the update.
  */
 export function sendCommitIndex(raft: RaftState): boolean {
   const isFresh = raft.commitIndex > raft.commitAtLastTurn
@@ -64,7 +65,7 @@ export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Hear
   commitUpTo(raft, commitIndex)
 }
 
-/** A leader knows the commit index only after an entry of its own term is committed (§8). */
+/** A leader's commit index is current only after it commits an entry in its own term (§8). */
 export function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.role === 'leader' && raft.commitIndex >= raft.termStart
 }

@@ -31,7 +31,7 @@ export class Inflight {
     return this.#count >= this.#capacity
   }
 
-  /** Changes the capacity. Messages already in flight stay, even if they exceed it. */
+  /** Changes the capacity. In-flight messages are kept, even if they exceed the new capacity. */
   resize(capacity: number): void {
     const lastIndex = rotated(this.#lastIndex, this.#start)
     const bytes = rotated(this.#bytes, this.#start)
@@ -51,7 +51,7 @@ export class Inflight {
     this.#totalBytes += bytes
   }
 
-  /** The follower has acknowledged all entries up to `index`. */
+  /** Frees the in-flight messages acknowledged up to `index`. */
   acknowledge(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndex[this.#start] as LogIndex) <= index) {
       this.#totalBytes -= this.#bytes[this.#start] as number

@@ -4,12 +4,12 @@ import type { Entry, LogIndex, Position, Term } from '../types.ts'
 import { TermRuns } from './term-runs.ts'
 
 /**
- * The memory overhead of an entry in addition to its data. It counts towards every limit, so that
- * many empty commands reach the limit too.
+ * Per-entry memory overhead. It counts towards every size limit, so that empty commands are also
+ * bounded.
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
-/** The size of an entry with this data for every limit on entries in memory. */
+/** The accounted size of an entry with this payload, used for all memory limits. */
 export function entryBytes(data: Uint8Array): number {
   return data.length + ENTRY_OVERHEAD_BYTES
 }
@@ -17,8 +17,8 @@ export function entryBytes(data: Uint8Array): number {
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * The log as the protocol sees it (§5.3): the term of every entry, and a window with the newest
- * entries. Older entries are on disk, and the protocol fetches them from the storage.
+ * The protocol's view of the log (§5.3): every entry's term, plus an in-memory window of recent
+ * entries. Older entries are fetched from the storage.
  *
  *     compacted.index < windowStart <= unsavedFrom <= lastIndex + 1
  *     stableIndex < unsavedFrom
@@ -41,7 +41,7 @@ export class Log {
   /** The last entry that is durable on this node. */
   #stableIndex: LogIndex
 
-  /** The last slice: followers that keep up all need the same one, and share it. */
+  /** Caches the last slice, because up-to-date followers all request the same range. */
   #slice: readonly Entry[] = NO_ENTRIES
 
   constructor(stored: Stored) {
@@ -104,8 +104,9 @@ export class Log {
   }
 
   /**
-   * The last position where this log may match another log that has `term` at `index`: the last one
-   * up to `index` whose term is not later. Skips a whole term per probe (§5.3, end).
+   * Finds the last position at which this log may match a log that has `term` at `index`: the
+   * highest index up to `index` whose term is at most `term`. This skips a whole term per probe
+   * (end of §5.3).
    */
   agreementBefore(index: LogIndex, term: Term): Position {
     const end = Math.min(index, this.#lastIndex)
@@ -136,7 +137,7 @@ export class Log {
     this.#slice = NO_ENTRIES
   }
 
-  /** Replaces the whole log by a snapshot at `position`. */
+  /** Replaces the entire log with a snapshot at `position`. */
   reset(position: Position): void {
     this.#entries.length = 0
     this.#bytesUpTo.length = 0
@@ -179,7 +180,10 @@ export class Log {
     return to <= start ? 0 : this.#bytesBefore(to) - this.#bytesBefore(start)
   }
 
-  /** The entries in [from, to), which are in the window, up to `maxBytes` but at least one. */
+  /**
+   * Returns the in-memory entries in [from, to), limited to `maxBytes` but always at least one
+   * entry.
+   */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     assert(from >= this.#windowStart && to <= this.#lastIndex + 1, 'slices are within the window')
     if (from >= to) return NO_ENTRIES

@@ -17,9 +17,9 @@ interface IndexedMembership {
 }
 
 /**
- * The memberships from the last applied one on, oldest first. The newest is in effect from the
- * moment its entry is appended, committed or not (§6); if the entry is truncated, the one before it
- * is in effect again.
+ * The last applied membership and all later ones, oldest first. The latest takes effect as soon as
+ * it is appended, even before it commits (§6). Truncating its entry reverts to the previous
+ * membership.
  */
 export class MembershipHistory {
   readonly #memberships: IndexedMembership[]
@@ -28,22 +28,22 @@ export class MembershipHistory {
     this.#memberships = [{ index, membership }]
   }
 
-  /** The membership in effect. */
+  /** The current membership. */
   get current(): Membership {
     return this.#newest.membership
   }
 
-  /** The log index of the membership in effect; 0 if it is not from the log. */
+  /** The log index of the current membership; 0 if it is not from the log. */
   get currentIndex(): LogIndex {
     return this.#newest.index
   }
 
-  /** The newest committed membership for this commit index. */
+  /** The latest committed membership for this commit index. */
   committed(commitIndex: LogIndex): Membership {
     return this.#newestUpTo(commitIndex).membership
   }
 
-  /** The log index of the newest committed membership. */
+  /** The log index of the latest committed membership. */
   committedIndex(commitIndex: LogIndex): LogIndex {
     return this.#newestUpTo(commitIndex).index
   }
@@ -57,7 +57,7 @@ export class MembershipHistory {
     return (this.#memberships[0] as IndexedMembership).index
   }
 
-  /** The address of a node in the newest membership that contains it; null if none does. */
+  /** The address of a node in the latest membership that contains it; null if none does. */
   addressOf(id: NodeId): string | null {
     const named = this.#memberships.findLast(({ membership }) =>
       membership.peers.some((peer) => peer.id === id),
@@ -70,7 +70,7 @@ export class MembershipHistory {
     this.#memberships.push({ index, membership })
   }
 
-  /** Discards the memberships of truncated entries, which may be several. */
+  /** Discards the memberships of all truncated entries. */
   truncate(index: LogIndex): void {
     while (this.currentIndex >= index) {
       assert(this.#memberships.length > 1, 'a committed membership is never truncated')
@@ -78,7 +78,7 @@ export class MembershipHistory {
     }
   }
 
-  /** Discards the memberships that were replaced at or before `index`, which is applied. */
+  /** Discards memberships that were superseded at or before the applied `index`. */
   forgetBefore(index: LogIndex): void {
     while (
       this.#memberships.length > 1 &&

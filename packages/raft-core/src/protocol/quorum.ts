@@ -1,11 +1,11 @@
 import type { Membership, NodeId } from '../types.ts'
 
 /**
- * The largest value that a majority has reached; during joint consensus, a majority of both the old
- * and the new voters (§5.2; §6). Commitment, read rounds and CheckQuorum all use this rule and
- * differ only in the meaning of the value.
+ * Returns the highest value reached by a quorum: a majority of voters or, during joint consensus,
+ * majorities of both the old and new voters (§5.2; §6). Used for commits, read confirmation and
+ * CheckQuorum.
  *
- * An empty set of voters has the value infinity, so the other set decides.
+ * An empty voter set counts as infinity, so it does not affect the result.
  */
 export function quorumValue(membership: Membership, valueOf: (id: NodeId) => number): number {
   const incoming = majorityValue(membership.voters, valueOf)
@@ -39,7 +39,7 @@ const scratch: number[] = []
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   const size = voters.length
   if (size === 0) return Number.POSITIVE_INFINITY
-  // Insertion sort, largest first: for a handful of voters nothing is faster.
+  // Insertion sort in descending order, which is fastest for a small number of voters.
   for (let filled = 0; filled < size; filled += 1) {
     const value = valueOf(voters[filled] as NodeId)
     let at = filled
@@ -49,6 +49,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     }
     scratch[at] = value
   }
-  // floor(n/2) + 1 voters have reached the value at place floor(n/2).
+  // A majority, floor(n/2) + 1 voters, has reached the value at index floor(n/2).
   return scratch[Math.floor(size / 2)] as number
 }

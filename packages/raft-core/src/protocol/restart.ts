@@ -25,15 +25,15 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   detectRemoval(raft)
   adoptTermOfLog(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
-  // Just before it stopped, it may have granted a lease that is still in force.
+  // The node may have granted a lease just before it stopped, so assume that one is still valid.
   if (!neverRan) grantLease(raft)
   if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
 }
 
 /**
- * Snapshot and hard state are written separately, so after a crash the snapshot may be of a later
- * term than the hard state. This node has followed the leader of that term, and has not voted in
- * it.
+ * Advances the term to match the log. The snapshot and hard state are written separately, so after
+ * a crash the snapshot can have a higher term. This node followed that term's leader, but did not
+ * vote in it.
  */
 function adoptTermOfLog(raft: RaftState): void {
   const { term } = raft.log.last
@@ -44,8 +44,8 @@ function adoptTermOfLog(raft: RaftState): void {
 }
 
 /**
- * All founding members write the same first entry, so it is committed from the start. From then on
- * the membership is defined by the log alone.
+ * All initial members write the same first entry, so it starts out committed. After that, the log
+ * alone defines the membership.
  */
 function bootstrapCluster(raft: RaftState, founders: Membership): void {
   raft.term = 1

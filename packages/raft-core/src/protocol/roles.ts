@@ -18,13 +18,13 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | nul
     raft.votedFor = null
     raft.effects.hardStateChanged = true
   } else if (raft.role === 'follower' && raft.leader === leader) return
-  // Candidates and leaders restart their election timer. A follower that only learns of a newer
-  // term does not, or candidates that cannot win could prevent it from ever campaigning.
+  // Reset the election timer only when stepping down. If a follower reset it on every higher term,
+  // unelectable candidates could prevent it from ever campaigning.
   if (raft.role !== 'follower') restartElectionTimer(raft)
   changeRole(raft, 'follower', leader)
 }
 
-/** Starts a pre-vote, which changes no term and uses no vote (thesis 9.6). */
+/** Starts a pre-vote, without changing the term or casting a vote (thesis 9.6). */
 export function becomePreCandidate(raft: RaftState): void {
   assert(raft.role !== 'leader', 'a leader does not campaign')
   restartElectionTimer(raft)
@@ -58,7 +58,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.termStart = log.lastIndex + 1
   trackPeers(raft)
   changeRole(raft, 'leader', raft.id)
-  // The no-op announces the leader to all, but only the reply to a heartbeat starts a lease.
+  // The no-op announces the new leader, but acquiring a lease requires heartbeat replies.
   if (startLeaseRound(raft)) broadcastHeartbeat(raft)
   const noop: Entry = {
     index: raft.termStart,
@@ -70,8 +70,8 @@ export function becomeLeader(raft: RaftState): void {
 }
 
 /**
- * Randomized in [T, 2T), so that followers that lose their leader at the same time rarely split the
- * vote (§5.2). With priority 0 it is in [2T, 3T), so that the others campaign first.
+ * Picks a random timeout in [T, 2T), to make split votes unlikely (§5.2). A node with priority 0
+ * uses [2T, 3T), so that other nodes campaign first.
  */
 export function restartElectionTimer(raft: RaftState): void {
   raft.electionElapsed = 0

@@ -6,7 +6,7 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 const d = { id: 'd', address: 'at-d' }
 
-/** a leads b and c. d has an empty storage, and is partitioned. */
+/** Starts a cluster of a (the leader), b and c, plus an empty, partitioned node d. */
 async function startWorld(): Promise<World> {
   const world = await World.of(ids)
   watchOutcome(world.at('a').node.propose(text('x')))
@@ -73,7 +73,7 @@ test.each([
   ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
   ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
   ['a', 'd' as never, { name: 'TypeError' }],
-])('%s rejects adding %o with %o', async (id, peer, error) => {
+])('node %s rejects addMember(%o) with %o', async (id, peer, error) => {
   await using world = await startWorld()
   await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
 })

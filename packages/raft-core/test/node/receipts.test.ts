@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { AppendEntries, Receipt } from '../../src/messages.ts'
-import { ReceiptBook } from '../../src/node/receipts.ts'
+import { ReceiptTracker } from '../../src/node/receipts.ts'
 import { text } from '../support/messages.ts'
 
-/** A log with entries of these terms from index 1 on, and its receipts. */
+/** Creates a fake log and its receipt tracker. */
 function open() {
   const terms: number[] = []
   const log = {
@@ -13,7 +13,7 @@ function open() {
     },
     termAt: (index: number) => terms[index - 1] ?? 0,
   }
-  const book = new ReceiptBook(log)
+  const book = new ReceiptTracker(log)
   const message = (from: number, to: number): AppendEntries => ({
     type: 'append-entries',
     from: 'a',
@@ -26,7 +26,7 @@ function open() {
     commitIndex: 0,
     round: 0,
   })
-  /** The leader of `term` appends a batch at `index`, in place of whatever is there. */
+  /** Appends a batch at `index` as the leader of `term`, overwriting any existing entries. */
   const append = (term: number, index: number, accepted: number): Receipt => {
     terms.splice(index - 1, Infinity, ...Array<number>(accepted).fill(term))
     const receipt = { node: 'c', id: term * 100_000 + index, accepted, first: { term, index } }
@@ -37,13 +37,13 @@ function open() {
   return { log, append, select: (from: number, to: number) => book.select(message(from, to)) }
 }
 
-test('a message carries the receipts of all batches that it has a part of', () => {
+test('a message carries a receipt for every batch that overlaps its entries', () => {
   const { append, select } = open()
   const [, second, third] = [append(1, 1, 2), append(1, 3, 3), append(1, 6, 2), append(1, 8, 1)]
   expect(select(5, 7)).toEqual({ completeFrom: 1, batches: [second, third] })
 })
 
-test('the receipts of truncated entries give way, also to those of an earlier term', () => {
+test('receipts for truncated entries are replaced, even by receipts from an earlier term', () => {
   const { append, select } = open()
   const kept = append(1, 1, 1)
   append(3, 2, 1)
@@ -52,7 +52,7 @@ test('the receipts of truncated entries give way, also to those of an earlier te
   expect(select(1, 5)).toEqual({ completeFrom: 1, batches: [kept, replacing] })
 })
 
-test('a batch that begins in the compacted log is not passed off as never forwarded', () => {
+test('a partially compacted batch is not reported as never forwarded', () => {
   const { log, append, select } = open()
   append(1, 1, 3)
   log.firstIndex = 2
@@ -60,7 +60,7 @@ test('a batch that begins in the compacted log is not passed off as never forwar
   expect(select(2, 5)).toEqual({ completeFrom: 4, batches: [next] })
 })
 
-test('the oldest receipts are dropped, and the message says so', () => {
+test('evicting the oldest receipts advances completeFrom', () => {
   const { append, select } = open()
   for (let index = 1; index <= 5_000; index++) append(1, index, 1)
   const { completeFrom, batches } = select(1, 5_001)

@@ -5,7 +5,7 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
 
-/** a leads b and c, and c is removed: it hears of it, or is cut off. */
+/** Starts a three-node cluster and removes follower c, which is partitioned if `isAway` is set. */
 async function removedC({ isAway }: { readonly isAway: boolean }): Promise<World> {
   const world = await World.of(ids)
   if (isAway) world.isolate('c')
@@ -16,7 +16,7 @@ async function removedC({ isAway }: { readonly isAway: boolean }): Promise<World
 }
 
 describe('a removed node', () => {
-  test('learns of its removal, and stops with REMOVED', async () => {
+  test('detects its removal and stops with REMOVED', async () => {
     await using world = await removedC({ isAway: false })
     await world.tick(3)
     const { node, events } = world.at('c')
@@ -25,7 +25,7 @@ describe('a removed node', () => {
     expect(events.filter(({ type }) => type === 'node-removed')).toMatchObject([{ index: 3 }])
   })
 
-  test('that was down learns of its removal when it requests votes', async () => {
+  test('discovers a missed removal when it requests votes', async () => {
     await using world = await removedC({ isAway: true })
     await world.tick(40)
     expect(world.at('c').node.status().removed).toBe(false)
@@ -35,7 +35,7 @@ describe('a removed node', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
   })
 
-  test('learns it from any member, also after a restart and without pre-vote', async () => {
+  test('is notified by any member, even after a restart and without pre-vote', async () => {
     await using world = await removedC({ isAway: true })
     await world.restart('c', { preVote: false })
     await world.tick(40)
@@ -55,7 +55,7 @@ describe('a removed node', () => {
       expect(error).toMatchObject({ code: 'STOPPED', cause: { code: 'REMOVED' } })
   })
 
-  test('ends its watches with a status that has removed set', async () => {
+  test('emits a final status with removed set, then closes its watches', async () => {
     await using world = await removedC({ isAway: true })
     const seen: NodeStatus[] = []
     const watching = (async () => {

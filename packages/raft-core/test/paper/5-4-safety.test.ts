@@ -68,7 +68,7 @@ describe('§5.4.1 election restriction', () => {
 })
 
 describe('§5.4.2 committing entries from previous terms', () => {
-  test('entries of an earlier term are not committed by counting replicas', () => {
+  test('entries from an earlier term are not committed by counting replicas', () => {
     const a = server({ terms: [2, 2] }, plain)
     a.lead()
     expect(a.raft.term).toBe(3)
@@ -85,7 +85,10 @@ describe('§5.4.2 committing entries from previous terms', () => {
 describe('Figure 8', () => {
   const ids = ['s1', 's2', 's3', 's4', 's5']
 
-  /** (a) to (c): an entry of term 2 comes to be on s1, s2 and s3 while s1 leads term 4. */
+  /**
+   * Runs steps (a) to (c), in which s1, as leader of term 4, replicates a term 2 entry to s2 and
+   * s3.
+   */
   function untilC(): Cluster {
     const cluster = new Cluster(ids, () => ({
       ...plain,
@@ -109,7 +112,7 @@ describe('Figure 8', () => {
     return cluster
   }
 
-  /** Gathers votes, and delivers nothing else. */
+  /** Wins an election by delivering only vote messages. */
   function win(cluster: Cluster, id: string, electors: readonly string[]): void {
     while (cluster.at(id).raft.role !== 'leader') {
       cluster.campaign(id)
@@ -146,7 +149,7 @@ describe('Figure 8', () => {
     expect(cluster.at('s1').raft.commitIndex).toBe(1)
   })
 
-  test('(d) so the leader of a later term may overwrite it', () => {
+  test('(d) a later leader may overwrite the uncommitted term 2 entry', () => {
     const cluster = untilC()
     replicateTheOldEntry(cluster)
     cluster.crash('s1')
@@ -161,7 +164,7 @@ describe('Figure 8', () => {
     expect(cluster.at('s1').terms).toEqual(cluster.at('s5').terms)
   })
 
-  test('(e) after an entry of term 4 is on a majority, both are committed, and s5 cannot win', () => {
+  test('(e) replicating a term 4 entry to a majority commits both entries and prevents s5 from winning', () => {
     const cluster = untilC()
     cluster.deliver((message) => to('s2', 's3')(message))
     for (let i = 0; i < 8; i++)

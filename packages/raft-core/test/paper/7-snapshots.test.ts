@@ -26,7 +26,7 @@ describe('§7 log compaction: taking snapshots', () => {
     })
   })
 
-  test('a snapshot never contains a later membership', () => {
+  test('a snapshot excludes membership changes after its last index', () => {
     const a = server({ terms: [1], commit: 2 })
     const later = voters('a', 'b', 'c', 'd')
     a.receive(
@@ -58,7 +58,7 @@ describe('§7 log compaction: taking snapshots', () => {
     expect(change(7)).toEqual({ index: 11 })
   })
 
-  test('the covered entries are discarded, but the term of the last one is kept', () => {
+  test('compaction discards covered entries but keeps the last included term', () => {
     const a = server({ terms: [1, 2, 2], commit: 4 })
     a.takeSnapshot(1)
     expect(a.raft.firstIndex).toBe(4)
@@ -98,7 +98,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.wantsSnapshot(message)).toBe(false)
   })
 
-  test('a snapshot beyond the end of the log replaces the whole log', () => {
+  test('a snapshot beyond the end of the log replaces the entire log', () => {
     const a = server({ terms: [1, 1] })
     expect(a.receiveSnapshot(installSnapshot({ from: 'b', term: 2, at: [2, 9] }), state)).toBe(true)
     expect([a.raft.firstIndex, a.raft.lastIndex]).toEqual([10, 9])
@@ -114,7 +114,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('a log with a different entry at that index is discarded entirely', () => {
+  test("discards the entire log if it conflicts with the snapshot's last entry", () => {
     const a = server({ terms: [1, 2, 2, 2, 2] })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 3, at: [3, 4] }), state)
     expect([a.raft.firstIndex, a.raft.lastIndex]).toEqual([5, 4])
@@ -130,10 +130,10 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.membership).toEqual(membership)
   })
 
-  test('acknowledges it after the replaced log is deleted from the disk', () => {
+  test('acknowledges the snapshot only after the old log is deleted from disk', () => {
     const a = server({ terms: [1, 1] }, { slowDisk: true })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 1, at: [1, 9] }), state)
-    expect(a.takeLeft()).toEqual([])
+    expect(a.takeSent()).toEqual([])
     expect(a.writing?.reset).toEqual({ term: 1, index: 9 })
     expect(a.persist()).toMatchObject([{ type: 'append-entries-reply', accepted: true, index: 9 }])
   })
@@ -148,11 +148,11 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.state).toEqual(['from', 'the', 'snapshot', '2/10'])
   })
 
-  test('a snapshot up to the commit index is not needed', () => {
+  test('ignores a snapshot at or below the commit index', () => {
     const a = server({ terms: [1, 1, 1], commit: 3 })
     const message = installSnapshot({ from: 'b', term: 1, at: [1, 3] })
     expect(a.receiveSnapshot(message, state)).toBe(false)
-    expect(a.takeLeft()).toMatchObject([{ accepted: true, index: 3 }])
+    expect(a.takeSent()).toMatchObject([{ accepted: true, index: 3 }])
     expect(a.state).toEqual(['1/2', '1/3'])
   })
 
@@ -166,7 +166,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.disk.entries).toEqual([])
   })
 
-  test('after a crash between storing the snapshot and its term, the server is in that term', () => {
+  test("adopts the snapshot's term if it crashed before persisting that term", () => {
     const a = server({ term: 1, votedFor: 'c' })
     const { meta } = installSnapshot({ from: 'b', term: 2, at: [2, 9] })
     a.disk.snapshot = { meta, bytes: state }
@@ -206,26 +206,26 @@ describe('§7 InstallSnapshot: the leader', () => {
     })
   })
 
-  test('sends heartbeats but no entries meanwhile', () => {
+  test('sends heartbeats but no entries during the transfer', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.propose('x')
-    expect(a.takeLeft().filter(to('b'))).toEqual([])
+    expect(a.takeSent().filter(to('b'))).toEqual([])
     expect(a.tick().filter(to('b'))).toMatchObject([{ type: 'heartbeat' }])
   })
 
-  test('continues with the entries after it', () => {
+  test('resumes log replication after the snapshot', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
-    a.takeLeft()
+    a.takeSent()
     a.input((raft) => raft.snapshotSent('b', true))
-    expect(only(a.takeLeft(), 'append-entries')).toMatchObject([
+    expect(only(a.takeSent(), 'append-entries')).toMatchObject([
       { to: 'b', prevLog: { term: 1, index: 5 } },
     ])
   })
 
-  test('the reply of the follower also ends the transfer', () => {
+  test("treats the follower's acknowledgement as completing the transfer", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
@@ -234,7 +234,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.peer('b').matchIndex).toBe(5)
   })
 
-  test('a failed transfer is repeated after the next reply of the follower', () => {
+  test("retries a failed transfer after the follower's next reply", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.snapshotsDue = []
@@ -247,7 +247,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.snapshotsDue).toEqual(['b'])
   })
 
-  test('an empty follower receives the whole state', () => {
+  test('an empty follower receives the entire state', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

@@ -7,7 +7,7 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   for (const from of ['b', 'c']) a.receive(accepted({ from, term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
@@ -16,7 +16,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     const a = leader()
     a.slowDisk = true
     a.propose('x')
-    expect(only(a.takeLeft(), 'append-entries')).toHaveLength(2)
+    expect(only(a.takeSent(), 'append-entries')).toHaveLength(2)
     expect(a.writing?.entries).toHaveLength(1)
     expect(a.disk.entries).toHaveLength(2)
   })
@@ -37,7 +37,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
   test('AppendEntries are pipelined', () => {
     const a = leader({ minBatchBytes: 0 })
     for (const words of ['1', '2', '3', '4']) a.propose(words)
-    const sent = only(a.takeLeft(), 'append-entries').filter(({ to }) => to === 'b')
+    const sent = only(a.takeSent(), 'append-entries').filter(({ to }) => to === 'b')
     expect(sent.map(({ prevLog, entries }) => [prevLog.index, entries.length])).toEqual([
       [2, 1],
       [3, 1],
@@ -46,7 +46,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     ])
   })
 
-  test('RequestVote is sent only after the term and the own vote are durable', () => {
+  test("RequestVote is sent only after the candidate's term and vote are durable", () => {
     const a = server({}, { slowDisk: true, preVote: false })
     expect(a.tick(10)).toEqual([])
     expect(a.raft.role).toBe('candidate')
@@ -54,7 +54,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.hardState).toMatchObject({ term: 2, votedFor: 'a' })
   })
 
-  test('and after the log that it claims is durable', () => {
+  test("RequestVote is sent only after the candidate's log is durable", () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.receive({
       type: 'append-entries',
@@ -77,12 +77,12 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.entries).toHaveLength(2)
   })
 
-  test('a pre-vote is sent at once', () => {
+  test('a pre-vote is sent immediately', () => {
     const a = server({}, { slowDisk: true })
     expect(only(a.tick(10), 'pre-vote')).toHaveLength(2)
   })
 
-  test('no server becomes leader of a term that is not durable on it', () => {
+  test('a server cannot become leader before persisting its term', () => {
     const a = server({}, { slowDisk: true })
     a.tick(10)
     a.receive(preVoteReply({ from: 'b', term: 1 }))

@@ -15,7 +15,7 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
@@ -29,7 +29,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('a').raft.leader).toBe('c')
   })
 
-  test('to the most up-to-date voter by default', () => {
+  test('selects the most up-to-date voter by default', () => {
     const a = leader()
     a.propose('x')
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
@@ -51,7 +51,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('c').state).toEqual(['x'])
   })
 
-  test('rejects commands meanwhile', () => {
+  test('rejects commands during the transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('c'))
     expect(a.propose('x')).toMatchObject({ accepted: 0, why: 'leadership is being handed over' })
@@ -72,8 +72,8 @@ describe('thesis 3.10 leadership transfer', () => {
   test('sends TimeoutNow once', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
-    expect(only(a.takeLeft(), 'timeout-now')).toHaveLength(1)
-    // Another follower catches up meanwhile.
+    expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
+    // Another follower catches up during the transfer.
     const left = a.receive(accepted({ from: 'c', term: 2, index: 2 }))
     expect(only(left, 'timeout-now')).toEqual([])
     expect(only(a.tick(), 'timeout-now')).toEqual([])
@@ -83,19 +83,19 @@ describe('thesis 3.10 leadership transfer', () => {
     ['itself', 'a'],
     ['a learner', 'l'],
     ['a stranger', 'z'],
-  ])('is refused to %s', (_, heir) => {
+  ])('a leader cannot transfer leadership to %s', (_, successor) => {
     const members = { ...voters('a', 'b', 'c', 'l'), voters: ['a', 'b', 'c'], learners: ['l'] }
     const a = server({ members })
     a.lead()
-    expect(a.input((raft) => raft.transferLeadership(heir))).toBe(null)
+    expect(a.input((raft) => raft.transferLeadership(successor))).toBe(null)
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('only a leader can', () => {
+  test('can only be started by the leader', () => {
     expect(server().input((raft) => raft.transferLeadership('b'))).toBe(null)
   })
 
-  test('the transferee campaigns at once and without pre-vote, although the leader is alive', () => {
+  test('the transferee campaigns immediately and without pre-vote, although the leader is alive', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('c').input((raft) => raft.step(timeoutNow({ from: 'a', to: 'c', term: 2 })))
@@ -107,7 +107,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ])
   })
 
-  test('a voter that hears from the leader votes only for the transferee', () => {
+  test('a voter with an active leader votes only for the transferee', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', to: 'a', term: 2, commit: 1 }))
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))).toEqual([])
@@ -117,7 +117,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ).toMatchObject([{ granted: true }])
   })
 
-  test('a TimeoutNow of an earlier term is ignored', () => {
+  test('a TimeoutNow from an earlier term is ignored', () => {
     const a = server({ term: 3 })
     expect(a.receive(timeoutNow({ from: 'b', term: 2 }))).toEqual([])
     expect(a.raft.role).toBe('follower')
@@ -143,7 +143,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('no state of a transfer is left when the same node is leader again', () => {
+  test('transfer state is reset when the same node is re-elected', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))

@@ -18,11 +18,12 @@ import {
 } from '../support/messages.ts'
 import { Server, server, type ServerOptions } from '../support/server.ts'
 
-/** An election timeout is 1000 ms, and a lease 800. */
+/** The election timeout is 1000 ms, and the lease lasts 800 ms. */
 const LEASES = { reads: 'lease', electionTicks: 10, tickMs: 100, maxClockDrift: 0.2 } as const
 
 /**
- * Leads term 2 since 1000, and has granted no lease. Its no-op, at index 2, is not committed yet.
+ * Creates a leader elected in term 2 at 1000 ms, with no lease granted and an uncommitted no-op at
+ * index 2.
  */
 function elected(options: ServerOptions = {}, stored = {}): Server {
   const a = server(stored, { ...LEASES, ...options })
@@ -31,7 +32,7 @@ function elected(options: ServerOptions = {}, stored = {}): Server {
   return a
 }
 
-/** The same, and b has answered the no-op and the round of the election. */
+/** Creates a leader whose no-op and first heartbeat were acknowledged by b. */
 function leader(options: ServerOptions = {}): Server {
   const a = elected(options)
   a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
@@ -40,18 +41,18 @@ function leader(options: ServerOptions = {}): Server {
   return a
 }
 
-/** Whether the leader serves a read now without a round of heartbeats. */
+/** Whether the leader serves a read now without a heartbeat round. */
 function serves(a: Server): boolean {
   const before = a.reads.length
-  a.takeLeft()
+  a.takeSent()
   a.readIndex(before + 1)
-  const asked = only(a.takeLeft(), 'heartbeat').length > 0
+  const asked = only(a.takeSent(), 'heartbeat').length > 0
   expect(asked).toBe(a.reads.length === before)
   return !asked
 }
 
 describe('thesis 6.4.1 leases: the leader', () => {
-  test('serves reads at once without a round of heartbeats, its own and those of followers', () => {
+  test('serves local and follower reads without a heartbeat round', () => {
     const a = leader()
     expect(serves(a)).toBe(true)
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
@@ -64,7 +65,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     [0, 1000],
     [0.2, 800],
     [0.5, 500],
-  ])('with a drift of %d, for %d ms', (maxClockDrift, leaseMs) => {
+  ])('with a clock drift of %d, holds the lease for %d ms', (maxClockDrift, leaseMs) => {
     const a = leader({ maxClockDrift })
     a.clock(1000 + leaseMs - 1)
     expect(serves(a)).toBe(true)
@@ -84,7 +85,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('starts the lease at the last acknowledged round, not at the newest', () => {
+  test('starts the lease at the last acknowledged round, not at the latest', () => {
     const a = leader()
     a.clock(1500)
     a.tick()
@@ -103,7 +104,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     }
   })
 
-  test('serves no read before an entry of its own term is committed', () => {
+  test('serves no read before an entry from its own term is committed', () => {
     const a = elected()
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     a.receive(heartbeatReply({ from: 'c', term: 2, round: 1 }))
@@ -120,7 +121,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('does not count followers with a shorter promise, or that have only acknowledged entries', () => {
+  test('does not count shorter lease grants or AppendEntries replies towards the lease', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -154,7 +155,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('confirms its leadership after a pause beyond its lease', () => {
+  test('reconfirms leadership if its lease expires during a pause', () => {
     const a = leader()
     a.clock(60_000)
     a.readIndex(1)
@@ -170,7 +171,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     a.receive(accepted({ from: 'c', term: 2, index: 2, round: 1 }))
     const left = a.input((raft) => raft.transferLeadership('c'))
     expect(left).toBe('c')
-    expect(only(a.takeLeft(), 'timeout-now')).toHaveLength(1)
+    expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
     expect(serves(a)).toBe(false)
     // The transfer is aborted, but the transferee may still receive TimeoutNow.
     for (let now = 1100; now <= 2500; now += 100) {
@@ -203,7 +204,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('uses a round of heartbeats for each read by default', () => {
+  test('uses a heartbeat round for each read by default', () => {
     const a = leader({ reads: 'quorum' })
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -211,7 +212,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
 })
 
 describe('thesis 6.4.1 leases: the follower', () => {
-  /** Heard from b, leader of term 2, at 5000. */
+  /** Creates a follower whose last contact with b, the leader of term 2, was at 5000 ms. */
   function follower(options: ServerOptions = {}): Server {
     const a = server({ term: 2 }, { ...LEASES, ...options })
     a.clock(5000)
@@ -224,7 +225,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
       .receive(requestVote({ from: 'c', term, last: [9, 9] }))
       .some((left) => 'granted' in left && left.granted)
 
-  test('sends the duration of its promise, or 0 without leases', () => {
+  test('reports the granted lease duration, or 0 if leases are disabled', () => {
     const promised = (options: ServerOptions): unknown =>
       server({ term: 2 }, options).receive(heartbeat({ from: 'b', term: 2 }))
     expect(promised(LEASES)).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 1000 }])
@@ -243,7 +244,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(true)
   })
 
-  test('even if it learns of a later term', () => {
+  test('does not vote during the lease, even after seeing a higher term', () => {
     const a = follower()
     a.receive(preVoteReply({ from: 'c', term: 8 }, false))
     expect([a.raft.term, a.raft.leader]).toEqual([8, null])
@@ -255,7 +256,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 8)).toBe(true)
   })
 
-  test('and does not campaign itself', () => {
+  test('does not campaign during the lease', () => {
     const a = follower()
     a.input((raft) => raft.campaign())
     expect(a.raft.role).toBe('follower')
@@ -266,7 +267,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('unless the leader transfers leadership', () => {
+  test('ignores the lease during a leadership transfer', () => {
     const a = follower()
     const vote = a.receive(requestVote({ from: 'c', term: 3, last: [9, 9], transfer: true }))
     expect(vote).toMatchObject([{ granted: true }])
@@ -275,7 +276,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(b.raft.role).toBe('candidate')
   })
 
-  test('AppendEntries extends the promise like a heartbeat', () => {
+  test('extends its lease grant on AppendEntries as well as heartbeats', () => {
     const a = server({ term: 2 }, LEASES)
     a.clock(5000)
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
@@ -283,7 +284,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(false)
   })
 
-  test('a restarted follower waits for a lease that it may have granted', () => {
+  test('waits for any previously granted lease to expire after a restart', () => {
     const a = follower()
     a.clock(5500)
     a.crash()
@@ -312,7 +313,7 @@ describe('thesis 6.4.1 leases: leader and followers', () => {
     [0.81, 1],
     [1.2, 0.9],
   ])(
-    'with clock rates %d and %d, no leader is elected during the lease of another',
+    'with clock rates %d and %d, no leader is elected while another holds a lease',
     (slow, fast) => {
       const cluster = new Cluster(['a', 'b', 'c'], LEASES)
       const rates = { a: slow, b: fast, c: fast }

@@ -16,16 +16,16 @@ function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
   a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-  a.takeLeft()
+  a.takeSent()
   return a
 }
 
 describe('thesis 6.4 read-only queries', () => {
-  test('a leader waits until an entry of its own term is committed', () => {
+  test('a leader waits until an entry from its own term is committed', () => {
     const a = server({ terms: [1], commit: 1 })
     a.lead()
     a.readIndex(7)
-    expect(only(a.takeLeft(), 'heartbeat')).toEqual([])
+    expect(only(a.takeSent(), 'heartbeat')).toEqual([])
     a.receive(heartbeatReply({ from: 'b', term: 2 }), heartbeatReply({ from: 'c', term: 2 }))
     expect(a.reads).toEqual([])
     const sent = only(a.receive(accepted({ from: 'b', term: 2, index: 3 })), 'heartbeat')
@@ -33,10 +33,10 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 7, index: 3 }])
   })
 
-  test('it records the commit index as readIndex, and replies after a majority has acknowledged the round', () => {
+  test('the leader returns its commit index as the read index once a majority acknowledges a heartbeat', () => {
     const a = leader()
     a.readIndex(7)
-    const sent = only(a.takeLeft(), 'heartbeat')
+    const sent = only(a.takeSent(), 'heartbeat')
     expect(sent.map((message) => [message.to, message.round])).toEqual([
       ['b', 1],
       ['c', 1],
@@ -53,13 +53,13 @@ describe('thesis 6.4 read-only queries', () => {
     const a = leader()
     a.readIndex(7)
     a.propose('x')
-    const [append] = only(a.takeLeft(), 'append-entries')
+    const [append] = only(a.takeSent(), 'append-entries')
     expect(append?.round).toBe(1)
     a.receive(accepted({ from: 'b', term: 2, index: 3, round: 1 }))
     expect(a.reads).toEqual([{ id: 7, index: 2 }])
   })
 
-  test('all reads before a round share it', () => {
+  test('pending reads share one heartbeat round', () => {
     const a = leader()
     const sent = a.input((raft) => {
       raft.readIndex(1)
@@ -67,7 +67,7 @@ describe('thesis 6.4 read-only queries', () => {
       raft.step(readIndex({ from: 'c', term: 2, id: 3 }))
     })
     expect(sent).toBe(undefined)
-    expect(only(a.takeLeft(), 'heartbeat')).toHaveLength(2)
+    expect(only(a.takeSent(), 'heartbeat')).toHaveLength(2)
     const answered = a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(a.reads).toEqual([
       { id: 1, index: 2 },
@@ -89,24 +89,24 @@ describe('thesis 6.4 read-only queries', () => {
     ])
   })
 
-  test('a lost round is repeated by the next heartbeat', () => {
+  test('the next heartbeat retries a lost round', () => {
     const a = leader()
     a.readIndex(1)
-    a.takeLeft()
+    a.takeSent()
     const [again] = only(a.tick(), 'heartbeat')
     expect(again?.round).toBe(1)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('replies of learners confirm nothing', () => {
+  test('learner replies do not confirm a read', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'z', term: 2, round: 1 }))
     expect(a.reads).toEqual([])
   })
 
-  test('a reply to an unknown round confirms nothing', () => {
+  test('a reply to an unknown heartbeat round does not confirm a read', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 99 }))
@@ -116,7 +116,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('a single voter needs no round', () => {
+  test('a sole voter needs no heartbeat round', () => {
     const a = server({ members: voters('a') })
     a.tick(10)
     a.readIndex(1)
@@ -127,12 +127,12 @@ describe('thesis 6.4 read-only queries', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.readIndex(4)
-    expect(a.takeLeft()).toMatchObject([{ type: 'read-index', to: 'b', id: 4 }])
+    expect(a.takeSent()).toMatchObject([{ type: 'read-index', to: 'b', id: 4 }])
     a.receive(readIndexReply({ from: 'b', term: 2, id: 4, index: 9 }))
     expect(a.reads).toEqual([{ id: 4, index: 9 }])
   })
 
-  test('a server without a leader fails the read at once', () => {
+  test('a server without a leader fails the read immediately', () => {
     const a = server()
     a.readIndex(4)
     expect(a.reads).toEqual([{ id: 4, index: -1 }])

@@ -31,9 +31,9 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
   readonly id?: NodeId
   readonly membership?: Membership
   readonly disk?: Disk
-  /** What its clock says at the start. */
+  /** The initial clock value. */
   readonly now?: number
-  /** Constant 0 unless given: every election timeout is then exactly `electionTicks`. */
+  /** Defaults to a constant 0, which makes every election timeout exactly `electionTicks`. */
   readonly random?: () => number
   /** Writes wait for `persist`. */
   readonly slowDisk?: boolean
@@ -44,8 +44,8 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
 }
 
 /**
- * One protocol and what it needs of the world, driven by hand. Every input is followed by taking
- * the effects. The protocol checks itself: whatever a test does, the rules of one node hold.
+ * A manually driven protocol instance with a fake disk and state machine. Effects are executed and
+ * invariants are checked after every input.
  */
 export class Server {
   readonly id: NodeId
@@ -57,19 +57,19 @@ export class Server {
   slowMachine: boolean
   slowReads: boolean
 
-  /** The write that was asked for and is not durable yet. */
+  /** The pending write, which is not yet durable. */
   writing: AppendBatch | null = null
   fetches: FetchWork[] = []
-  /** Followers that are to get a snapshot. */
+  /** Followers that need a snapshot. */
   snapshotsDue: NodeId[] = []
-  /** What the state machine was fed, in order; a snapshot restores it. */
+  /** The applied commands, in order. Replaced when a snapshot is restored. */
   state: string[] = []
   readonly reads: ReadOutcome[] = []
-  /** Who must be reachable, as it was said last. */
+  /** The latest peer list emitted by the protocol. */
   peers: readonly Peer[] | null = null
   readonly events: RaftEvent[] = []
-  /** Everything that has left since the test last looked. */
-  #left: Message[] = []
+  /** Outgoing messages that the test has not collected yet. */
+  #sent: Message[] = []
 
   constructor(options: ServerOptions = {}) {
     this.id = options.id ?? 'a'
@@ -97,29 +97,29 @@ export class Server {
       trace: (event) => this.events.push(event),
     })
     this.raft = raft
-    this.#carryOut()
+    this.#executeEffects()
     return raft
   }
 
-  /** Loses everything that was not durable, and takes up from what was. */
+  /** Simulates a crash, and restarts from durable state. */
   crash(): void {
     this.writing = null
     this.fetches = []
     this.snapshotsDue = []
-    this.#left = []
+    this.#sent = []
     this.#start()
   }
 
-  /** Runs an input and everything that follows from it at once. Answers with what left. */
+  /** Runs an input, executes its effects, and returns its result. */
   input<Value>(run: (raft: Raft) => Value): Value {
     const value = run(this.raft)
-    this.#carryOut()
+    this.#executeEffects()
     return value
   }
 
-  #carryOut(): void {
+  #executeEffects(): void {
     const effects: Effects = this.raft.effects()
-    this.#left.push(...effects.messages)
+    this.#sent.push(...effects.messages)
     this.reads.push(...effects.reads)
     if (effects.peers !== null) this.peers = effects.peers
     this.fetches.push(...effects.fetches)
@@ -131,12 +131,12 @@ export class Server {
     if (this.writing !== null && !this.slowDisk) this.#persist()
     if (this.fetches.length > 0 && !this.slowReads) this.answerFetch()
     if (!this.slowMachine) this.apply()
-    if (effects.more) this.#carryOut()
+    if (effects.more) this.#executeEffects()
   }
 
   #persist(): void {
     const batch = this.writing
-    if (batch === null) throw new Error('no write is under way')
+    if (batch === null) throw new Error('no write is in progress')
     this.writing = null
     this.disk.append(batch)
     this.input((raft) => raft.appendDone())
@@ -144,20 +144,20 @@ export class Server {
 
   /** Completes the write in progress. Returns the messages that it released. */
   persist(): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     this.#persist()
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   answerFetch(entries?: readonly Entry[] | null): void {
     const fetch = this.fetches.shift()
-    if (fetch === undefined) throw new Error('nothing is to be fetched')
+    if (fetch === undefined) throw new Error('no fetch is pending')
     const found =
       entries === undefined ? this.disk.read(fetch.from, fetch.end, fetch.maxBytes) : entries
     this.input((raft) => raft.entriesFetched(fetch.id, found))
   }
 
-  /** Applies everything that may be applied. */
+  /** Applies all entries that are committed and durable. */
   apply(): void {
     while (this.raft.appliedIndex < this.raft.applicableIndex) {
       const from = this.raft.appliedIndex + 1
@@ -171,23 +171,23 @@ export class Server {
   }
 
   tick(times = 1): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     for (let i = 0; i < times; i++) this.input((raft) => raft.tick())
-    return this.takeLeft()
+    return this.takeSent()
   }
 
-  /** The clock says `now`. Answers with what left because of it. */
+  /** Sets the clock, and returns the resulting messages. */
   clock(now: number): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     this.now = now
     this.input((raft) => raft.clock(now))
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   receive(...messages: readonly Message[]): readonly Message[] {
-    this.#left = []
+    this.#sent = []
     for (const message of messages) this.input((raft) => raft.step(message as ProtocolMessage))
-    return this.takeLeft()
+    return this.takeSent()
   }
 
   propose(...words: readonly string[]): ProposeOutcome {
@@ -198,7 +198,7 @@ export class Server {
     this.input((raft) => raft.readIndex(id))
   }
 
-  /** Stores a snapshot of what is applied, and forgets the log up to `keep` entries before it. */
+  /** Snapshots the applied state and compacts the log, retaining `keep` trailing entries. */
   takeSnapshot(keep = 0): SnapshotMeta {
     const meta = this.raft.snapshotMeta
     this.disk.snapshot = { meta, bytes: text(JSON.stringify(this.state)) }
@@ -207,7 +207,7 @@ export class Server {
     return meta
   }
 
-  /** Receives a snapshot's stream to its end. Answers whether it was wanted. */
+  /** Receives a complete snapshot, and returns whether it was needed. */
   receiveSnapshot(message: InstallSnapshot, bytes: Uint8Array): boolean {
     const wanted = this.input((raft) => {
       raft.step(message)
@@ -224,13 +224,13 @@ export class Server {
   }
 
   /** The messages sent since the last call. */
-  takeLeft(): readonly Message[] {
-    const left = this.#left
-    this.#left = []
+  takeSent(): readonly Message[] {
+    const left = this.#sent
+    this.#sent = []
     return left
   }
 
-  /** Becomes leader of the next term with the votes of the others. Answers with what left last. */
+  /** Wins the next term's election, and returns the last messages sent. */
   lead(): readonly Message[] {
     this.input((raft) => raft.campaign())
     const { term } = this.raft
@@ -238,7 +238,7 @@ export class Server {
     for (const from of others)
       if (this.raft.role === 'pre-candidate')
         this.receive({ type: 'pre-vote-reply', from, to: this.id, term, granted: true })
-    this.#left = []
+    this.#sent = []
     for (const from of others)
       if (this.raft.role === 'candidate')
         this.input((raft) =>
@@ -251,10 +251,10 @@ export class Server {
           }),
         )
     if (this.raft.role !== 'leader') throw new Error(`${this.id} was not elected`)
-    return this.takeLeft()
+    return this.takeSent()
   }
 
-  /** The terms of the whole log, as the protocol sees it, after the compacted position. */
+  /** The terms of the entire log, as the protocol sees it, after the compacted position. */
   get terms(): readonly Term[] {
     const terms: Term[] = []
     for (let index = this.raft.firstIndex; index <= this.raft.lastIndex; index++)
@@ -272,7 +272,7 @@ export class Server {
 
   peer(id: NodeId): Readonly<Progress> {
     const peer = this.#state.peers.find((candidate) => candidate.id === id)
-    if (peer === undefined) throw new Error(`${id} is no peer`)
+    if (peer === undefined) throw new Error(`${id} is not a peer`)
     return peer
   }
 
@@ -282,7 +282,9 @@ export class Server {
   }
 }
 
-/** A disk with a log of one command per term given, after a first entry that names the voters. */
+/**
+ * Creates a disk whose log has an initial membership entry, followed by one command per given term.
+ */
 export function diskWith({
   term,
   votedFor = null,
@@ -293,7 +295,7 @@ export function diskWith({
   readonly term?: Term
   readonly votedFor?: NodeId | null
   readonly commit?: LogIndex
-  /** Of the entries from index 2 on. */
+  /** Entry terms, starting at index 2. */
   readonly terms?: readonly Term[]
   readonly members?: Membership
 }): Disk {
@@ -312,7 +314,7 @@ export function diskWith({
   return disk
 }
 
-/** A member of {a, b, c} whose disk holds what {@link diskWith} says. */
+/** Creates a member of {a, b, c} with a disk built by {@link diskWith}. */
 export function server(
   stored: Parameters<typeof diskWith>[0] = {},
   options: ServerOptions = {},

@@ -14,7 +14,7 @@ import {
 import { diskWith, Server, server } from '../support/server.ts'
 
 describe('committing (§5.3, §5.4.2)', () => {
-  test('a single voter commits nothing of an earlier term before an entry of its own', () => {
+  test('a sole voter commits entries from earlier terms only with an entry from its own term', () => {
     const a = server({ members: voters('a'), terms: [1, 1] }, { slowDisk: true })
     a.tick(10)
     a.persist()
@@ -32,13 +32,13 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(1)
   })
 
-  test('a follower acknowledges the entries of the message, not its whole log', () => {
+  test('a follower acknowledges the entries of the message, not its entire log', () => {
     const a = server({ term: 3, terms: [1, 2, 2, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 2], entries: [] }))
     expect(reply).toMatchObject({ accepted: true, index: 2 })
   })
 
-  test('a write overtaken by a truncation does not mark new entries as durable', () => {
+  test('a write that started before a truncation does not mark new entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(2)
@@ -52,11 +52,12 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.state).toEqual(['3/2', '3/3'])
   })
 
-  test('nor does a write overtaken by a snapshot', () => {
+  test('a write that started before a snapshot install does not mark new entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(3)
-    // The log conflicts with the snapshot at its last entry, and goes with all that it was to hold.
+    // The log conflicts with the snapshot's last entry, so it is discarded, including unwritten
+    // entries.
     a.receiveSnapshot(installSnapshot({ from: 'c', term: 3, at: [3, 3] }), text('[]'))
     const next = appendEntries({ from: 'c', term: 3, prev: [3, 3], entries: commands(4, 3) })
     a.receive(next)
@@ -68,7 +69,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.durableIndex).toBe(4)
   })
 
-  test('entries being written are acknowledged after the write, also if they arrive again', () => {
+  test('duplicate entries are not acknowledged until the pending write completes', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const append = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     expect(a.receive(append)).toEqual([])
@@ -76,7 +77,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.persist()).toMatchObject([{ index: 2 }, { index: 2 }])
   })
 
-  test('replies that wait for one write reach all their receivers', () => {
+  test('all deferred replies are sent once the write completes', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [2, 2], entries: commands(3, 2) }))
@@ -103,7 +104,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.disk.entries.map(({ term }) => term)).toEqual([1, 2])
   })
 
-  test('a write from an earlier leadership does not count in the next one', () => {
+  test("a write from a leader's earlier term does not count after it is re-elected", () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -177,7 +178,7 @@ describe('appending (§5.3)', () => {
     expect(a.terms).toEqual([1, 2, 2])
   })
 
-  test('AppendEntries after a committed entry with another term is an error', () => {
+  test('throws if prevLog conflicts with a committed entry', () => {
     const a = server({ term: 2, terms: [2, 2], commit: 3 })
     const append = appendEntries({ from: 'b', term: 3, prev: [1, 3], entries: commands(4, 3) })
     expect(() => a.receive(append)).toThrow('conflicts with committed entries')
@@ -202,7 +203,7 @@ describe('appending (§5.3)', () => {
     ])
   })
 
-  test('AppendEntries from before the snapshot matches, and truncates nothing', () => {
+  test('accepts AppendEntries from before the snapshot without truncating', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     const [reply] = a.receive(
@@ -214,13 +215,13 @@ describe('appending (§5.3)', () => {
     expect(empty).toMatchObject({ accepted: true, index: 4 })
   })
 
-  test('a paused follower behind a compaction gets no empty AppendEntries', () => {
+  test('does not send empty AppendEntries to a paused follower whose entries are compacted', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 5 }))
     a.takeSnapshot()
-    a.takeLeft()
-    // c was never heard of: its probe starts before what the log still knows.
+    a.takeSent()
+    // Node c never replied, so its next index is in the compacted range.
     expect(only(a.tick(), 'append-entries').filter(({ to }) => to === 'c')).toEqual([])
     a.receive(refused({ from: 'c', term: 2, index: 4, hint: [1, 1] }))
     expect(a.snapshotsDue).toEqual(['c'])
@@ -228,7 +229,7 @@ describe('appending (§5.3)', () => {
     expect(() => a.receive(append)).not.toThrow()
   })
 
-  test('a hint before the first index leads to a snapshot', () => {
+  test('a rejection hint before the first index triggers a snapshot', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.lead()
@@ -249,20 +250,20 @@ describe('appending (§5.3)', () => {
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
     expect(a.fetches).toHaveLength(1)
-    a.takeLeft()
+    a.takeSent()
     a.answerFetch(null)
-    expect(only(a.takeLeft(), 'append-entries')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries')).toEqual([])
   })
 
-  test('entries read after a change of leader are not sent', () => {
+  test('entries fetched after a leader change are not sent', () => {
     const a = server({ terms: [1, 1, 1] }, { slowReads: true })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
     a.receive(heartbeat({ from: 'c', term: 3 }))
     a.lead()
-    a.takeLeft()
+    a.takeSent()
     a.answerFetch()
-    expect(only(a.takeLeft(), 'append-entries')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries')).toEqual([])
   })
 
   test('a follower that lost acknowledged entries stops with an error', () => {
@@ -308,7 +309,7 @@ describe('snapshots (§7)', () => {
       expect(raft.installSnapshot(message)).toBe(true)
       raft.applied(5)
     })
-    expect(only(a.takeLeft(), 'append-entries-reply')).toEqual([])
+    expect(only(a.takeSent(), 'append-entries-reply')).toEqual([])
     expect(a.raft.commitIndex).toBe(5)
   })
 

@@ -3,26 +3,26 @@ import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import type { SnapshotMeta } from '../../types.ts'
-import type { Turns } from '../turns.ts'
-import { measured, started, untilAborted } from './snapshot-stream.ts'
+import type { Scheduler } from '../scheduler.ts'
+import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
- * The snapshots of a state machine in memory. Each contains the whole state, and the next one waits
- * until the log has grown by as much: so snapshots write no more than the log.
+ * Snapshot handling for an in-memory state machine. Each snapshot contains the full state. To bound
+ * write amplification, the next snapshot is deferred until the log has grown by the same size.
  */
 export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   #isReadingState = false
 
-  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, turns: Turns) {
+  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, scheduler: Scheduler) {
     this.#storage = storage
     this.#machine = machine
     this.#signal = signal
-    this.#turns = turns
+    this.#scheduler = scheduler
   }
 
   get isReadingState(): boolean {
@@ -45,12 +45,12 @@ export class MemoryState implements StateSnapshots {
     this.#isReadingState = isLive
     return this.write(
       meta,
-      untilAborted(isLive ? this.#thenResume(chunks) : started(chunks), this.#signal),
+      untilAborted(isLive ? this.#thenResume(chunks) : prefetchFirst(chunks), this.#signal),
       0,
     )
   }
 
-  /** Commands wait for the last chunk, not for the storage's fsync. */
+  /** Resumes applying commands after the last chunk is read, without waiting for fsync. */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks
     this.#resume()
@@ -58,7 +58,7 @@ export class MemoryState implements StateSnapshots {
 
   #resume(): void {
     this.#isReadingState = false
-    this.#turns.request()
+    this.#scheduler.request()
   }
 
   async write(
@@ -88,7 +88,7 @@ export class MemoryState implements StateSnapshots {
   }
 }
 
-/** Restores the newest stored snapshot into the state machine. Resolves with its size. */
+/** Restores the latest stored snapshot into the state machine. Resolves with its size. */
 export async function restoreSnapshot(
   storage: Storage,
   machine: StateMachine,

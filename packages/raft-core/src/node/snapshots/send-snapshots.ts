@@ -6,15 +6,15 @@ import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { SnapshotProgress } from '../status.ts'
-import type { Ticking } from '../ticking.ts'
-import type { Turns } from '../turns.ts'
+import type { Ticker } from '../ticker.ts'
+import type { Scheduler } from '../scheduler.ts'
 import type { LogRetention } from './log-retention.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import {
   type Counter,
   isSame,
   NOTHING_HELD,
-  sealed,
+  withChecksum,
   skipHeld,
   watchFailure,
   type WatchedStream,
@@ -26,9 +26,9 @@ import { TransferBackoff } from './transfer-backoff.ts'
 interface Sending extends Counter {
   readonly position: Position
   totalBytes: number
-  /** The stored snapshot, after the follower has accepted the transfer. */
+  /** The snapshot reader, opened once the follower accepts the transfer. */
   source: Pick<WatchedStream, 'hasFailed' | 'close'>
-  /** The transfer has ended. */
+  /** True once the transfer has completed or failed. */
   isOver: boolean
   /** When `bytes` last changed. */
   progress: { readonly bytes: number; readonly tick: number }
@@ -36,7 +36,7 @@ interface Sending extends Counter {
   readonly backoff: TransferBackoff
 }
 
-/** The election timeouts that a follower gets to accept an offer, including a new connection. */
+/** Time allowed for a follower to connect and accept a snapshot, in election timeouts. */
 const OFFER_TIMEOUTS = 2
 
 const REPLACED = 'the announced snapshot was replaced by a newer one'
@@ -44,15 +44,15 @@ const ENDED = 'the transfer ended while the snapshot was being opened'
 
 const UNREAD: Sending['source'] = { hasFailed: () => false, close: () => {} }
 
-interface Parts {
+interface Dependencies {
   readonly raft: Raft
   readonly snapshots: Pick<StateSnapshots, 'read'>
   readonly transport: Transport
   readonly store: SnapshotStore
   readonly retention: LogRetention
   readonly options: Pick<NodeOptions, 'electionTicks' | 'tickMs'>
-  readonly turns: Turns
-  readonly ticking: Ticking
+  readonly scheduler: Scheduler
+  readonly ticker: Ticker
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly trace: Trace | null
 }
@@ -62,15 +62,15 @@ interface Parts {
  * deadline while it makes progress. If it stalls or fails, it is reported and retried with backoff.
  */
 export class SnapshotSender {
-  readonly #parts: Parts
-  /** The followers that wait for their backoff, or for the end of an earlier transfer. */
+  readonly #parts: Dependencies
+  /** Followers waiting for a backoff to expire or an earlier transfer to finish. */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
-  /** From a failed transfer until the follower replicates again. */
+  /** Backoff state per follower, kept from a failed transfer until replication resumes. */
   readonly #backoffs = new Map<NodeId, TransferBackoff>()
   #resumableUntil = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: Dependencies) {
     this.#parts = parts
     const { signal } = parts.lifetime
     signal.addEventListener('abort', () => {
@@ -78,16 +78,19 @@ export class SnapshotSender {
     })
   }
 
-  /** A transfer is in progress, or was interrupted recently and may resume. */
+  /** True if a transfer is in progress, or was recently interrupted and may resume. */
   get isNeeded(): boolean {
-    return this.#sending.size > 0 || this.#parts.ticking.now < this.#resumableUntil
+    return this.#sending.size > 0 || this.#parts.ticker.now < this.#resumableUntil
   }
 
-  /** A follower has yet to accept a recent offer, which a newer snapshot would invalidate. */
+  /**
+   * True while a follower has not yet accepted a recently offered snapshot. Taking a new snapshot
+   * would invalidate the offer.
+   */
   get isOffering(): boolean {
-    const { ticking, options } = this.#parts
+    const { ticker, options } = this.#parts
     for (const { source, progress } of this.#sending.values())
-      if (source === UNREAD && ticking.now - progress.tick < OFFER_TIMEOUTS * options.electionTicks)
+      if (source === UNREAD && ticker.now - progress.tick < OFFER_TIMEOUTS * options.electionTicks)
         return true
     return false
   }
@@ -114,33 +117,33 @@ export class SnapshotSender {
   }
 
   #abortIfStalled(sending: Sending): void {
-    const { ticking, options } = this.#parts
+    const { ticker, options } = this.#parts
     const { bytes, totalBytes, backoff } = sending
-    if (bytes !== sending.progress.bytes) sending.progress = { bytes, tick: ticking.now }
-    if (ticking.now - sending.progress.tick < backoff.stallTicks) return
+    if (bytes !== sending.progress.bytes) sending.progress = { bytes, tick: ticker.now }
+    if (ticker.now - sending.progress.tick < backoff.stallTicks) return
     const stalled = `no progress for ${backoff.stallTicks * options.tickMs} ms after ${bytes} of ${totalBytes} bytes`
     sending.controller.abort(new Error(`${stalled}: check the follower's disk and network`))
   }
 
   #startIfDue(to: NodeId): void {
-    const { ticking, lifetime } = this.#parts
-    if (this.#sending.has(to) || ticking.now < (this.#backoffs.get(to)?.retryAtTick ?? 0)) return
+    const { ticker, lifetime } = this.#parts
+    if (this.#sending.has(to) || ticker.now < (this.#backoffs.get(to)?.retryAtTick ?? 0)) return
     this.#requested.delete(to)
     lifetime.spawn(this.#send(to))
   }
 
-  /** Sends the newest stored snapshot and reports the outcome to the protocol. */
+  /** Sends the latest stored snapshot and reports the outcome to the protocol. */
   async #send(to: NodeId): Promise<void> {
-    const { raft, store, retention, turns, ticking, options } = this.#parts
+    const { raft, store, retention, scheduler, ticker, options } = this.#parts
     const message = store.newest === null ? null : raft.announceSnapshot(to, store.newest)
-    if (message === null) return await turns.enter(() => raft.snapshotSent(to, false))
+    if (message === null) return await scheduler.submit(() => raft.snapshotSent(to, false))
     const sending: Sending = {
       position: message.meta.position,
       totalBytes: 0,
       ...NOTHING_HELD,
       source: UNREAD,
       isOver: false,
-      progress: { bytes: 0, tick: ticking.now },
+      progress: { bytes: 0, tick: ticker.now },
       controller: new AbortController(),
       backoff: this.#backoffs.get(to) ?? new TransferBackoff(options),
     }
@@ -148,26 +151,26 @@ export class SnapshotSender {
     retention.retainFor(to, sending)
     const offer: InstallSnapshot = store.base === null ? message : { ...message, incremental: true }
     const failure = await this.#stream(offer, sending)
-    await turns.enter(() => {
+    await scheduler.submit(() => {
       this.#sending.delete(to)
-      this.#resumableUntil = ticking.now + options.electionTicks
+      this.#resumableUntil = ticker.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
-      // Otherwise the protocol already waits for the next transfer.
+      // Skip the report if the protocol has already requested another transfer.
       if (!this.#requested.has(to)) raft.snapshotSent(to, failure === null)
     })
   }
 
   #handleFailure(peer: NodeId, { backoff, controller }: Sending, cause: unknown): void {
-    const { raft, retention, ticking, trace } = this.#parts
+    const { raft, retention, ticker, trace } = this.#parts
     retention.release(peer)
-    backoff.noteFailure(ticking.now, { isStall: controller.signal.aborted })
+    backoff.noteFailure(ticker.now, { isStall: controller.signal.aborted })
     this.#backoffs.set(peer, backoff)
     trace?.({ type: 'snapshot-send-failed', node: raft.id, term: raft.term, peer, cause })
   }
 
   /**
-   * Resolves with null if the follower has stored the whole snapshot. Throws if the stored snapshot
-   * cannot be read, which is fatal.
+   * Resolves with null if the follower has stored the entire snapshot. Throws if the stored
+   * snapshot cannot be read, which is fatal.
    */
   async #stream(
     message: InstallSnapshot,
@@ -190,7 +193,8 @@ export class SnapshotSender {
   }
 
   /**
-   * The part that the receiver lacks; the whole snapshot if the receiver has part of another one.
+   * Opens the snapshot at the receiver's resume offset, or at the start if its partial data does
+   * not match.
    */
   async #open(sending: Sending, { base, ...held }: HeldSnapshot): Promise<SnapshotRest> {
     if (held.bytes > 0) {
@@ -198,10 +202,10 @@ export class SnapshotSender {
       if (rest !== null) {
         Object.assign(sending, held)
         sending.backoff.noteResumed(held.bytes)
-        return { offset: held.bytes, chunks: sealed(rest, sending) }
+        return { offset: held.bytes, chunks: withChecksum(rest, sending) }
       }
     }
-    return { offset: 0, chunks: sealed(await this.#read(sending, base), sending) }
+    return { offset: 0, chunks: withChecksum(await this.#read(sending, base), sending) }
   }
 
   async #read(sending: Sending, base?: Uint8Array): Promise<AsyncIterable<Uint8Array>> {

@@ -11,9 +11,9 @@ import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
-import type { Ticking } from '../ticking.ts'
-import type { Turns } from '../turns.ts'
-import type { Writes } from '../writes.ts'
+import type { Ticker } from '../ticker.ts'
+import type { Scheduler } from '../scheduler.ts'
+import type { WriteQueue } from '../write-queue.ts'
 import { DurableState } from './durable-state.ts'
 import { LogRetention } from './log-retention.ts'
 import { MemoryState } from './memory-state.ts'
@@ -24,13 +24,13 @@ import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
 
 /**
- * The snapshots of one node (§7): takes one when the log has grown enough, sends the stored one to
- * followers that need compacted entries, and receives those of a leader. Only one is written at a
+ * Coordinates a node's snapshots (§7): takes them as the log grows, sends them to followers that
+ * need compacted entries, and receives them from the leader. Only one snapshot is written at a
  * time.
  */
 export class Snapshots {
   readonly #raft: Raft
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #lifetime: Lifetime
   readonly #store: SnapshotStore
   readonly #retention: LogRetention
@@ -45,16 +45,16 @@ export class Snapshots {
     readonly environment: Environment
     readonly options: NodeOptions
     readonly trace: Trace | null
-    readonly turns: Turns
-    readonly ticking: Ticking
+    readonly scheduler: Scheduler
+    readonly ticker: Ticker
     readonly lifetime: Lifetime
-    readonly writes: Writes
+    readonly writes: WriteQueue
     readonly applier: Restorer & AppliedState
-    /** The newest snapshot, and the interval after it; 0 if it is not known. */
+    /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
     readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   }) {
     this.#raft = parts.raft
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#lifetime = parts.lifetime
     const { signal } = parts.lifetime
     const store = new SnapshotStore(parts.snapshots, parts.newest)
@@ -68,7 +68,7 @@ export class Snapshots {
     this.#receiver = receiver
   }
 
-  /** The last index of the newest stored snapshot. */
+  /** The last index of the latest stored snapshot. */
   get index(): LogIndex {
     return this.#store.index
   }
@@ -86,7 +86,7 @@ export class Snapshots {
     if (dropping !== null) this.#lifetime.spawn(dropping)
   }
 
-  /** Returns whether a snapshot has begun. */
+  /** Starts a snapshot if one is due, and returns true if it did. */
   takeIfDue(): boolean {
     return this.#taker.takeIfDue()
   }
@@ -103,7 +103,7 @@ export class Snapshots {
    * Receives a snapshot from a peer. Rejects if the stream fails; any other error stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
-    const isWanted = await this.#turns.enter(() => {
+    const isWanted = await this.#scheduler.submit(() => {
       this.#raft.step(message)
       return this.#raft.wantsSnapshot(message)
     })
@@ -115,15 +115,15 @@ export class Snapshots {
   }
 }
 
-/** The snapshots of either kind of state machine. */
+/** Creates the snapshot adapter for a durable or in-memory state machine. */
 export function stateSnapshotsOf(parts: {
   readonly storage: Storage
   readonly stateMachine: StateMachine | DurableStateMachine
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
-  readonly turns: Turns
+  readonly scheduler: Scheduler
 }): StateSnapshots {
-  const { storage, stateMachine, lifetime, turns } = parts
+  const { storage, stateMachine, lifetime, scheduler } = parts
   return isDurable(stateMachine)
     ? new DurableState(stateMachine, lifetime)
-    : new MemoryState(storage, stateMachine, lifetime.signal, turns)
+    : new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
 }

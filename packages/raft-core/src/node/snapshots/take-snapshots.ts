@@ -7,7 +7,7 @@ import type { LogIndex, SnapshotMeta } from '../../types.ts'
 import { AppliedSizes } from '../applied-sizes.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
-import type { Turns } from '../turns.ts'
+import type { Scheduler } from '../scheduler.ts'
 import type { LogRetention } from './log-retention.ts'
 import type { SnapshotReceiver } from './receive-snapshots.ts'
 import type { SnapshotSender } from './send-snapshots.ts'
@@ -16,7 +16,7 @@ import type { StateSnapshots } from './state-snapshots.ts'
 
 /** The progress of the state machine. */
 export interface AppliedState {
-  /** No call of the state machine is in progress, and no snapshot waits to be restored. */
+  /** True if no state machine call is in progress and no snapshot restore is pending. */
   readonly isIdle: boolean
   /** The size of all commands applied since the node started. */
   readonly bytesApplied: number
@@ -31,14 +31,14 @@ export class SnapshotTaker {
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
   readonly #retention: LogRetention
-  readonly #turns: Turns
+  readonly #scheduler: Scheduler
   readonly #lifetime: Lifetime
   readonly #environment: Environment
   readonly #options: NodeOptions
   readonly #trace: Trace | null
   #bytesAppliedAtLast = 0
   #takenAtMs: number
-  /** A caller has asked for a snapshot up to here. */
+  /** The index that a manually requested snapshot must cover. */
   #requestedIndex: LogIndex = 0
   readonly #sizes: AppliedSizes
   readonly #lastIndexAtStart: LogIndex
@@ -51,7 +51,7 @@ export class SnapshotTaker {
     readonly sender: SnapshotSender
     readonly receiver: SnapshotReceiver
     readonly retention: LogRetention
-    readonly turns: Turns
+    readonly scheduler: Scheduler
     readonly lifetime: Lifetime
     readonly environment: Environment
     readonly options: NodeOptions
@@ -64,7 +64,7 @@ export class SnapshotTaker {
     this.#sender = parts.sender
     this.#receiver = parts.receiver
     this.#retention = parts.retention
-    this.#turns = parts.turns
+    this.#scheduler = parts.scheduler
     this.#lifetime = parts.lifetime
     this.#environment = parts.environment
     this.#options = parts.options
@@ -74,15 +74,18 @@ export class SnapshotTaker {
     this.#lastIndexAtStart = parts.raft.lastIndex
   }
 
-  /** Called in every turn. Returns whether a snapshot has begun. */
+  /**
+   * Starts a snapshot if one is due, and returns true if it did. Called in every run loop
+   * iteration.
+   */
   takeIfDue(): boolean {
     this.#sizes.note(this.#applied, this.#options.keepBytes)
     return this.#isDue() && this.#begin()
   }
 
   /**
-   * Resolves with the newest snapshot when it covers everything that is applied now. Takes one if
-   * necessary, after other operations on the state or on snapshots have ended.
+   * Resolves with a snapshot that covers the current applied index. If a new snapshot is needed,
+   * waits for running state machine and snapshot operations first.
    */
   async takeSoon({ signal }: Waiting): Promise<SnapshotMeta> {
     const { appliedIndex } = this.#raft
@@ -90,29 +93,32 @@ export class SnapshotTaker {
       throw new RaftError('UNAVAILABLE', 'no entry is applied yet, so there is nothing to snapshot')
     this.#requestedIndex = appliedIndex
     const store = this.#store
-    return this.#turns.eventually(() => {
+    return this.#scheduler.waitFor(() => {
       if (store.index >= appliedIndex) return store.newest
       if (this.#requestedIndex >= appliedIndex) return null
       throw new RaftError('UNAVAILABLE', 'the state machine cannot take a snapshot now')
     }, signal)
   }
 
-  /** The applied index and the total size up to it. */
+  /** The applied index and the total bytes applied. */
   get #applied(): { readonly index: LogIndex; readonly bytes: number } {
     return { index: this.#raft.appliedIndex, bytes: this.#applier.bytesApplied }
   }
 
-  /** Clients wait until the log of the start is applied, and a snapshot would slow that down. */
+  /**
+   * True during log replay at startup. Snapshots are deferred, because they would keep clients
+   * waiting longer.
+   */
   get #isReplaying(): boolean {
     return this.#raft.appliedIndex < Math.min(this.#lastIndexAtStart, this.#raft.commitIndex)
   }
 
-  /** Takes a snapshot in the background, or returns false if it has to wait for a later turn. */
+  /** Starts a snapshot in the background. Returns false if it must be deferred. */
   #begin(): boolean {
     if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return false
     if (this.#store.unfinished !== null) {
-      // Only one snapshot is written at a time, so the received part of another one goes first.
-      this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
+      // Discard the partially received snapshot first, because only one can be written at a time.
+      this.#lifetime.spawn(this.#store.drop().then(() => this.#scheduler.request()))
       return false
     }
     if (this.#snapshots.isReadingState) return false
@@ -130,9 +136,9 @@ export class SnapshotTaker {
   }
 
   /**
-   * Whether one is requested, or enough was applied since the last, in entries, bytes or time. During a
-   * transfer to a follower, and shortly after an interrupted one, the limits are doubled: a new
-   * snapshot would make the part that the follower already has useless.
+   * Whether a snapshot was requested, or the entry, byte or age threshold is reached. Thresholds
+   * are doubled during a transfer and shortly after an interrupted one, because a new snapshot
+   * would invalidate the follower's partial copy.
    */
   #isDue(): boolean {
     if (this.#requestedIndex > this.#store.index) return true
@@ -150,9 +156,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * Takes a snapshot of the current state; called in a turn of the run loop, between two calls of
-   * the state machine. Resolves when the snapshot is stored and the log is compacted, except for
-   * the last entries, which are kept for followers that lag a little.
+   * Takes a snapshot and compacts the log, keeping trailing entries for slow followers. Must be
+   * called from the run loop while the state machine is idle.
    */
   async #take(): Promise<void> {
     const { keepEntries, keepBytes } = this.#options
@@ -163,7 +168,7 @@ export class SnapshotTaker {
     await this.#store.take(meta)
     const { position } = meta
     this.#trace?.({ type: 'snapshot-taken', node: this.#raft.id, term: this.#raft.term, position })
-    await this.#turns.enter(() =>
+    await this.#scheduler.submit(() =>
       this.#retention.compactUpTo(Math.max(position.index - keepEntries, cut)),
     )
   }

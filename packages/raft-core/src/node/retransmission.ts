@@ -1,0 +1,94 @@
+/**
+ * If a forwarded batch is lost and the leader is unchanged, the follower resends it with the same
+ * id. Its commands execute at most once, regardless of the order in which the attempts arrive:
+ *
+ * - A follower resends only to a leader that advertises deduplication.
+ * - The leader replies to a duplicate from its receipt, or rejects it if the receipt may have been
+ *   evicted.
+ * - After resending, the follower ignores rejections, because another attempt may be accepted.
+ *
+ * The model in apps/sim/models checks these rules for every interleaving.
+ */
+import type { BatchCopy, Propose, Receipt } from '../messages.ts'
+import type { LogIndex } from '../types.ts'
+import type { ReceiptTracker } from './receipts.ts'
+
+/** The follower's latest attempt to send a batch. */
+export interface SentCopy extends BatchCopy {
+  readonly tick: number
+}
+
+/**
+ * Distinguishes lost batches from slow ones. Resending a batch that is still in flight would
+ * congest the link and delay later batches, so a timeout only triggers a probe (an empty batch).
+ * Delivery is ordered, so a reply to the probe proves that earlier unacknowledged batches were
+ * lost.
+ */
+export class LossDetector {
+  /** The tick at which the transport last reported a loss. */
+  #reportedAt = -Infinity
+  /** No batch that was sent before this tick is still in transit. */
+  #drainedAt = -Infinity
+  #probe: { readonly id: number; readonly tick: number } | null = null
+  #probedAt = -Infinity
+
+  noteReport(now: number): void {
+    this.#reportedAt = now
+  }
+
+  noteReply(id: number): void {
+    if (id !== this.#probe?.id) return
+    this.#drainedAt = this.#probe.tick
+    this.#probe = null
+  }
+
+  isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
+    if (tick < this.#drainedAt) return true
+    // Loss reports are rate-limited, so a report may also cover losses shortly after it.
+    return this.#reportedAt >= tick - 1 && now - tick >= Math.min(2 ** (number - 1), electionTicks)
+  }
+
+  /**
+   * Returns a probe id if a probe is due, otherwise null. Retries reuse the id, so a reply to any
+   * attempt is valid.
+   */
+  takeProbe(now: number, electionTicks: number, createId: () => number): number | null {
+    if (now - this.#probedAt < electionTicks) return null
+    this.#probedAt = now
+    this.#probe ??= { id: createId(), tick: now }
+    return this.#probe.id
+  }
+}
+
+export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
+  return (copy?.number ?? 1) > 1
+}
+
+/** Deduplicates the forwarded batches that this node appends as leader. */
+export class AppendedBatches {
+  readonly #receipts: ReceiptTracker
+  /**
+   * Log index of the latest retransmitted batch. A first attempt can only be a duplicate if a
+   * retransmission overtook it.
+   */
+  #lastRetransmissionIndex: LogIndex = 0
+
+  constructor(receipts: ReceiptTracker) {
+    this.#receipts = receipts
+  }
+
+  record({ from: node, id, copy }: Propose, { accepted, first }: Placement): void {
+    this.#receipts.record({ node, id, accepted, first })
+    if (isRetransmission(copy)) this.#lastRetransmissionIndex = first.index
+  }
+
+  /** Returns the receipt if this batch was already appended, or null if it was not. */
+  find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
+    if (copy === undefined) return null
+    if (!isRetransmission(copy) && this.#lastRetransmissionIndex <= copy.after) return null
+    return this.#receipts.find({ node, id }, copy.after)
+  }
+}
+
+/** How many commands of a batch were appended, and at which log position. */
+export type Placement = Pick<Receipt, 'accepted' | 'first'>
