@@ -1,7 +1,7 @@
-/** Checks for callers in plain JavaScript, whose wrong arguments would make a damaged file. */
+/** Argument validation for plain JavaScript callers. Invalid arguments would corrupt the file. */
 
 export function checkBytes(name: string, value: Uint8Array): void {
-  // Not `instanceof`, which refuses the arrays of another realm.
+  // `instanceof` would reject arrays from another realm.
   if (value?.[Symbol.toStringTag] !== 'Uint8Array')
     throw new TypeError(`${name} must be a Uint8Array`)
 }

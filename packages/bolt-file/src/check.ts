@@ -4,8 +4,9 @@ import { type BoltSource, findMeta, type Page, Pages } from './pages.ts'
 import { type BoltBucket, type BoltFileOptions, fileOf } from './reader.ts'
 
 /**
- * Reads the whole file, and checks that each page belongs to one bucket or is free, as bbolt's own
- * check does. Rejects with a {@link BoltFileError} at the first damage.
+ * Runs a consistency check like `bbolt check`: reads the entire file and verifies that every page
+ * is either free or owned by exactly one bucket. Rejects with a {@link BoltFileError} on the first
+ * inconsistency.
  */
 export async function checkBolt(source: BoltSource, options: BoltFileOptions): Promise<void> {
   const meta = await findMeta(source, options?.sizeBytes)
@@ -16,7 +17,7 @@ export async function checkBolt(source: BoltSource, options: BoltFileOptions): P
   }
   const pages = new Pages(source, meta, use)
   await checkBucket(fileOf(pages).root)
-  // Without a free list, bbolt takes all other pages as free.
+  // If there is no free list, bbolt treats all unreachable pages as free.
   if (meta.freeList === null) return
   for (const page of freePages(await pages.read(meta.freeList, 0)))
     if (page < 2 || page >= meta.highWater || !used.add(page))
@@ -42,7 +43,7 @@ function* freePages({ id, flags, count, bytes, offset }: Page): Generator<number
   for (let i = 0; i < length; i++) yield Number(view.getBigUint64(first + i * 8, true))
 }
 
-/** One bit for each page. */
+/** A bitmap of page ids. */
 class PageSet {
   readonly #bits: Uint8Array
 
@@ -50,7 +51,7 @@ class PageSet {
     this.#bits = new Uint8Array(Math.ceil(pages / 8))
   }
 
-  /** Whether the page was not in the set. */
+  /** Adds a page id. Returns false if it was already present. */
   add(page: number): boolean {
     const bit = 1 << (page & 7)
     const at = Math.floor(page / 8)

@@ -1,7 +1,7 @@
-/** The file is damaged, truncated, or no bbolt file. */
+/** Thrown when a file is corrupt, truncated or not a bbolt database. */
 export class BoltFileError extends Error {
   override readonly name = 'BoltFileError'
-  /** The place of the damage, in bytes from the start of the file. */
+  /** Byte offset of the corruption in the file. */
   readonly offset: number
 
   constructor(problem: string, offset: number) {

@@ -1,14 +1,14 @@
-/** The layout of a bbolt file, for both directions. Numbers are little-endian. */
+/** The bbolt file format, shared by the reader and the writer. Integers are little-endian. */
 import { checkBytes } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 
-/** Before each page: `id` u64, `flags` u16, `count` u16, `overflow` u32. */
+/** Page header: `id` u64, `flags` u16, `count` u16, `overflow` u32. */
 export const PAGE_HEADER_BYTES = 16
-/** An element of a leaf or of a branch. Keys and values follow the last element. */
+/** Size of a leaf or branch element. Keys and values are stored after the page's last element. */
 export const ELEMENT_BYTES = 16
-/** The value of a bucket: `root` u64 and `sequence` u64. With root 0, its only page follows. */
+/** Bucket header: `root` u64 and `sequence` u64. If `root` is 0, an inline page follows. */
 export const BUCKET_BYTES = 16
-/** A meta page without its header, the checksum included. */
+/** Size of the meta structure, including the checksum but not the page header. */
 export const META_BYTES = 64
 
 export const BRANCH_PAGE = 1
@@ -16,32 +16,32 @@ export const LEAF_PAGE = 2
 export const META_PAGE = 4
 export const FREE_LIST_PAGE = 16
 
-/** The flag of a leaf element whose value is a bucket. */
+/** Flag that marks a leaf element as a nested bucket. */
 export const BUCKET_ELEMENT = 1
-/** bbolt rejects longer keys, and empty ones. */
+/** Maximum key length in bbolt. Empty keys are also invalid. */
 export const MAX_KEY_BYTES = 32_768
-/** In a free list with more page ids than `count` can tell, the first one is their number. */
+/** Sentinel `count` for a large free list, whose real length is stored in its first element. */
 export const MANY_FREE_PAGES = 0xff_ff
 
 const MAGIC = 0xed_0c_da_ed
 const VERSION = 2
 const CHECKED_BYTES = META_BYTES - 8
-/** The free list's page if the file has no free list. */
+/** Sentinel page id meaning that the file has no free list. */
 const NO_PAGE = 0xffff_ffff_ffff_ffffn
 
 export interface PageHeader {
   readonly id: number
   readonly flags: number
   readonly count: number
-  /** The number of pages after this one that belong to it. */
+  /** Number of overflow pages that follow this page. */
   readonly overflow: number
 }
 
 export interface Meta {
   readonly pageSize: number
-  /** The page of the bucket that holds all others. */
+  /** Page id of the root bucket. */
   readonly root: number
-  /** Null if the file has no free list. */
+  /** Page id of the free list, or null if the file has none. */
   readonly freeList: number | null
   /** The number of pages in use. The file may be longer. */
   readonly highWater: number
@@ -80,14 +80,17 @@ export function writeMeta(bytes: Uint8Array, meta: Meta): void {
   view.setBigUint64(CHECKED_BYTES, checksum(bytes.subarray(0, CHECKED_BYTES)), true)
 }
 
-/** Whether a file that starts with these bytes is a bbolt database, perhaps a damaged one. */
+/** Checks the first bytes of a file for bbolt's magic number. Does not detect corruption. */
 export function isBoltFile(start: Uint8Array): boolean {
   checkBytes('start', start)
   const end = PAGE_HEADER_BYTES + META_BYTES
   return start.length >= end && viewOf(start).getUint32(PAGE_HEADER_BYTES, true) === MAGIC
 }
 
-/** Null if the bytes are not a meta page, or a damaged one. `offset` is their place in the file. */
+/**
+ * Parses the meta page read from file position `offset`. Returns null if the magic number or
+ * checksum is invalid.
+ */
 export function readMeta(bytes: Uint8Array, offset: number): Meta | null {
   const view = viewOf(bytes)
   if (view.getUint32(0, true) !== MAGIC) return null
@@ -105,7 +108,7 @@ export function readMeta(bytes: Uint8Array, offset: number): Meta | null {
   }
 }
 
-/** FNV-1a with 64 bits. */
+/** 64-bit FNV-1a hash. */
 function checksum(bytes: Uint8Array): bigint {
   let hash = 0xcbf2_9ce4_8422_2325n
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n)

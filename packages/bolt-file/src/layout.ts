@@ -1,47 +1,46 @@
 import { ELEMENT_BYTES, PAGE_HEADER_BYTES } from './format.ts'
 
-/** A page whose elements are all known. */
+/** A completed page that is ready to be written. */
 export interface FullPage {
-  /** 0 for leaves. */
+  /** Height in the tree. Leaves are at level 0. */
   readonly level: number
   readonly count: number
   readonly id: number
-  /** With the pages that it continues on. */
+  /** Page count, including overflow pages. */
   readonly pages: number
 }
 
-/** The number of elements in a page, and its size with the header. */
+/** A page's element count and byte size, including the header. */
 interface Extent {
   readonly count: number
   readonly bytes: number
 }
 
-/** The elements of a level that are in no page yet. */
+/** Elements at one tree level that have not been assigned to a page yet. */
 interface Level {
-  /** The size of each one's key. */
+  /** Key size of each pending element. */
   readonly keySizes: number[]
-  /** With the header of a page. */
+  /** Total size, including a page header. */
   bytes: number
-  /** The first elements, once it is known that no other fits in their page. */
+  /** The leading elements that fill a page, or null if the page still has free space. */
   full: Extent | null
 }
 
-/** bbolt panics when it rebalances below a branch with one child. */
+/** Minimum children per branch. bbolt panics during rebalancing if a branch has only one child. */
 const MIN_CHILDREN = 2
-/** A page counts its elements in 16 bits, which the largest pages would exceed. */
+/** Maximum elements per page. Very large pages could otherwise overflow the 16-bit count. */
 const MAX_ELEMENTS = 1 << 15
 
 /**
- * Decides where pages end and which numbers they get, from the sizes of keys and values alone. So
- * the size of a file is known before its first byte, and measuring and writing cannot disagree.
- * Pages get their numbers in the order in which they are full: leaves, and each branch behind the
- * pages below it.
+ * Computes page boundaries and page ids from key and value sizes alone, so the file size is known
+ * before writing starts. The meter and the writer share this class and therefore always agree. Ids
+ * are assigned as pages fill up, which places each branch after its children.
  */
 export class Layout {
   readonly pageSize: number
   readonly #onFull: (page: FullPage) => void
   readonly #levels: Level[] = []
-  /** The first pages hold the meta pages. */
+  /** Pages 0 and 1 are the meta pages. */
   #nextPage = 2
 
   constructor(pageSize: number, onFull: (page: FullPage) => void) {
@@ -61,7 +60,7 @@ export class Layout {
     this.#addAt(0, keyBytes, valueBytes)
   }
 
-  /** Ends a tree, and returns the number of its root page. */
+  /** Finishes the current tree and returns its root page id. */
   endTree(): number {
     for (let level = 0; ; level++) {
       const { keySizes, bytes } = this.#level(level)
@@ -75,8 +74,8 @@ export class Layout {
   }
 
   /**
-   * A full page is placed only when enough elements follow for another one. If the tree ends before
-   * that, the rest joins it, and it continues on the next page.
+   * Adds an element at `level`. A full page is not emitted until enough elements remain to form a
+   * valid sibling. If the tree is finished first, the remainder goes into that page's overflow.
    */
   #addAt(level: number, keyBytes: number, valueBytes: number): void {
     const open = this.#level(level)
@@ -101,7 +100,7 @@ export class Layout {
     return (this.#levels[level] ??= { keySizes: [], bytes: PAGE_HEADER_BYTES, full: null })
   }
 
-  /** Gives the next page number to the first elements of a level. */
+  /** Allocates a page for the leading elements of a level and returns its id. */
   #place(level: number, { count, bytes }: Extent): number {
     const id = this.#nextPage
     const pages = Math.ceil(bytes / this.pageSize)

@@ -1,4 +1,4 @@
-/** Reads the pages of a file, and checks what their headers say before it is used. */
+/** Reads pages from a file and validates their headers. */
 import { checkSize } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 import {
@@ -10,7 +10,7 @@ import {
   viewOf,
 } from './format.ts'
 
-/** The part of Node's `FileHandle` that reads. */
+/** The subset of Node's `FileHandle` needed to read a database. */
 export interface BoltSource {
   read(
     buffer: Uint8Array,
@@ -20,25 +20,27 @@ export interface BoltSource {
   ): Promise<{ readonly bytesRead: number }>
 }
 
-/** A page with the pages that it continues on. */
+/** A page, including its overflow pages. */
 export interface Page {
   readonly id: number
   readonly flags: number
   readonly count: number
   readonly bytes: Uint8Array
-  /** In the file. */
+  /** Byte offset in the file. */
   readonly offset: number
 }
 
-/** bbolt accepts any power of two in this range, and writes the page size of the operating system. */
+/**
+ * Page size limits. bbolt accepts any power of two in this range and defaults to the OS page size.
+ */
 export const MIN_PAGE_BYTES: number = 1 << 10
 export const MAX_PAGE_BYTES: number = 1 << 25
-/** A page with a value of etcd has a few megabytes at most. */
+/** Sanity limit on a single read. etcd's pages are at most a few megabytes, including overflow. */
 const MAX_BYTES_AT_ONCE = 1 << 28
-/** While pages are read in their order in the file, ever more of them are read at once. */
+/** Maximum read-ahead. The read size doubles as long as access is sequential. */
 const MAX_READ_AHEAD_BYTES = 1 << 19
 
-/** Bytes that were read, and their place in the file. */
+/** A buffered region of the file. */
 interface Window {
   readonly bytes: Uint8Array
   readonly offset: number
@@ -49,7 +51,10 @@ const NO_WINDOW: Window = { bytes: new Uint8Array(0), offset: 0 }
 export class Pages {
   readonly meta: Meta
   readonly #source: BoltSource
-  /** The last one used comes first. With two, reading a branch does not end the run of leaves. */
+  /**
+   * Read buffers, most recently used first. There are two so that reading a branch page does not
+   * reset the read-ahead for leaves.
+   */
   #windows: readonly [Window, Window] = [NO_WINDOW, NO_WINDOW]
   readonly #onRead: (page: Page) => void
 
@@ -59,7 +64,7 @@ export class Pages {
     this.#onRead = onRead
   }
 
-  /** `from` is the place of the reference to this page, in bytes. */
+  /** Reads page `id`. `from` is the file offset of the referencing pointer, for error messages. */
   async read(id: number, from: number): Promise<Page> {
     const { pageSize, highWater } = this.meta
     if (id < 2 || id >= highWater) throw new BoltFileError(`reference to missing page ${id}`, from)
@@ -92,7 +97,7 @@ export class Pages {
   }
 }
 
-/** The newer one of the two meta pages, if a power loss has not torn it. */
+/** Returns the newest valid meta page. One of the two may be torn after a power loss. */
 export async function findMeta(source: BoltSource, sizeBytes: number): Promise<Meta> {
   if (typeof source?.read !== 'function')
     throw new TypeError('source must be an open file, such as a FileHandle of node:fs/promises')
@@ -104,7 +109,7 @@ export async function findMeta(source: BoltSource, sizeBytes: number): Promise<M
   }
   const first = await metaAt(0)
   let second: Meta | null = null
-  // Without the first one, nothing says where the second one is.
+  // If the first meta page is invalid, the page size is unknown, so try every possible size.
   const sizes = first === null ? [MIN_PAGE_BYTES, MAX_PAGE_BYTES] : [first.pageSize, first.pageSize]
   for (let size = sizes[0] ?? 0; second === null && size <= (sizes[1] ?? 0); size *= 2)
     second = await metaAt(size)

@@ -13,40 +13,43 @@ import {
 } from './format.ts'
 import { type BoltSource, findMeta, type Page, Pages } from './pages.ts'
 
-/** A key with its value, or with the bucket below it. The bytes are views: copy what you keep. */
+/**
+ * A key with either a value or a nested bucket. The byte arrays are views into a read buffer, so
+ * copy them before retaining them.
+ */
 export type BoltEntry =
   | { readonly key: Uint8Array; readonly value: Uint8Array; readonly bucket: null }
   | { readonly key: Uint8Array; readonly value: null; readonly bucket: BoltBucket }
 
 export interface BoltBucket {
-  /** All entries, sorted by the bytes of their keys, one page at a time. */
+  /** Iterates over all entries in bytewise key order, yielding one page at a time. */
   entries(): AsyncGenerator<readonly BoltEntry[], void, undefined>
-  /** The entry with the greatest key; null if the bucket is empty. */
+  /** Returns the entry with the largest key, or null if the bucket is empty. */
   last(): Promise<BoltEntry | null>
 }
 
 export interface BoltFile {
-  /** The size of the part in use. The file may be longer. */
+  /** Database size in bytes. The file may be longer. */
   readonly sizeBytes: number
-  /** In bytes. */
+  /** Page size in bytes. */
   readonly pageSize: number
-  /** The number of the last transaction. */
+  /** Id of the last committed transaction. */
   readonly transactionId: number
-  /** The bucket that holds all others. */
+  /** The root bucket, which contains all top-level buckets. */
   readonly root: BoltBucket
 }
 
 export interface BoltFileOptions {
-  /** The size of the database, without what may follow it in the file. */
+  /** Database size in bytes, excluding any trailing data in the file. */
   readonly sizeBytes: number
 }
 
-/** No tree of bbolt comes near: each branch has two pages below it at least. */
+/** Sanity limit on tree depth. Valid trees are far shallower, since the minimum fan-out is two. */
 const MAX_DEPTH = 48
 
 /**
- * Opens a database for reading. The file must not change meanwhile. This and all reads reject
- * with a {@link BoltFileError} if the file is damaged.
+ * Opens a database for reading. The file must not be modified while it is in use. This function and
+ * subsequent reads reject with a {@link BoltFileError} if the file is corrupt.
  */
 export async function openBolt(source: BoltSource, options: BoltFileOptions): Promise<BoltFile> {
   return fileOf(new Pages(source, await findMeta(source, options?.sizeBytes)))
@@ -58,10 +61,10 @@ export function fileOf(pages: Pages): BoltFile {
   return { sizeBytes, pageSize, transactionId, root: new Tree(pages, { page: root, from: 0 }) }
 }
 
-/** A root is the number of a page and the place of the reference to it, or an inline page. */
+/** A bucket's root: either a page reference (page id and pointer offset) or an inline page. */
 type Root = { readonly page: number; readonly from: number } | Page
 
-/** Keys below a page are in [from, to). */
+/** The key range [from, to) of a subtree. */
 interface Bounds {
   readonly from: Uint8Array | null
   readonly to: Uint8Array | null
@@ -201,7 +204,7 @@ function keyIn(
   return bytes.subarray(start, end)
 }
 
-/** Since keys only ascend, every read of a damaged file ends. */
+/** Enforces ascending key order, which also guarantees that scanning a corrupt file terminates. */
 function checkOrder(
   key: Uint8Array,
   { after, from, to }: Bounds & { readonly after: Uint8Array | null },

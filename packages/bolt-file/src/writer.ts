@@ -17,17 +17,17 @@ import {
 import { type FullPage, Layout } from './layout.ts'
 import { MAX_PAGE_BYTES, MIN_PAGE_BYTES } from './pages.ts'
 
-/** The size of a file, which {@link boltWriter} needs before it writes. */
+/** Precomputed file dimensions, required by {@link boltWriter}. */
 export interface BoltSize {
   readonly pageSize: number
-  /** The number of pages. */
+  /** Total number of pages. */
   readonly pages: number
-  /** The page of the bucket that holds all others. */
+  /** Page id of the root bucket. */
   readonly root: number
   readonly sizeBytes: number
 }
 
-/** Measures a file from the sizes of its content, in the order in which it will be written. */
+/** Computes a file's size in advance. Pass bucket name, key and value sizes in write order. */
 export interface BoltMeter {
   startBucket(nameBytes: number): void
   add(keyBytes: number, valueBytes: number): void
@@ -35,21 +35,27 @@ export interface BoltMeter {
 }
 
 /**
- * Writes a file from its first byte to its last. Names of buckets, and keys within a bucket, must
- * ascend by their bytes: otherwise the call throws a RangeError.
+ * Writes a database file sequentially. Buckets, and keys within a bucket, must be added in
+ * ascending byte order, or a RangeError is thrown.
  */
 export interface BoltWriter {
   startBucket(name: Uint8Array): void
-  /** Copies key and value. Throws a TypeError before the first bucket, and after `finish`. */
+  /**
+   * Copies a key and value into the current bucket. Throws a TypeError if called before
+   * `startBucket` or after `finish`.
+   */
   add(key: Uint8Array, value: Uint8Array): void
-  /** Throws if the content was not the measured one. */
+  /** Completes the file. Throws if the written content does not match the measured size. */
   finish(): void
-  /** The next bytes of the file, whole pages, as far as they are complete. */
+  /** Returns the pages completed since the last call, in file order. */
   takePages(): readonly Uint8Array[]
 }
 
 export interface BoltWriterOptions {
-  /** In bytes, a power of two from 1 KiB to 32 MiB. Default 4096, which every system reads. */
+  /**
+   * Page size in bytes: a power of two from 1 KiB to 32 MiB. The default, 4096, is readable on
+   * every platform.
+   */
   readonly pageSize?: number
 }
 
@@ -93,7 +99,7 @@ export function boltWriter(size: BoltSize): BoltWriter {
   return new Writer({ ...size })
 }
 
-/** The order of calls, of a meter and of a writer. */
+/** Enforces the method call order for meters and writers. */
 class Stage {
   #stage: 'empty' | 'bucket' | 'finished' = 'empty'
 
@@ -107,7 +113,7 @@ class Stage {
   }
 }
 
-/** The value of a branch's element is the number of a page. */
+/** A page element. In a branch page, the value is the child's page id. */
 interface Element {
   readonly key: Uint8Array
   readonly value: Uint8Array | number
@@ -115,7 +121,7 @@ interface Element {
 
 const BUFFER_BYTES = 64 << 10
 
-/** Hands out parts of larger buffers: a buffer for each would cost more than filling it. */
+/** Arena allocator that avoids the overhead of many small buffer allocations. */
 class Arena {
   #buffer = new Uint8Array(0)
   #used = 0
@@ -140,7 +146,7 @@ class Writer implements BoltWriter {
   readonly #stage = new Stage()
   readonly #size: BoltSize
   readonly #layout: Layout
-  /** For each level, the elements whose page is not full. */
+  /** Elements not yet written to a page, indexed by tree level. */
   readonly #elements: Element[][] = []
   #elementFlags = 0
   readonly #buckets: { readonly name: Uint8Array; root: number }[] = []
@@ -181,7 +187,7 @@ class Writer implements BoltWriter {
       this.#add(name, value)
     }
     const root = this.#endTree()
-    // Nothing is free.
+    // Write an empty free list.
     this.#newPage({ id: this.#layout.takePage(), flags: FREE_LIST_PAGE, count: 0, pages: 1 })
     const { nextPage } = this.#layout
     if (root !== this.#size.root || nextPage !== this.#size.pages)
@@ -238,7 +244,7 @@ class Writer implements BoltWriter {
       at += key.length + (typeof value === 'number' ? 0 : value.length)
     })
     const first = elements[0]
-    // A copy, for a view may keep much more in memory until the branch is full.
+    // Copy the key, because a view would retain its whole backing buffer until the branch is full.
     if (first !== undefined) this.#elementsAt(level + 1).push({ key: first.key.slice(), value: id })
   }
 
