@@ -1,4 +1,4 @@
-/** Keeps the certificates that TLS clients present, so that a rejection can name them. */
+/** Tracks TLS client certificates so that they can be reported when a client is rejected. */
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'

@@ -1,4 +1,4 @@
-/** Who is at the other end of a connection. */
+/** Identifies the client of a connection. */
 import type { Socket } from 'node:net'
 import { type PeerCertificate, TLSSocket } from 'node:tls'
 
@@ -6,7 +6,7 @@ import { type PeerCertificate, TLSSocket } from 'node:tls'
 export interface Identity {
   /** `address:port` of the client. */
   readonly peer: string
-  /** The common name of its certificate, if one was presented and verified. */
+  /** The common name of the verified client certificate, if any. */
   readonly commonName: string | undefined
 }
 
@@ -22,13 +22,14 @@ function commonNameOf(socket: Partial<Socket>): string | undefined {
 }
 
 /**
- * Who a certificate says that its holder is. Of several common names, the last counts, as in Go's
- * `pkix.Name`: a directory issues `CN=Users, CN=alice`.
+ * Returns the certificate subject's common name. If there are several, as in the directory name
+ * `CN=Users, CN=alice`, the last is used, matching Go's `pkix.Name`.
  *
  * @internal
  */
 export function findCommonName(certificate: PeerCertificate): string | undefined {
-  // Against its type, it is empty without a certificate, and a subject has any number of names.
+  // Node's types are inaccurate: `subject` is absent without a certificate, and `CN` may be an
+  // array.
   const { subject } = certificate as { subject?: { CN?: string | string[] } }
   return [subject?.CN].flat().at(-1)
 }

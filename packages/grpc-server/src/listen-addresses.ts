@@ -1,4 +1,4 @@
-/** Parses listener addresses. One port can accept connections with TLS and without. */
+/** Parses listen addresses. A single port can accept both TLS and plaintext connections. */
 
 export interface ListenAddress {
   /** Argument of `net.Server.listen`. */
@@ -9,15 +9,15 @@ export interface ListenAddress {
 
 interface ParsedAddress {
   readonly target: ListenAddress['target']
-  /** Whether the scheme demands TLS; null without a scheme. */
+  /** Whether the scheme requires TLS, or null if there is no scheme. */
   readonly secure: boolean | null
 }
 
 /**
- * The listener for each address: `host:port` (`[::1]:0`, `:2379` for all interfaces), with
- * `http://` to disable TLS; or `unix://path` for a Unix socket, `unixs://path` with TLS. Two
- * addresses that differ only in TLS share a listener. Throws for an invalid address, and for TLS
- * without a certificate.
+ * Parses listen addresses: `host:port` (such as `[::1]:0`, or `:2379` for all interfaces),
+ * `http://host:port` to disable TLS, and `unix://path` or `unixs://path` (TLS) for Unix sockets.
+ * Addresses that differ only in TLS share a listener. Throws if an address is invalid, or requires
+ * TLS when no certificate is configured.
  */
 export function parseListenAddresses(
   addresses: readonly string[],

@@ -1,4 +1,4 @@
-/** Accepts TCP and Unix socket connections, with TLS or without. */
+/** Accepts TCP and Unix socket connections, with optional TLS. */
 import { createServer, type Server, type Socket } from 'node:net'
 import {
   createServer as createSecureServer,
@@ -27,7 +27,7 @@ export interface ListenOptions {
   readonly admit: ((socket: Socket) => boolean) | undefined
   readonly checkClient: ((socket: TLSSocket) => unknown) | undefined
   readonly onRefused: GrpcServerOptions['onRefused']
-  /** Receives every connection that is ready to use: with TLS after its handshake. */
+  /** Called when a connection is ready, after the TLS handshake if there is one. */
   readonly onConnection: (socket: Socket) => void
   /** Receives every raw socket as soon as it is accepted. */
   readonly onSocket: (socket: Socket) => void
@@ -92,7 +92,7 @@ function secureServer(options: ListenOptions): TlsServer {
   server.on('tlsClientError', refuse)
   return server.on('secureConnection', (socket) => {
     if (!checkClient) return onConnection(socket)
-    // An error closes the socket, and would be thrown without a listener.
+    // Prevent an unhandled `error` event. The socket closes automatically.
     socket.on('error', () => {})
     new Promise((resolve) => resolve(checkClient(socket))).then(
       () => socket.destroyed || onConnection(socket),
@@ -105,10 +105,10 @@ function secureServer(options: ListenOptions): TlsServer {
 function bind(server: Server, target: ListenAddress['target']): Promise<number | null> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    // In a worker of node:cluster, a port is otherwise shared with the other workers.
+    // `exclusive` prevents node:cluster workers from sharing the port.
     server.listen({ ...target, exclusive: true }, () => {
       server.off('error', reject)
-      // Accepting can fail, for example without a free file descriptor; the listener continues.
+      // Keep listening after accept errors, such as running out of file descriptors.
       server.on('error', () => {})
       const bound = server.address()
       resolve(bound === null || typeof bound === 'string' ? null : bound.port)

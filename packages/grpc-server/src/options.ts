@@ -1,4 +1,4 @@
-/** Options and limits of a server. */
+/** Server options and limits. */
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
@@ -9,14 +9,15 @@ import type { Status } from './grpc/status.ts'
 import type { HttpHandler } from './stream/http-exchange.ts'
 
 export interface GrpcServerOptions {
-  /** The handler of each method, by its path: `/package.Service/Method`. */
+  /** Method handlers, keyed by path: `/package.Service/Method`. */
   readonly services: Readonly<Record<string, Handler>>
   /**
-   * Listener addresses: `host:port`, port 0 for any free one. With `tls`, the listener requires
-   * TLS, except at `http://host:port`. `http://` and `https://` may share one host and port: the
-   * first byte of a connection tells whether it uses TLS. `unix://path` is a Unix domain socket,
-   * `unixs://path` one with TLS; it must not exist yet, and is removed on disposal. Default: no
-   * listener, see `accept`.
+   * Addresses to listen on, as `host:port`. Port 0 selects a free port. If `tls` is set, TLS is
+   * required except on `http://` addresses. `http://` and `https://` may share a port, in which
+   * case TLS is detected from the first byte.
+   *
+   * Use `unix://path` for a Unix domain socket, or `unixs://path` for one with TLS. The path must
+   * not exist, and is removed on disposal. Default: no listeners (see `accept`).
    */
   readonly listen?: readonly string[]
   /**
@@ -25,13 +26,13 @@ export interface GrpcServerOptions {
    */
   readonly tls?: TlsOptions
   /**
-   * Called for every accepted connection before anything is read; false closes it. Default: all are
-   * admitted.
+   * Filters new connections before any data is read. Return false to close the connection. Default:
+   * accept all.
    */
   readonly admit?: (socket: Socket) => boolean
   /**
-   * Authorizes a TLS client after its handshake; throws to reject it. A promise that it returns is
-   * awaited. Default: all are accepted.
+   * Authorizes a TLS client after the handshake. Throw to reject the client. May be async. Default:
+   * accept all.
    */
   readonly checkClient?: (socket: TLSSocket) => void
   /**
@@ -40,9 +41,9 @@ export interface GrpcServerOptions {
    */
   readonly onRefused?: (error: Error, socket: Socket, certificate?: X509Certificate) => void
   /**
-   * Receives every connection that does not start with the HTTP/2 preface, with nothing read from
-   * it. Default: such connections are closed. The handler must listen to the socket immediately;
-   * disposal waits for the socket to close, and destroys it after `shutdownTimeoutMs`.
+   * Handles connections that do not start with the HTTP/2 preface. The socket is passed with no
+   * data consumed, and the handler must attach its listeners synchronously. Disposal waits up to
+   * `shutdownTimeoutMs` for the socket to close, then destroys it. Default: close such connections.
    */
   readonly onHttp1?: (socket: Socket) => void
   /**
@@ -52,66 +53,60 @@ export interface GrpcServerOptions {
    */
   readonly onHttp2?: HttpHandler
   /**
-   * The status of a call whose deadline has passed, if its client still listens. Some clients retry
-   * on certain codes. Default: DEADLINE_EXCEEDED.
+   * The status sent when a call's deadline expires. Configurable because some clients retry only on
+   * certain codes. Default: DEADLINE_EXCEEDED.
    */
   readonly deadlineStatus?: Status
   readonly limits?: Partial<GrpcLimits>
 }
 
 export interface GrpcLimits {
-  /** The largest request message, in bytes. Default 4 MiB. */
+  /** Maximum request message size in bytes. Default 4 MiB. */
   readonly maxMessageBytes: number
-  /** Concurrent streams per connection (SETTINGS_MAX_CONCURRENT_STREAMS). Default 1000. */
+  /** Maximum concurrent streams per connection (SETTINGS_MAX_CONCURRENT_STREAMS). Default 1000. */
   readonly maxConcurrentStreams: number
   /**
-   * The flow-control window of a stream, in bytes. A connection has four times as much. Default 256
-   * KiB.
+   * Per-stream flow-control window in bytes. The connection window is four times this size. Default
+   * 256 KiB.
    */
   readonly windowBytes: number
-  /** The header list of one request, in bytes as defined by RFC 9113, 6.5.2. Default 64 KiB. */
+  /** Maximum request header list size in bytes, as defined by RFC 9113, 6.5.2. Default 64 KiB. */
   readonly maxHeaderListBytes: number
   /**
-   * Receive buffer per connection, in bytes: incomplete messages, and messages of paused handlers.
-   * Default 64 MiB.
+   * Maximum bytes buffered per connection for incomplete messages and paused calls. Default 64 MiB.
    */
   readonly maxBufferedBytes: number
-  /** Send queue of a call, in bytes, at which `write` signals backpressure. Default 64 KiB. */
+  /** Per-call send queue size in bytes at which `write` signals backpressure. Default 64 KiB. */
   readonly maxQueuedBytes: number
-  /** Unsent bytes of a connection at which the server stops sending messages. Default 256 KiB. */
+  /**
+   * Per-connection high-water mark for unsent bytes. Sending pauses at this limit. Default 256 KiB.
+   */
   readonly maxSocketBytes: number
-  /** Concurrent connections per listener. Default: no limit. */
+  /** Maximum concurrent connections per listener. Default: unlimited. */
   readonly maxConnections: number
-  /** Time for a new connection to send its first bytes, and for the TLS handshake. Default 10 s. */
+  /** Timeout for a new connection's first bytes and for the TLS handshake. Default 10 s. */
   readonly handshakeTimeoutMs: number
-  /**
-   * Keepalive: the server pings a connection that has received nothing for this long. Default 2
-   * hours.
-   */
+  /** Time without incoming data after which the server sends a keepalive ping. Default 2 hours. */
   readonly keepaliveIntervalMs: number
-  /**
-   * Keepalive: the server closes the connection if nothing arrives for this long after its ping.
-   * Default 20 s.
-   */
+  /** Time to wait for data after a keepalive ping before closing the connection. Default 20 s. */
   readonly keepaliveTimeoutMs: number
   /**
-   * Minimum interval of client pings; a client that pings more often is disconnected. 0: no
-   * minimum. Default 5 minutes.
+   * Minimum interval between client pings. Clients that ping more often are disconnected. 0
+   * disables the check. Default 5 minutes.
    */
   readonly keepaliveMinTimeMs: number
-  /** The same for TLS connections. Default: `keepaliveMinTimeMs`. */
+  /** Minimum interval between client pings on TLS connections. Default: `keepaliveMinTimeMs`. */
   readonly secureKeepaliveMinTimeMs: number
   /**
-   * Idle timeout: a connection without calls for this long is closed gracefully. 0: never. Default
-   * 0.
+   * Idle timeout after which a connection with no calls is closed gracefully. Default 0 (disabled).
    */
   readonly maxIdleMs: number
   /**
-   * Rate limit per connection: streams per second that a client may reset, or make the server
-   * reset. Default 1000.
+   * Maximum stream resets per second per connection, including server resets caused by client
+   * errors. Default 1000.
    */
   readonly maxResetsPerSecond: number
-  /** Graceful shutdown: time for running calls to finish after disposal starts. Default 5 s. */
+  /** Grace period for in-flight calls to finish during shutdown. Default 5 s. */
   readonly shutdownTimeoutMs: number
 }
 
@@ -134,7 +129,7 @@ const DEFAULTS: GrpcLimits = {
   shutdownTimeoutMs: 5_000,
 }
 
-/** Valid ranges of the limits that are not simply integers from 1 on. */
+/** Valid ranges. Limits not listed here accept any positive integer. */
 const RANGES: Partial<Record<keyof GrpcLimits, readonly [least: number, most: number]>> = {
   maxMessageBytes: [0, 0x7fff_ffff],
   maxConcurrentStreams: [1, 0xffff_ffff],
@@ -147,7 +142,10 @@ const RANGES: Partial<Record<keyof GrpcLimits, readonly [least: number, most: nu
   shutdownTimeoutMs: [0, 0x7fff_ffff],
 }
 
-/** Throws a TypeError that names the option, which would otherwise fail at the first connection. */
+/**
+ * Validates options at startup rather than on the first connection. Throws a TypeError naming the
+ * invalid option.
+ */
 export function checkOptions(options: GrpcServerOptions): void {
   if (!isObject(options?.services))
     throw new TypeError('services must be an object of handlers by path')
@@ -158,7 +156,7 @@ export function checkOptions(options: GrpcServerOptions): void {
       throw new TypeError(`${name} must be an object`)
   for (const name of ['admit', 'checkClient', 'onRefused', 'onHttp1', 'onHttp2'] as const)
     if (options[name] !== undefined && options[name] !== null) checkFunction(name, options[name])
-  // Its promise is not false, so it would admit everybody.
+  // An async function never returns false, so every connection would be admitted.
   if (types.isAsyncFunction(options.admit)) throw new TypeError('admit must not be async')
   if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
 }

@@ -14,19 +14,22 @@ export interface GrpcServer extends AsyncDisposable {
   /** The bound addresses: `host:port` with the actual port; Unix sockets as given. */
   readonly addresses: readonly string[]
   /**
-   * Serves a connection that the caller accepted: nothing may have been read from it, and TLS must
+   * Serves an externally accepted connection. The socket must be unread, and any TLS handshake must
    * be complete.
    */
   accept(socket: Socket): void
-  /** Changes the certificates for new connections. Throws a TypeError without TLS. */
+  /**
+   * Replaces the certificates used for new connections. Throws a TypeError if TLS is not enabled.
+   */
   setSecureContext(tls: TlsOptions): void
 }
 
 /**
- * Serves until closed or disposed. Rejects if it cannot listen on one of the addresses, and then listens on
- * none; throws a RangeError or TypeError for an invalid option. Disposal is a graceful shutdown,
- * and idempotent: the server accepts no more connections and calls, lets running calls finish, and
- * aborts them after `shutdownTimeoutMs`.
+ * Starts a gRPC server. If any address cannot be bound, closes all listeners and rejects. Invalid
+ * options cause a RangeError or TypeError.
+ *
+ * Closing or disposing the server is idempotent and shuts it down gracefully: it stops accepting
+ * connections and calls, waits up to `shutdownTimeoutMs` for in-flight calls, then aborts them.
  */
 export async function grpcServer(
   options: GrpcServerOptions,
@@ -49,7 +52,6 @@ class Server implements GrpcServer {
   addresses: readonly string[] = []
   readonly #options: GrpcServerOptions
   readonly #context: ConnectionContext
-  /** For TLS connections. */
   readonly #secureContext: ConnectionContext
   readonly #listeners: Listener[] = []
   readonly #sockets = new Set<Socket>()
@@ -72,7 +74,7 @@ class Server implements GrpcServer {
     this.#secureContext = { ...this.#context, limits: secureLimits, isSecure: true }
     const { keepaliveIntervalMs, keepaliveTimeoutMs, maxIdleMs } = limits
     const shortest = Math.min(keepaliveIntervalMs, keepaliveTimeoutMs, maxIdleMs || Infinity)
-    // Timeouts fire late by at most a quarter.
+    // Poll often enough that timeouts fire at most 25% late.
     this.#timeoutCheck = setInterval(
       () => this.#checkTimeouts(),
       Math.max(5, Math.min(10_000, shortest / 4)),
@@ -126,8 +128,7 @@ class Server implements GrpcServer {
   #track(socket: Socket): void {
     if (this.#sockets.has(socket)) return
     this.#sockets.add(socket)
-    // An error also closes the socket, which is handled there; without a listener it would be
-    // thrown.
+    // Prevent an unhandled `error` event. Cleanup happens on `close`.
     socket.on('error', () => {})
     socket.once('close', () => this.#sockets.delete(socket))
   }
@@ -169,7 +170,7 @@ class Server implements GrpcServer {
 
   #terminate(): void {
     for (const connection of this.#connections) connection.terminate()
-    // First connections without a protocol yet, then clients that do not read the final statuses.
+    // Destroy non-HTTP/2 sockets now. Give the rest a short time to receive their final statuses.
     for (const socket of this.#sockets) if (!socket.writableEnded) socket.destroy()
     setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy()

@@ -88,7 +88,8 @@ export class Connection implements GrpcConnection, HttpConnection {
       if (!this.#isClosed) this.#frames.take(type, flags, streamId, bytes, start, end)
     })
     this.#sendSettings()
-    // A paused socket goes on in the async context of the call whose write has drained it.
+    // Bind the async context. A resumed socket would otherwise inherit the context of the call
+    // whose write drained it.
     const read = bindContext((bytes: Uint8Array) => this.read(bytes))
     socket.on('data', read)
     socket.on('drain', () => this.#sender.socketDrained())
@@ -196,8 +197,7 @@ export class Connection implements GrpcConnection, HttpConnection {
 
   #startExchange(stream: HttpStream, endsStream: boolean, handler: HttpHandler): void {
     this.#streams.add(stream)
-    // Before `open`: otherwise a response that completes synchronously would be followed by an
-    // RST_STREAM.
+    // Half-close before calling `open`, or a synchronous response would trigger an RST_STREAM.
     if (endsStream) stream.halfClose()
     stream.open(handler)
   }
@@ -237,7 +237,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 
   /**
-   * If the client has not half-closed the stream, RST_STREAM with NO_ERROR stops it (section 8.1).
+   * Closes the stream. Sends RST_STREAM with NO_ERROR if the client is still sending (section 8.1).
    */
   #end(stream: Http2Stream): void {
     if (!stream.isHalfClosed) this.#reset(stream.id, ErrorCode.NO_ERROR)
@@ -282,7 +282,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     if (this.#shutdown.isFinal && this.#streams.size === 0 && !this.#isClosed) this.#endGracefully()
   }
 
-  /** A connection error: sends GOAWAY with the reason, and closes (section 5.4.1). */
+  /** Handles a connection error by sending GOAWAY and closing the connection (section 5.4.1). */
   #fail(code: number, message: string): void {
     const { buffer } = this.#sender
     buffer.goAway(this.#streams.lastId, code, message)
@@ -290,8 +290,8 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 
   /**
-   * Ends our side after the last frames. A client that does not read them, or does not close its
-   * side, is disconnected after `LINGER_MS`.
+   * Flushes pending frames and half-closes the socket. The socket is destroyed if it is still open
+   * after `LINGER_MS`.
    */
   #endGracefully(): void {
     this.#close()
@@ -302,7 +302,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#socket.once('close', () => clearTimeout(timer))
   }
 
-  /** The shutdown timeout has passed: aborts the remaining calls with a status, and closes. */
+  /** Aborts the remaining calls and closes the connection when the shutdown timeout expires. */
   terminate(): void {
     for (const stream of this.#streams.values()) stream.terminate(CLOSING)
     this.#sender.buffer.flush()
@@ -337,7 +337,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 }
 
-/** The request ends without the content that its content-length announced. */
+/** Whether the request has no body despite a non-zero content-length. */
 function isContentMissing(endsStream: boolean, { contentLength }: RequestHead): boolean {
   return endsStream && contentLength !== null && contentLength > 0
 }

@@ -26,7 +26,7 @@ export class GracefulShutdown {
     return this.#lastStreamId !== LAST_STREAM_ID
   }
 
-  /** The client opened the stream after the final GOAWAY, which tells it to retry elsewhere. */
+  /** Whether the stream was opened after the final GOAWAY. The client will retry it elsewhere. */
   isIgnored(streamId: number): boolean {
     return streamId > this.#lastStreamId
   }
@@ -44,7 +44,7 @@ export class GracefulShutdown {
     return this.#hasBegun && firstByte === SHUTDOWN_PING[0]
   }
 
-  /** Sends the final GOAWAY. Calls that were in flight during the first one have arrived by now. */
+  /** Sends the final GOAWAY. Any calls that raced with the first GOAWAY have arrived by now. */
   sendFinal(streamId: number): void {
     if (this.isFinal) return
     this.#lastStreamId = streamId

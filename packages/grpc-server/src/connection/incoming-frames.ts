@@ -1,4 +1,4 @@
-/** Handles each frame of a client, and checks it (RFC 9113, sections 4 to 6). */
+/** Validates and dispatches incoming frames (RFC 9113, sections 4 to 6). */
 import type { FloodGuard } from '../limits/flood-guard.ts'
 import type { GrpcLimits } from '../options.ts'
 import {
@@ -26,29 +26,29 @@ import { readSettings } from '../http2/settings.ts'
 /** The connection's flow-control window, as a multiple of a stream's. */
 const WINDOWS_PER_CONNECTION = 4
 /**
- * A slow upload is acknowledged this often. The client's PING queues behind its data, so it would
- * otherwise receive nothing for seconds, and close the connection as dead.
+ * Interval between WINDOW_UPDATE frames during a slow upload. The client's keepalive PING is queued
+ * behind its data, so without these frames the client would time out the connection.
  */
 const CREDIT_INTERVAL_MS = 500
-/** Smaller frames are ordinary requests, which are not worth reading the clock for. */
+/** Minimum frame size that counts as an upload. Avoids a clock read for ordinary small requests. */
 const MIN_UPLOAD_FRAME_BYTES = 4_096
 const STREAM_ID_BITS = 0x7fff_ffff
 
-/** Events for the connection, as opposed to a single stream. */
+/** Connection-level event callbacks. */
 export interface FrameEvents {
-  /** A valid request has started. */
+  /** Called when valid request headers arrive. */
   onRequest(streamId: number, endsStream: boolean, head: RequestHead): void
-  /** A request is malformed: its stream must be reset with `code`. */
+  /** Called for a malformed request. The stream must be reset with `code`. */
   onRefused(streamId: number, code: number): void
-  /** The client has sent GOAWAY. */
+  /** Called when the client sends GOAWAY. */
   onClientGoAway(): void
-  /** The client has acknowledged the first GOAWAY of a graceful shutdown. */
+  /** Called when the client acknowledges the first GOAWAY of a graceful shutdown. */
   onShutdownAcknowledged(): void
 }
 
 /** Throws an {@link Http2Error} for a connection error; resets the stream for a stream error. */
 export class IncomingFrames {
-  /** The connection's flow-control window for receiving. */
+  /** Size of the connection-level receive window. */
   readonly windowBytes: number
   readonly #streams: OpenStreams
   readonly #sender: Sender
@@ -150,8 +150,8 @@ export class IncomingFrames {
   }
 
   /**
-   * Flow control of the connection. Its window is restored immediately, so that a paused stream
-   * does not stall the others; `maxBufferedBytes` bounds what is buffered.
+   * Applies connection-level flow control. The window is replenished immediately so that a paused
+   * stream cannot stall other streams. Buffering is bounded by `maxBufferedBytes`.
    */
   #countReceived(bytes: number): void {
     if (!this.#window.take(bytes))
@@ -168,7 +168,7 @@ export class IncomingFrames {
     buffer.delayed(() => buffer.windowUpdate(0, credit))
   }
 
-  /** DATA or HEADERS on a stream that is half-closed, closed or idle (section 5.1). */
+  /** Handles DATA or HEADERS on a half-closed, closed or idle stream (section 5.1). */
   #unexpectedFrame(streamId: number, stream?: Http2Stream): void {
     if (stream !== undefined) return this.#resetStream(stream, ErrorCode.STREAM_CLOSED)
     if (this.#streams.isIdle(streamId)) throw protocolError(`frame on idle stream ${streamId}`)
@@ -178,8 +178,8 @@ export class IncomingFrames {
   }
 
   /**
-   * Resets a stream for an error of the client. Many of them are an attack (MadeYouReset), so they
-   * count like resets by the client.
+   * Resets a stream after a client error. Counts towards the reset rate limit, to mitigate the
+   * MadeYouReset attack.
    */
   #resetStream(stream: Http2Stream, code: number): void {
     this.#guard.countReset()

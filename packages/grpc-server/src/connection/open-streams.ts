@@ -1,15 +1,15 @@
-/** The open streams of a connection, and the states of the others (RFC 9113, section 5.1). */
+/** Tracks the state of a connection's streams (RFC 9113, section 5.1). */
 import { ResetStreams } from './reset-streams.ts'
 import type { Http2Stream } from '../stream/http2-stream.ts'
 
 export class OpenStreams {
   /**
-   * A slot is emptied when its stream ends: V8 links the outgrown tables of a Map, which keep deleted
-   * values alive until the next full garbage collection.
+   * Streams are boxed so that the reference can be cleared on close. After a Map is resized, V8's
+   * old backing tables retain deleted values until the next full garbage collection.
    */
   readonly #streams = new Map<number, { stream: Http2Stream | undefined }>()
   readonly #resets = new ResetStreams()
-  /** The stream of the last frame: the next frame is mostly for it, too. */
+  /** Caches the most recently opened stream, which usually receives the next frame. */
   #current: Http2Stream | null = null
   #lastId = 0
 

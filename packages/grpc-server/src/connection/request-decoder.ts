@@ -22,7 +22,7 @@ export class RequestDecoder {
     this.#decoder = new HpackDecoder(maxHeaderListBytes)
   }
 
-  /** The head of a request, or the error code to reset its stream with. */
+  /** Returns the decoded request head, or an RST_STREAM error code if it is invalid. */
   read(bytes: Uint8Array, start: number, end: number): RequestHead | number {
     const { generation } = this.#decoder
     const known = this.#cache.find(bytes, start, end, generation)
@@ -44,7 +44,7 @@ export class RequestDecoder {
     return head
   }
 
-  /** Decodes the block at the end of a request. True if it holds valid trailers. */
+  /** Decodes a trailing header block and returns whether the trailers are valid. */
   readTrailers(bytes: Uint8Array, start: number, end: number): boolean {
     const { fields, isTooLarge } = this.#decoder.decode(bytes, start, end)
     return !isTooLarge && areTrailers(fields)

@@ -1,12 +1,12 @@
 /**
- * A cache of decoded request heads per connection. Once the HPACK table of a client is filled, it
- * repeats a few header blocks byte by byte, so that most requests need no decoding.
+ * Per-connection cache of decoded request headers. Once a client's HPACK table is populated, it
+ * sends a few byte-identical header blocks, so most requests can skip decoding.
  */
 import type { RequestHead } from '../stream/request-head.ts'
 
-/** Longer blocks are unlikely to be repeated. */
+/** Largest cached block. Larger blocks are unlikely to recur. */
 const MAX_BLOCK_BYTES = 512
-/** Number of entries: clients alternate between a few kinds of calls. */
+/** Cache capacity. Clients typically use only a few methods. */
 const MAX_ENTRIES = 8
 
 interface CacheEntry {
@@ -15,7 +15,7 @@ interface CacheEntry {
 }
 
 export class RequestHeadCache {
-  /** The generation of the HPACK table, on which the meaning of the bytes depends. */
+  /** The HPACK table generation for which the cached entries are valid. */
   #generation = 0
   #entries: CacheEntry[] = []
   #oldest = 0
@@ -27,9 +27,7 @@ export class RequestHeadCache {
     return null
   }
 
-  /**
-   * Only for blocks that did not change the HPACK table: decoded again, they give the same fields.
-   */
+  /** Caches a decoded block. The block must not have modified the HPACK table. */
   add(block: Uint8Array, generation: number, head: RequestHead): void {
     if (block.length > MAX_BLOCK_BYTES) return
     if (generation !== this.#generation) {
@@ -42,7 +40,7 @@ export class RequestHeadCache {
   }
 }
 
-/** Compares from the end: the path is often the only literal, and comes late. */
+/** Compares backwards, because blocks often differ only in the path, which is near the end. */
 function isEqual(block: Uint8Array, bytes: Uint8Array, start: number): boolean {
   for (let at = block.length - 1; at >= 0; at -= 1)
     if (block[at] !== bytes[start + at]) return false

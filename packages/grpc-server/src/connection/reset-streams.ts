@@ -1,17 +1,14 @@
 /**
- * Streams that the server has reset while the client could still send: frames that were in flight
- * are ignored (RFC 9113, section 5.1).
+ * Tracks streams reset by the server, so that frames still in flight from the client can be ignored
+ * (RFC 9113, section 5.1).
  */
 
 const MAX_IDS = 1_024
 
 export class ResetStreams {
-  /** In order of the resets. */
+  /** Ids of reset streams, oldest reset first. */
   readonly #ids = new Set<number>()
-  /**
-   * The highest evicted id. At or below it, any stream may have been reset, so all frames are
-   * ignored.
-   */
+  /** The highest evicted id. All streams up to this id are conservatively treated as reset. */
   #evictedId = 0
 
   add(streamId: number): void {

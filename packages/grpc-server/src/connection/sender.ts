@@ -22,16 +22,13 @@ import type { Http2Stream } from '../stream/http2-stream.ts'
 import { WriteBuffer } from '../http2/write-buffer.ts'
 import type { Refusal } from '../stream/request-head.ts'
 
-/**
- * At this multiple of the socket limit, the server stops reading: further requests would only add
- * responses.
- */
+/** The server stops reading requests when unsent data reaches this multiple of `maxSocketBytes`. */
 const PAUSE_FACTOR = 4
 
-/** Time slice for encoding large messages, in milliseconds; then other events get their turn. */
+/** Maximum time spent encoding large messages before yielding to the event loop. */
 const ENCODING_SLICE_MS = 1
 
-/** How much of a message is encoded while the client handles what it has: a window of the default size. */
+/** Number of bytes to encode in advance while waiting for a WINDOW_UPDATE. */
 const AHEAD_BYTES = DEFAULT_WINDOW_BYTES
 
 export class Sender {
@@ -41,9 +38,9 @@ export class Sender {
   readonly #socket: Duplex
   readonly #maxSocketBytes: number
   #window = DEFAULT_WINDOW_BYTES
-  /** Streams that wait only for the connection, the longest waiting first. */
+  /** FIFO queue of streams that are ready to send when the connection has capacity. */
   readonly #waiting = new Set<Http2Stream>()
-  /** Streams whose next bytes are not ready. */
+  /** Streams waiting for their message source to produce more data. */
   readonly #suspended = new Set<Http2Stream>()
   #isSending = false
   /** Time spent on encoding in the current slice. */
@@ -69,7 +66,7 @@ export class Sender {
     return this.buffer.pendingBytes >= this.#maxSocketBytes
   }
 
-  /** The client sends requests but does not read the responses. */
+  /** Whether unsent responses are piling up because the client is not reading them. */
   get isCongested(): boolean {
     return this.buffer.pendingBytes >= PAUSE_FACTOR * this.#maxSocketBytes
   }
@@ -85,17 +82,14 @@ export class Sender {
     this.#sendWaiting()
   }
 
-  /** A complete unary response: HEADERS, DATA and trailers in three consecutive frames. */
+  /** Sends a unary response as three consecutive frames: HEADERS, DATA and trailers. */
   unary(stream: GrpcStream, message: OutgoingMessage): boolean {
     if (!this.message(stream, message)) return false
     this.end(stream, null)
     return true
   }
 
-  /**
-   * Sends a message that fits in a frame; false if it must be queued for flow control or behind
-   * others.
-   */
+  /** Tries to send a message immediately in one frame. Returns false if it must be queued. */
   message(stream: GrpcStream, message: OutgoingMessage): boolean {
     if (isLong(message)) return false
     const length = lengthOf(message)
@@ -147,8 +141,8 @@ export class Sender {
   }
 
   /**
-   * Sends the header fields of an HTTP response, with CONTINUATION frames if necessary. `isAll`:
-   * there is no body.
+   * Sends HTTP response headers, using CONTINUATION frames if necessary. Set `endsStream` if the
+   * response has no body.
    */
   httpHead(streamId: number, fields: Fields, isAll: boolean): void {
     this.#wasActive = true
@@ -169,7 +163,7 @@ export class Sender {
     this.buffer.header(FrameType.DATA, Flag.END_STREAM, streamId, 0)
   }
 
-  /** A WINDOW_UPDATE for the connection. */
+  /** Handles a connection-level WINDOW_UPDATE. */
   increaseWindow(increment: number): void {
     this.#window += increment
     if (this.#window > MAX_WINDOW_BYTES)
@@ -189,7 +183,8 @@ export class Sender {
   }
 
   /**
-   * Sends one frame of each waiting stream in turn. Callbacks may add and remove streams meanwhile.
+   * Sends frames from the waiting streams round-robin. Callbacks may modify the set during
+   * iteration.
    */
   #sendWaiting(): void {
     if (this.#isSending) return
@@ -201,7 +196,7 @@ export class Sender {
         if (this.#encodingMs >= ENCODING_SLICE_MS) return this.#continueLater()
         this.#waiting.delete(stream)
         this.#sendFrame(stream)
-        // Appended to the set, so this loop reaches it again.
+        // Requeue the stream. The iterator also visits newly added entries.
         if (this.#canSend(stream)) this.#waiting.add(stream)
       }
     } finally {
@@ -210,16 +205,16 @@ export class Sender {
   }
 
   /**
-   * The buffer is written at the end of this turn. If the kernel takes all of it at once, the socket
-   * emits no `drain`, so that event is relied on only when the socket has announced it.
+   * Waits for socket capacity. No `drain` event is emitted if the kernel accepts the entire pending
+   * write, so retry on the next event-loop iteration unless `writableNeedDrain` is set.
    */
   #awaitRoom(): void {
     if (!this.#socket.writableNeedDrain) this.#continueLater()
   }
 
   /**
-   * A fast client may accept all of a large message; encoding it at once would block the event
-   * loop.
+   * Resumes sending on the next event-loop iteration, so that encoding a large message for a fast
+   * client does not block the loop.
    */
   #continueLater(): void {
     if (this.#isYielding) return
@@ -250,8 +245,8 @@ export class Sender {
   }
 
   /**
-   * Uses the wait for a WINDOW_UPDATE. Otherwise the server and a client with a small window would
-   * work in turns. It runs after the buffer has been written.
+   * Encodes ahead while waiting for a WINDOW_UPDATE, so that encoding overlaps with client
+   * processing even when the window is small. Runs after the buffer is flushed.
    */
   #prepareAhead(stream: Http2Stream): void {
     if (!stream.isClosed && !this.#suspended.has(stream)) this.#prepare(stream, AHEAD_BYTES)
@@ -287,7 +282,10 @@ export class Sender {
   }
 }
 
-/** Clients repeat a refused call by themselves (RFC 9113, section 8.7). */
+/**
+ * Resets the stream after an encoding error. Clients retry REFUSED_STREAM automatically (RFC 9113,
+ * section 8.7).
+ */
 function failEncoding(stream: Http2Stream): void {
   stream.abort(
     stream.queue?.isRepeatable === true ? ErrorCode.REFUSED_STREAM : ErrorCode.INTERNAL_ERROR,

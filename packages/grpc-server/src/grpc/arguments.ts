@@ -1,11 +1,11 @@
 /**
- * Checks for handlers in plain JavaScript. A wrong type must fail its own call, before it reaches the
- * buffer and the callbacks that all calls of a connection share.
+ * Argument validation for plain JavaScript handlers. An invalid argument must fail only the
+ * offending call, before it can affect the connection's shared buffer and callbacks.
  */
 import { lengthOf, type OutgoingMessage } from './outgoing-message.ts'
 import { Code, GrpcError, type Status } from './status.ts'
 
-/** The prefix of a message has 32 bits for its length. */
+/** The message length prefix is 32 bits wide. */
 const MAX_SENT_BYTES = 2 ** 32 - 1
 
 export function checkMessage(message: OutgoingMessage): void {

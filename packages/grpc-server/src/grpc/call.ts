@@ -1,16 +1,19 @@
-/** The interface between the server and the handlers of methods. */
+/** The interface between the server and method handlers. */
 import type { OutgoingMessage } from './outgoing-message.ts'
 import type { Status } from './status.ts'
 
 /** A call, as passed to its handler. */
 export interface Call {
-  /** `/package.Service/Method`. */
+  /** The full method name: `/package.Service/Method`. */
   readonly path: string
   /** `address:port` of the client. */
   readonly peer: string
-  /** The common name (CN) of the client certificate, if one was presented and verified. Of several, the last. */
+  /**
+   * The common name (CN) of the verified client certificate, if any. If the certificate has
+   * multiple CNs, the last is used.
+   */
   readonly commonName: string | undefined
-  /** Deadline on the clock of `performance.now()`; null if the client sent none. */
+  /** The deadline as a `performance.now()` timestamp, or null if the client set none. */
   readonly deadline: number | null
   /**
    * The call was cancelled: the client reset it, its deadline passed, or the connection closed.
@@ -23,38 +26,43 @@ export interface Call {
   binaryMetadata(name: string): Uint8Array | undefined
   /** All metadata fields in the order received. */
   allMetadata(): readonly (readonly [name: string, value: string])[]
-  /** Calls `listener` once when the call is cancelled; in a microtask if it already is. */
+  /**
+   * Registers a one-time cancellation listener. If the call is already cancelled, the listener runs
+   * in a microtask.
+   */
   onCancelled(listener: () => void): void
   /**
-   * Calls `listener` once when the call has ended for any reason; in a microtask if it already has.
+   * Registers a one-time listener for when the call ends for any reason. If the call has already
+   * ended, the listener runs in a microtask.
    */
   onceOver(listener: () => void): void
 }
 
-/** Receives the client's messages of a bidirectional stream. Its methods must not throw. */
+/** Receives client messages on a bidirectional stream. Its methods must not throw. */
 export interface Receiver {
-  /** A message: a view of the receive buffer, so copy what is kept for long. */
+  /**
+   * Called for each message. The bytes are a view into the receive buffer, so copy them for
+   * long-term use.
+   */
   message(message: Uint8Array): void
-  /** The client has half-closed the stream: it sends no more, but still receives. */
+  /** Called when the client half-closes the stream. Responses can still be sent. */
   end(): void
 }
 
-/** A call with a stream of responses. */
+/** A server-streaming call. */
 export interface ServerStreamCall extends Call {
-  /** Bytes in the send queue, message prefixes included: they wait for flow control. */
+  /** Bytes waiting in the send queue for flow control, including message prefixes. */
   readonly queuedBytes: number
   /**
-   * Sends a message, whose bytes must not change afterwards. Returns false as a signal of
-   * backpressure: wait for `onRoom`; the message is queued all the same. `onSent` is called when
-   * the message has been passed to the socket, possibly before `write` returns. Messages for an
-   * ended call are dropped.
+   * Sends a message, which must not be modified afterwards. Returns false to signal backpressure:
+   * the message is still queued, but the caller should wait for `onRoom`. `onSent` is called once
+   * the message is passed to the socket, possibly before `write` returns. Messages written after
+   * the call ends are dropped.
    */
   write(message: OutgoingMessage, onSent?: () => void): boolean
   /** Calls `listener` whenever the send queue has drained after `write` returned false. */
   onRoom(listener: () => void): void
-  /**
-   * Ends the call after all queued messages: with OK, or with `status`. Later calls have no effect.
-   */
+  /** Ends the call with `status` (default OK) after all queued messages are sent. Idempotent. */
   end(status?: Status): void
 }
 

@@ -2,14 +2,14 @@
 import { gunzipSync } from 'node:zlib'
 import { Code, GrpcError } from './status.ts'
 
-/** The one supported `grpc-encoding` besides `identity`: every gRPC client has it. */
+/** The only supported compression algorithm. All gRPC clients implement it. */
 export const GZIP = 'gzip'
 /** The value of `grpc-accept-encoding`. */
 export const ACCEPTED_ENCODINGS: string = `identity,${GZIP}`
 
 /**
- * Decompresses a message, but never beyond `maxBytes`: this bounds decompression bombs. Throws a
- * GrpcError.
+ * Decompresses a message, limiting the output to `maxBytes` to guard against decompression bombs.
+ * Throws a GrpcError on failure.
  */
 export function decompress(message: Uint8Array, maxBytes: number): Uint8Array {
   try {

@@ -1,6 +1,6 @@
 /**
- * Deadlines of all calls. Most calls end long before their deadline, so adding and removing must be
- * cheap: calls are grouped in time slots of a few milliseconds, with one timer for the next slot.
+ * Tracks call deadlines. Most calls finish long before their deadline, so insertion and removal
+ * must be cheap. Calls are grouped into slots of a few milliseconds that share a single timer.
  */
 import { Code, type Status } from './status.ts'
 
@@ -8,9 +8,9 @@ const SLOT_MS = 8
 const EXCEEDED: Status = { code: Code.DEADLINE_EXCEEDED, message: 'context deadline exceeded' }
 
 export interface Expiring {
-  /** On the clock of `performance.now()`; null for none. */
+  /** A `performance.now()` timestamp, or null if there is no deadline. */
   readonly deadline: number | null
-  /** Ends the call, with `status` if that can be sent. The client may still be listening. */
+  /** Ends the call at its deadline, sending `status` to the client if possible. */
   expire(status: Status): void
 }
 
@@ -51,7 +51,7 @@ export class Deadlines {
   #waitFor(slot: number): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timerSlot = slot
-    // A deadline may be weeks away, beyond the range of a timer: it fires at least daily.
+    // Cap the delay at one day, because a distant deadline could overflow the timer.
     const delayMs = Math.min(86_400_000, slot * SLOT_MS - performance.now())
     this.#timer = setTimeout(() => this.#expire(), Math.max(0, delayMs))
     this.#timer.unref()

@@ -7,15 +7,18 @@ import { Code, GrpcError } from './status.ts'
 
 export const PREFIX_BYTES = 5
 const FIRST_CAPACITY = 1_024
-/** Room for so many times the received bytes: after one full frame, 512 KiB need no second copy. */
+/** Buffer growth factor. One full frame reserves 512 KiB, so most messages are copied only once. */
 const GROWTH = 32
 
-/** Reserves (or with a negative number releases) receive buffer. False if the limit is reached. */
+/**
+ * Reserves receive buffer space, or releases it if `bytes` is negative. Returns false if the limit
+ * would be exceeded.
+ */
 export type ReserveBuffer = (bytes: number) => boolean
 
 /**
- * A message that lies completely within one payload is a view of it. Any other is copied to a
- * buffer that grows with the bytes received, not with the announced length.
+ * Messages contained in a single frame are returned without copying. Fragmented messages are copied
+ * into a buffer that grows as data arrives, rather than trusting the declared length.
  */
 export class MessageReader {
   readonly #maxBytes: number
@@ -33,12 +36,12 @@ export class MessageReader {
     this.#mayBeGzip = mayBeGzip
   }
 
-  /** Size of the buffer of an incomplete message. */
+  /** Bytes allocated for a partially received message. */
   get heldBytes(): number {
     return this.#body?.length ?? 0
   }
 
-  /** No part of another message has arrived. */
+  /** True if no partial message is buffered. */
   get isAtBoundary(): boolean {
     return this.#prefixBytes === 0
   }
@@ -107,7 +110,7 @@ export class MessageReader {
         Code.RESOURCE_EXHAUSTED,
         'grpc: receive buffer of the connection exhausted by incomplete messages',
       )
-    // Not zeroed: only the bytes that were received are passed on.
+    // Uninitialized memory is safe here, because only received bytes are exposed.
     const grown = new Uint8Array(Buffer.allocUnsafeSlow(capacity).buffer)
     if (body !== null) grown.set(body.subarray(0, this.#bodyBytes))
     this.#body = grown
@@ -140,7 +143,7 @@ export function messageLength(
   return length
 }
 
-/** A plain Uint8Array view: handlers must not receive a Buffer. */
+/** Returns a plain Uint8Array view, so that handlers never receive a Buffer. */
 export function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start)
 }

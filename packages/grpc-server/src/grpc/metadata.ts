@@ -1,8 +1,8 @@
-/** The metadata of a request. */
+/** Request metadata. */
 export class Metadata {
   readonly #fields: readonly string[]
 
-  /** `fields`: names and values alternating; must not change. */
+  /** `fields` is a flat list of alternating names and values, and must not be modified. */
   constructor(fields: readonly string[]) {
     this.#fields = fields
   }

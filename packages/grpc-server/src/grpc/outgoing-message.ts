@@ -1,30 +1,31 @@
 /** A response message, without its length prefix. */
 
 /**
- * The bytes of a message, or parts to concatenate. Messages can share parts: an event that is sent
- * to many watchers is in memory once, however many send queues hold it.
+ * A response message: a byte array, a list of chunks, or a lazily encoded message. Chunks can be
+ * shared between messages, so an event sent to many watchers is stored only once.
  */
 export type OutgoingMessage = Uint8Array | readonly Uint8Array[] | LongMessage
 
 /**
- * A message that is encoded while it is sent: chunks are requested at most 64 KiB before flow control
- * allows them, so that a large response neither blocks the event loop nor fills memory ahead of a
- * slow client.
+ * A lazily encoded message. Chunks are requested at most 64 KiB ahead of the flow-control window,
+ * so a large response neither blocks the event loop nor accumulates in memory for a slow client.
  */
 export interface LongMessage {
   /** Total size of all chunks. */
   readonly byteLength: number
   /**
-   * Whether the client may repeat the call if the message fails: the stream is then reset with
-   * REFUSED_STREAM, otherwise with INTERNAL_ERROR. False for a call that has changed something.
-   * Default true.
+   * Whether the call is safe to retry if encoding fails. The stream is reset with REFUSED_STREAM if
+   * true, and INTERNAL_ERROR if false. Set to false for calls with side effects. Default true.
    */
   readonly isRepeatable?: boolean
-  /** Called once. If a chunk cannot be produced, the iterator throws, and the stream is reset. */
+  /**
+   * Returns an iterator over the chunks. Called once. If the iterator throws, the stream is reset.
+   */
   pieces(): Iterator<Uint8Array>
   /**
-   * Called before each chunk is requested. If it returns a promise, for example while a disk is read,
-   * only this stream waits, and asks again afterwards. An error resets the stream.
+   * Called before each chunk is requested. Return a promise to suspend this stream, for example
+   * during a disk read; the method is called again when the promise resolves. An error resets the
+   * stream.
    */
   ready?(): Promise<void> | undefined
 }

@@ -1,4 +1,4 @@
-/** Finds the handler of a path, and the UNIMPLEMENTED status for unknown paths. */
+/** Maps method paths to handlers. Unknown paths get an UNIMPLEMENTED status. */
 import type { Handler } from './call.ts'
 import { Code, type Status } from './status.ts'
 

@@ -43,8 +43,8 @@ export class GrpcError extends Error implements Status {
 }
 
 /**
- * The status for an error. An error without a code is a defect: UNKNOWN, with its message but no
- * stack.
+ * Converts an error to a status. An error without a gRPC code indicates a bug and maps to UNKNOWN,
+ * with its message but no stack trace.
  */
 export function statusOf(error: unknown): Status {
   if (isStatus(error)) return { code: error.code, message: error.message }

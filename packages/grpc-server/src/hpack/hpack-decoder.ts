@@ -1,21 +1,21 @@
 /**
- * HPACK decoder (RFC 7541). The dynamic table and the header list are limited, against HPACK bombs:
- * small blocks that expand to huge lists through table references.
+ * HPACK decoder (RFC 7541). Limits the dynamic table and header list sizes to guard against HPACK
+ * bombs (small blocks that expand into huge header lists).
  */
 import { ErrorCode, Http2Error } from '../http2/frames.ts'
 import { decodeHuffman } from './huffman.ts'
 import { STATIC_TABLE } from './static-table.ts'
 
-/** SETTINGS_HEADER_TABLE_SIZE by default; this server does not raise it. */
+/** The default SETTINGS_HEADER_TABLE_SIZE, which this server never raises. */
 export const TABLE_BYTES = 4_096
 /** Overhead of a table entry (section 4.1), and of a field in a header list (RFC 9113, 6.5.2). */
 const ENTRY_BYTES = 32
 const STATIC_ENTRIES = STATIC_TABLE.length / 2
 
 export interface HeaderBlock {
-  /** Names and values alternating, decoded as latin1. */
+  /** Alternating names and values, decoded as latin1. */
   readonly fields: readonly string[]
-  /** The header list exceeds the limit: `fields` holds only its beginning. */
+  /** True if the header list exceeded the size limit and `fields` was truncated. */
   readonly isTooLarge: boolean
 }
 
@@ -26,9 +26,9 @@ export class HpackDecoder {
    * fields.
    */
   generation = 0
-  /** The dynamic table: names and values alternating, the oldest first. */
+  /** The dynamic table as alternating names and values, oldest first. */
   #entries: string[] = []
-  /** Evicted strings at the start of the table, which are removed together. */
+  /** Number of evicted strings at the front of `#entries`. They are removed in batches. */
   #evicted = 0
   #tableBytes = 0
   #maxTableBytes = TABLE_BYTES

@@ -8,7 +8,7 @@ import { STATIC_TABLE } from './static-table.ts'
 
 const CONTENT_TYPE = 'application/grpc'
 const STATUS_200 = 0x88
-/** Size of the two entries in the peer's table: their texts, and 32 bytes each. */
+/** Size of both entries in the peer's table, including 32 bytes of overhead per entry. */
 const ENTRIES_BYTES = 'content-type'.length + CONTENT_TYPE.length + 'grpc-status0'.length + 64
 
 const LITERAL = 0x00
@@ -25,13 +25,13 @@ const PLAIN_HEADERS = Uint8Array.of(
   ...literal(LITERAL, 0x0f, 'content-type', CONTENT_TYPE),
 )
 const PLAIN_OK = Uint8Array.from(literal(LITERAL, 0x0f, 'grpc-status', '0'))
-/** The same with incremental indexing. */
+/** Response headers with incremental indexing, which adds the content type to the dynamic table. */
 const FIRST_HEADERS = Uint8Array.of(
   STATUS_200,
   ...literal(INDEXED_LITERAL, 0x3f, 'content-type', CONTENT_TYPE),
 )
 const FIRST_OK = Uint8Array.from(literal(INDEXED_LITERAL, 0x3f, 'grpc-status', '0'))
-/** Indexed: with only the content type in the table, and after the status was added. */
+/** Indexed response headers, before and after `grpc-status` is added to the dynamic table. */
 const HEADERS_ALONE = Uint8Array.of(STATUS_200, INDEXED | FIRST_DYNAMIC)
 const HEADERS_SECOND = Uint8Array.of(STATUS_200, INDEXED | (FIRST_DYNAMIC + 1))
 const INDEXED_OK = Uint8Array.of(INDEXED | FIRST_DYNAMIC)
@@ -41,7 +41,7 @@ export class HpackEncoder {
   #inserted = 0
   #usesTable = true
   #tableBytes = TABLE_BYTES
-  /** A table size for the next dynamic table size update. */
+  /** Table size to announce in the next header block, if any. */
   #pendingSizeUpdate: number | null = null
 
   /**
@@ -97,7 +97,7 @@ function literal(kind: number, mask: number, name: string, value: string): numbe
   return [...start, ...text(value)]
 }
 
-/** Without Huffman coding: literals are rare. Each character is one byte. */
+/** Encodes a latin1 string literal. Literals are rare, so Huffman coding is not used. */
 function text(value: string): number[] {
   return [...integer(0, 0x7f, value.length), ...Buffer.from(value, 'latin1')]
 }

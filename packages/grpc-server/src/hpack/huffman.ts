@@ -1,4 +1,4 @@
-/** Huffman decoder of HPACK (RFC 7541, section 5.2 and appendix B). */
+/** HPACK Huffman decoder (RFC 7541, section 5.2 and appendix B). */
 import { ErrorCode, Http2Error } from '../http2/frames.ts'
 
 /**

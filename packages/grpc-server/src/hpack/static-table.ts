@@ -1,4 +1,7 @@
-/** The static table of HPACK (RFC 7541, appendix A): names and values alternating, from index 1. */
+/**
+ * The HPACK static table (RFC 7541, appendix A) as alternating names and values, starting at index
+ * 1.
+ */
 export const STATIC_TABLE: readonly string[] = [
   ':authority\n',
   ':method\nGET',

@@ -40,7 +40,7 @@ export const ErrorCode = {
 } as const
 
 export const FRAME_HEADER_BYTES = 9
-/** SETTINGS_MAX_FRAME_SIZE by default; this server does not raise it (section 4.2). */
+/** The default SETTINGS_MAX_FRAME_SIZE, which this server never raises (section 4.2). */
 export const DEFAULT_FRAME_BYTES = 16_384
 /** The initial flow-control window of streams and of the connection (section 6.9.2). */
 export const DEFAULT_WINDOW_BYTES = 65_535
@@ -90,7 +90,8 @@ export class FrameReader {
   }
 
   /**
-   * Throws errors of the sink, and FRAME_SIZE_ERROR as soon as a frame header announces too much.
+   * Parses received bytes. Propagates sink errors, and throws FRAME_SIZE_ERROR as soon as a header
+   * declares an oversized frame.
    */
   read(bytes: Uint8Array): void {
     let at = this.#partialBytes === 0 ? 0 : this.#continuePartial(bytes)
@@ -117,7 +118,7 @@ export class FrameReader {
     this.#partialBytes = rest
   }
 
-  /** Continues the frame in the buffer. Returns the offset after the bytes consumed. */
+  /** Appends to the buffered partial frame. Returns the number of bytes consumed. */
   #continuePartial(bytes: Uint8Array): number {
     let at = 0
     if (this.#partialBytes < FRAME_HEADER_BYTES) {
@@ -153,7 +154,7 @@ function lengthAt(bytes: Uint8Array, at: number): number {
   return length
 }
 
-/** 31 bits: the highest one is reserved and ignored. */
+/** Reads a 31-bit integer, ignoring the reserved high bit. */
 export function uint31At(bytes: Uint8Array, at: number): number {
   return uint32At(bytes, at) & 0x7fff_ffff
 }

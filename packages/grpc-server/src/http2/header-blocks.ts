@@ -30,7 +30,7 @@ export class HeaderBlocks {
     this.#sink = sink
   }
 
-  /** Only a CONTINUATION frame may follow now. */
+  /** True while a CONTINUATION frame is expected. */
   get isUnfinished(): boolean {
     return this.#unfinished !== null
   }
@@ -62,7 +62,8 @@ export class HeaderBlocks {
     if (block === null || block.streamId !== streamId)
       throw protocolError('CONTINUATION without a preceding HEADERS on the stream')
     block.bytes += end - start
-    // In theory the encoding of a valid list can be longer than the list; in practice it never is.
+    // Apply the header list limit to the encoded block. In practice, encoding never increases the
+    // size.
     if (block.bytes > this.#maxBytes)
       throw new Http2Error(
         ErrorCode.ENHANCE_YOUR_CALM,

@@ -1,15 +1,15 @@
 /**
- * Detects the protocol of a connection by its first bytes: TLS or plain, HTTP/2 (RFC 9113, section
- * 3.4) or another one.
+ * Sniffs the first bytes of a connection to detect TLS and the HTTP/2 preface (RFC 9113, section
+ * 3.4).
  */
 import type { Socket } from 'node:net'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 
 export interface ProtocolHandlers {
-  /** The client uses HTTP/2; `rest` are the bytes after the preface. */
+  /** Called for an HTTP/2 connection. `rest` contains the bytes after the preface. */
   http2(rest: Uint8Array): void
-  /** The client uses another protocol; the bytes read were put back. */
+  /** Called for any other protocol, after the sniffed bytes are pushed back onto the socket. */
   other(): void
 }
 
@@ -17,8 +17,8 @@ export interface ProtocolHandlers {
 const TLS_HANDSHAKE = 0x16
 
 /**
- * Passes on the socket with its first bytes put back. Closes it if nothing arrives within
- * `timeoutMs`.
+ * Peeks at the first byte and passes the socket to the TLS or plaintext handler. Closes the socket
+ * if no data arrives within `timeoutMs`.
  */
 export function detectTls(
   socket: Socket,

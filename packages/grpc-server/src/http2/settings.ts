@@ -31,8 +31,8 @@ export function readSettings(bytes: Uint8Array, start: number, end: number): Cli
     const value = uint32At(bytes, at + 2)
     switch (id) {
       case HEADER_TABLE_SIZE:
-        // The smallest value counts: the client may have emptied its table in between (RFC 7541,
-        // 4.2).
+        // Use the smallest value, because the client may have evicted entries at that size (RFC
+        // 7541, 4.2).
         settings.headerTableBytes = Math.min(settings.headerTableBytes ?? Infinity, value)
         break
       case ENABLE_PUSH:

@@ -1,29 +1,29 @@
 /**
- * The write buffer of a connection. Frames written in one turn of the event loop are batched in one
- * socket write, since a write costs as much for ten bytes as for ten thousand. A buffer of
- * `FLUSH_BYTES` is written before the turn ends, so that the client can process it in the meantime.
+ * Per-connection write buffer. Frames from one event-loop iteration are coalesced into a single
+ * socket write to amortize the system call. The buffer is flushed early at `FLUSH_BYTES`, so that
+ * the client can start processing.
  */
 import type { Duplex } from 'node:stream'
 import { ErrorCode, FRAME_HEADER_BYTES, FrameType } from './frames.ts'
 
 const FIRST_BYTES = 1_024
-/** Longer payloads are passed to the socket without copying. */
+/** Payloads above this size are passed to the socket without copying. */
 const COPY_BYTES = 4_096
-/** Shorter payloads are copied in a loop: a call of `set` would take longer. */
+/** Below this size, a byte-by-byte copy is faster than calling `set`. */
 const LOOP_COPY_BYTES = 8
-/** Enough for one efficient write. */
+/** Buffer size that triggers an early flush. */
 const FLUSH_BYTES = 16_384
 /** A scratch buffer that has grown beyond this is released after the flush. */
 const MAX_KEPT_SCRATCH_BYTES = 65_536
 
 /**
- * The longest delay of frames that can wait for a response. grpc-go sends a PING after nearly every
+ * Maximum delay for non-urgent frames. For example, grpc-go sends a PING after nearly every
  * response and does not wait for the ACK.
  */
 const MAX_DELAY_MS = 4
 
 const waiting: WriteBuffer[] = []
-/** Buffers with frames that can wait. They are flushed together by one timer. */
+/** Buffers containing delayed frames. A single timer flushes them all. */
 let delayed: WriteBuffer[] = []
 
 function flushDelayed(): void {
@@ -33,8 +33,8 @@ function flushDelayed(): void {
 }
 
 /**
- * Runs in `process.nextTick`, after all pending microtasks: by then the responses to all requests
- * of one read, or of one group commit, are in the buffer.
+ * Flushes all buffers. Runs in `process.nextTick` after pending microtasks, so that all responses
+ * from one socket read or group commit are batched.
  */
 function flushAll(): void {
   for (const buffer of waiting) buffer.flush()
@@ -49,7 +49,7 @@ export class WriteBuffer {
   #chunkBytes = 0
   #isWaiting = false
   #isDelayed = false
-  /** The last DATA frame, while nothing follows it: it can be extended. */
+  /** Stream id of the trailing DATA frame, which can still be extended, or 0 if there is none. */
   #openStream = 0
   #openAt = 0
   #openBytes = 0
@@ -58,7 +58,7 @@ export class WriteBuffer {
     this.#socket = socket
   }
 
-  /** Bytes written that have not left this process. */
+  /** Unsent bytes in this buffer and in the socket's write queue. */
   get pendingBytes(): number {
     return this.#used + this.#chunkBytes + this.#socket.writableLength
   }
@@ -70,14 +70,14 @@ export class WriteBuffer {
   }
 
   /**
-   * Writes frames that can wait. They are sent with the next response, or after `MAX_DELAY_MS`: a
-   * socket write of their own would cost as much as that of the response.
+   * Writes non-urgent frames. To save a socket write, they are piggybacked on the next response, or
+   * sent after `MAX_DELAY_MS`.
    */
   delayed(write: () => void): void {
     if (this.#isWaiting) return write()
     if (!this.#isDelayed && delayed.push(this) === 1) setTimeout(flushDelayed, MAX_DELAY_MS)
     this.#isDelayed = true
-    // The frames must not schedule a flush at the end of this turn.
+    // Prevent `write` from scheduling a flush.
     this.#isWaiting = true
     write()
     this.#isWaiting = false
@@ -89,8 +89,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Starts `length` bytes of DATA. They extend the previous frame if it is of the same stream and
-   * stays within `maxBytes`, since a frame costs a client about as much as its content.
+   * Begins `length` bytes of DATA. To reduce per-frame overhead on the client, extends the previous
+   * frame if it belongs to the same stream and stays within `maxBytes`.
    */
   data(streamId: number, length: number, maxBytes: number): void {
     if (streamId !== this.#openStream || this.#openBytes + length > maxBytes) {
@@ -124,7 +124,7 @@ export class WriteBuffer {
     this.uint32(streamId)
   }
 
-  /** Writes a part of a payload. It must not change until the socket has sent it. */
+  /** Appends payload bytes, which must not be modified until they are sent. */
   bytes(bytes: Uint8Array): void {
     if (bytes.length > COPY_BYTES) {
       this.#moveScratch()
@@ -175,7 +175,7 @@ export class WriteBuffer {
     this.bytes(text)
   }
 
-  /** Called between two frames: writes the buffer if it is large enough. */
+  /** Flushes if the buffer has reached `FLUSH_BYTES`. Must be called at a frame boundary. */
   flushIfFull(): void {
     if (this.#used + this.#chunkBytes >= FLUSH_BYTES) this.#write()
   }
@@ -212,7 +212,7 @@ export class WriteBuffer {
     this.#chunkBytes += piece.length
   }
 
-  /** The socket keeps a reference to what it sends, so the scratch buffer is copied and reused. */
+  /** Copies the scratch buffer so that it can be reused while the socket holds the data. */
   #copy(): Buffer {
     const copy = Buffer.allocUnsafe(this.#used)
     copy.set(this.#scratch.subarray(0, this.#used))

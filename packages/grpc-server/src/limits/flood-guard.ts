@@ -8,24 +8,21 @@ import type { GrpcLimits } from '../options.ts'
 import { TokenBucket } from './token-bucket.ts'
 import { PingPolicy } from './ping-policy.ts'
 
-/** Control frames: burst size, and rate per second while no call starts. */
+/** Rate limit for control frames: burst size and sustained rate. Each new call resets the limit. */
 const CONTROL_BURST = 1_000
 const CONTROLS_PER_SECOND = 100
 /** Burst size of resets, as a multiple of the rate per second. */
 const RESET_BURST_SECONDS = 5
 
 /**
- * Closes the connection with ENHANCE_YOUR_CALM when a limit is exceeded. Frames with which a
- * well-behaved client responds to what it received do not count; otherwise the server's own traffic
- * would use up the client's limit.
+ * Closes the connection with ENHANCE_YOUR_CALM when a limit is exceeded. Legitimate replies to
+ * server frames are exempt, so that server traffic cannot exhaust the client's quota.
  */
 export class FloodGuard {
   readonly #controls = new TokenBucket(CONTROL_BURST, CONTROLS_PER_SECOND)
   readonly #resets: TokenBucket
   readonly #pings: PingPolicy
-  /**
-   * Streams that may still receive an RST_STREAM sent before the client knew that they had ended.
-   */
+  /** Remaining allowance for RST_STREAM frames that race with the end of a stream. */
   #lateResetsAllowed = 0
 
   constructor({ maxResetsPerSecond, keepaliveMinTimeMs }: GrpcLimits) {
@@ -33,7 +30,7 @@ export class FloodGuard {
     this.#pings = new PingPolicy(keepaliveMinTimeMs)
   }
 
-  /** A call starts: the limit applies to control frames between calls. */
+  /** Resets the control frame limit when a call starts. */
   callStarted(): void {
     this.#controls.refill()
   }
@@ -46,7 +43,10 @@ export class FloodGuard {
     this.#lateResetsAllowed += 1
   }
 
-  /** An RST_STREAM for a closed stream: one per stream may have crossed the end of the call. */
+  /**
+   * Counts an RST_STREAM on a closed stream. One per stream is allowed, since a reset can race with
+   * the end of the call.
+   */
   countLateReset(): void {
     if (this.#lateResetsAllowed > 0) this.#lateResetsAllowed -= 1
     else this.countControl()
@@ -57,8 +57,8 @@ export class FloodGuard {
   }
 
   /**
-   * `hasSent`: the server has sent HEADERS or DATA since the last ping. Clients ping for as long as
-   * they receive data, to measure their bandwidth (BDP estimation).
+   * Counts a PING. It is exempt if the server sent HEADERS or DATA since the last ping (`hasSent`),
+   * because clients ping while receiving data to estimate the bandwidth-delay product.
    */
   countPing(openStreams: number, hasSent: boolean): void {
     if (hasSent) return this.#pings.resetStrikes()

@@ -12,7 +12,7 @@ export class Keepalive {
     this.#limits = limits
   }
 
-  /** Notes that data has arrived. Called for every read, so the clock is read later, in `due`. */
+  /** Records read activity. This is a hot path, so reading the clock is deferred to `due`. */
   read(): void {
     this.#hasRead = true
   }

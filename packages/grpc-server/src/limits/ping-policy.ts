@@ -1,8 +1,8 @@
 /**
- * Keepalive enforcement with the rules of grpc-go: a ping is a strike if it comes within two hours
- * of the last one without open calls, or within the configured minimum interval otherwise; the
- * third strike is one too many. Any HEADERS or DATA that the server sends resets the strikes, since
- * clients measure their bandwidth with pings.
+ * Implements grpc-go's keepalive enforcement policy. A ping counts as a strike if it arrives within
+ * the minimum interval, or within two hours if there are no open calls. The third strike closes the
+ * connection. Sending HEADERS or DATA resets the strikes, because clients use pings to estimate
+ * bandwidth.
  */
 const IDLE_MIN_TIME_MS = 2 * 3_600_000
 const MAX_STRIKES = 2
@@ -23,7 +23,7 @@ export class PingPolicy {
     this.#lastAt = performance.now()
   }
 
-  /** Records any other ping. False if it exceeds the permitted strikes. */
+  /** Records a keepalive ping. Returns false if the strike limit is exceeded. */
   allows(openStreams: number): boolean {
     if (this.#minTimeMs === 0) return true
     const now = performance.now()

@@ -19,7 +19,7 @@ export class TokenBucket {
     return true
   }
 
-  /** Called only when the bucket is empty: reading the clock for each token would cost more. */
+  /** Adds accrued tokens. Called only when the bucket is empty, to avoid a clock read per token. */
   #fill(): void {
     const now = performance.now()
     const gained = ((now - this.#filledAt) * this.#perSecond) / 1_000

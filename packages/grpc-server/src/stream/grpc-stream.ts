@@ -251,7 +251,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
-    // The receiver has paused and resumed within a delivery, which goes on by itself.
+    // Re-entrant call from the receiver. The outer loop will continue delivery.
     if (this.#isDeliveringHeld) return
     this.#isDeliveringHeld = true
     this.#run(() => this.#deliverHeld())
@@ -261,7 +261,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (this.isHalfClosed) this.#deliverEnd()
   }
 
-  /** Delivers the messages held while paused. The receiver may pause again in between. */
+  /** Delivers messages buffered while paused. Stops if the receiver pauses again. */
   #deliverHeld(): void {
     const undelivered = this.#undelivered ?? []
     let delivered = 0
@@ -323,19 +323,27 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     }
   }
 
-  /** Clients take CANCEL after their deadline for DEADLINE_EXCEEDED. */
+  /**
+   * Handles deadline expiry. Clients interpret a CANCEL after the deadline as DEADLINE_EXCEEDED.
+   */
   expire(status: Status): void {
     if (this.#queue?.isWithinMessage === true) this.abort(ErrorCode.CANCEL)
     else this.#cancelWith(status)
   }
 
-  /** Clients take a closed connection for UNAVAILABLE. After CANCEL, they would not try again. */
+  /**
+   * Aborts the call at shutdown. Avoids sending CANCEL, which clients do not retry. They treat the
+   * closed connection as UNAVAILABLE instead.
+   */
   terminate(status: Status): void {
     if (this.#queue?.isWithinMessage === true) this.cancel()
     else this.#cancelWith(status)
   }
 
-  /** Only between messages: trailers after a part of one are a protocol error for the client. */
+  /**
+   * Cancels the call with a status. Only valid at a message boundary, because trailers after a
+   * partial message are a protocol error.
+   */
   #cancelWith(status: Status): void {
     if (this.isClosed) return
     this.cancelled = true
@@ -368,13 +376,13 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     this.#notify(this.#closeListeners)
   }
 
-  /** A listener that throws is a defect of the handler, and must not affect the connection. */
+  /** Calls the listeners, isolating the connection from any exceptions they throw. */
   #notify(listeners: (() => void)[] | null): void {
     for (const listener of listeners ?? []) this.#run(listener)
   }
 }
 
-/** Also one of a library, or of another realm. */
+/** Accepts any thenable, including third-party and cross-realm promises. */
 function isPromise(value: unknown): value is Promise<unknown> {
   return typeof value === 'object' && value !== null && 'then' in value
 }

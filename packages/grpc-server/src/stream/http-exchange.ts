@@ -1,6 +1,6 @@
 /**
- * Requests over HTTP/2 that are not gRPC, and their responses. The interfaces are the common part
- * of `IncomingMessage` and `ServerResponse` in node:http, so that one handler serves both versions.
+ * Request and response types for non-gRPC HTTP/2 traffic. They are subsets of node:http's
+ * `IncomingMessage` and `ServerResponse`, so one handler can serve both HTTP/1.1 and HTTP/2.
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeader, OutgoingHttpHeaders } from 'node:http'
 import type { Readable, Writable } from 'node:stream'
@@ -23,7 +23,7 @@ export interface HttpRequest extends Readable {
  * A writable stream of the body. It closes when everything is sent, or when the request is aborted.
  */
 export interface HttpResponse extends Writable {
-  /** `writeHead` was called, or the first part of the body was written. */
+  /** True once `writeHead` has been called or body data has been written. */
   readonly headersSent: boolean
   setHeader(name: string, value: OutgoingHttpHeader): unknown
   writeHead(status: number, headers?: OutgoingHttpHeaders): this

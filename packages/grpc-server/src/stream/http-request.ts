@@ -5,9 +5,7 @@ import { type Identity, identityOf } from '../identity.ts'
 import type { HttpHead } from './request-head.ts'
 import type { HttpRequest } from './http-exchange.ts'
 
-/**
- * Of these fields the first value counts, as in node:http; repeated values of others are joined.
- */
+/** Headers whose duplicates are discarded, as in node:http. Other duplicate headers are joined. */
 const SINGLE: ReadonlySet<string> = new Set([
   'authorization',
   'content-length',
@@ -17,16 +15,20 @@ const SINGLE: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Body bytes that are read ahead of the handler. Less than half of the smallest window: a
- * WINDOW_UPDATE is sent at half the window, thus never before the handler has read something.
+ * Request body read-ahead. Kept below the WINDOW_UPDATE threshold (half the minimum window), so the
+ * window is not replenished until the handler starts reading.
  */
 const HIGH_WATER_MARK = 16 << 10
 
-/** Reading a certificate takes time, and a socket that has closed tells nothing. */
+/**
+ * Identities are cached per socket, because certificate parsing is slow and closed sockets lose
+ * their peer information.
+ */
 const identities = new WeakMap<object, Identity>()
 
 /**
- * Who has sent this request of HTTP/1.1 or HTTP/2, as a call of gRPC on its connection would say.
+ * Returns the client identity for an HTTP/1.1 or HTTP/2 request, in the same form as for a gRPC
+ * call.
  *
  * @internal
  */
@@ -41,7 +43,7 @@ export function identifyCaller(request: HttpRequest): Identity {
 interface Parts {
   readonly isSecure: boolean
   readonly caller: Identity
-  /** Called when the handler wants to read more of the body. */
+  /** Called when the handler is ready for more body data. */
   readonly more: () => void
 }
 

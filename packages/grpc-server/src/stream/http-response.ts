@@ -13,10 +13,10 @@ export type Fields = readonly (readonly [name: string, value: string])[]
 /** The stream that sends the response. */
 export interface ResponseSink {
   head(fields: Fields, isAll: boolean): void
-  /** Sends a part of the body; calls `onSent` when flow control has let all of it pass. */
+  /** Sends a body chunk, subject to flow control, and calls `onSent` once it is fully sent. */
   piece(bytes: Uint8Array, onSent: () => void): void
   end(): void
-  /** The response was destroyed, by the handler if the stream is still open. */
+  /** Called when the response is destroyed. If the stream is still open, the handler aborted it. */
   destroyed(): void
 }
 

@@ -13,7 +13,7 @@ import { type Fields, Http2Response } from './http-response.ts'
 /** The connection as seen by an HTTP request. */
 export interface HttpConnection extends StreamConnection, Identity {
   readonly isSecure: boolean
-  /** Sends the header fields of the response; `isAll`: there is no body. */
+  /** Sends the response headers. Set `endsStream` if the response has no body. */
   sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void
   /** Ends the response after its body. */
   sendBodyEnd(stream: HttpStream): void
@@ -29,12 +29,12 @@ export class HttpStream implements Http2Stream {
   readonly hasSentHeaders = true
   isHalfClosed = false
   isClosed = false
-  /** One chunk at a time: the writable stream of the response buffers the others. */
+  /** The chunk being sent. Later chunks are buffered by the response's writable stream. */
   queue: Chunk | null = null
   readonly #connection: HttpConnection
   readonly #request: Http2Request
   readonly #response: Http2Response
-  /** The handler wants to read more of the body. */
+  /** Whether the handler is ready for more body data. */
   #isReading = true
   /** Receive buffer reserved for the body. */
   #reservedBytes = 0
@@ -76,7 +76,7 @@ export class HttpStream implements Http2Stream {
     this.#run(() => handler(this.#request, this.#response))
   }
 
-  /** A handler that throws has a defect, which must not affect the connection. */
+  /** Runs handler code. An exception resets only this stream, not the connection. */
   #run(step: () => void): void {
     try {
       step()
@@ -94,7 +94,8 @@ export class HttpStream implements Http2Stream {
   }
 
   /**
-   * Adjusts the reserved receive buffer to the unread part of the body. False if it is exhausted.
+   * Resizes the receive buffer reservation to match the unread body. Returns false if the limit is
+   * exceeded.
    */
   #updateReservation(): boolean {
     if (this.isClosed) return true
@@ -153,7 +154,7 @@ export class HttpStream implements Http2Stream {
     this.#release()
   }
 
-  /** Releases all resources. Without an error the response closes after its end is sent. */
+  /** Releases all resources. If there is no error, the response is left to finish normally. */
   #release(error?: Error): void {
     if (this.isClosed) return
     this.isClosed = true

@@ -19,20 +19,20 @@ export interface Http2Stream extends Expiring {
   readonly isClosed: boolean
   readonly queue: PendingData | null
   readonly queuedBytes: number
-  /**
-   * Called after the connection has sent a part of the queue; `sent` are the callbacks of completed
-   * messages.
-   */
+  /** Called after queued data is sent. `sent` contains the callbacks of fully sent messages. */
   afterSending(sent: readonly (() => void)[]): void
   /** Receives the payload of a DATA frame. */
   takeData(bytes: Uint8Array, start: number, end: number): void
-  /** Restores the receive window with a WINDOW_UPDATE if it is due. */
+  /** Replenishes the receive window with a WINDOW_UPDATE if needed. */
   credit(): void
-  /** The client has sent END_STREAM. */
+  /** Called when the client sends END_STREAM. */
   halfClose(): void
-  /** The client has reset the stream, or the connection has closed. */
+  /** Called when the client resets the stream or the connection closes. */
   cancel(): void
-  /** The shutdown timeout has passed, and the connection closes next. Sends `status` if it can. */
+  /**
+   * Called when the shutdown timeout expires, just before the connection closes. Sends `status` if
+   * possible.
+   */
   terminate(status: Status): void
   /** Resets the stream with this error code. */
   abort(code: number): void
@@ -44,13 +44,13 @@ export interface Http2Stream extends Expiring {
 export interface StreamConnection {
   readonly windowBytes: number
   readonly maxQueuedBytes: number
-  /** Sends the queue of the stream as soon as flow control allows. */
+  /** Sends the stream's queued data as soon as flow control allows. */
   scheduleSend(stream: Http2Stream): void
   sendReset(stream: Http2Stream, code: number): void
   sendWindowUpdate(stream: Http2Stream, bytes: number): void
   /**
-   * Reserves (or with a negative number releases) receive buffer of the connection; false if it is
-   * exhausted.
+   * Reserves receive buffer space, or releases it if `bytes` is negative. Returns false if the
+   * connection's limit would be exceeded.
    */
   reserveBuffer(bytes: number): boolean
   /** Removes a closed stream. */

@@ -1,13 +1,13 @@
-/** Flow control for receiving (RFC 9113, section 5.2), and the check of content-length. */
+/** Inbound flow control (RFC 9113, section 5.2) and content-length validation. */
 export class ReceiveWindow {
   readonly #bytes: number
   #left: number
-  /** Received bytes that no WINDOW_UPDATE has restored yet. */
+  /** Bytes received since the last WINDOW_UPDATE. */
   #unacknowledged = 0
-  /** The remaining content-length; negative from the start if there is none. */
+  /** Body bytes still expected, or -1 if the request has no content-length. */
   #remainingContent: number
 
-  // One class for both checks: a second object for each call costs measurable time.
+  // Flow control and content-length share one object to save an allocation per call.
   constructor(bytes: number, contentLength: number | null = null) {
     this.#bytes = bytes
     this.#left = bytes
@@ -21,10 +21,7 @@ export class ReceiveWindow {
     return this.#left >= 0
   }
 
-  /**
-   * The increment for a WINDOW_UPDATE: the received bytes once they reach `minBytes`,
-   * otherwise 0.
-   */
+  /** Returns the WINDOW_UPDATE increment, or 0 if fewer than `minBytes` are unacknowledged. */
   credit(minBytes: number = this.#bytes / 2): number {
     const bytes = this.#unacknowledged
     if (bytes < minBytes) return 0
@@ -33,7 +30,7 @@ export class ReceiveWindow {
     return bytes
   }
 
-  /** Counts content, which excludes padding. False if it exceeds the content-length. */
+  /** Counts body bytes, excluding padding. Returns false if the content-length is exceeded. */
   countContent(bytes: number): boolean {
     if (this.#remainingContent < 0) return true
     this.#remainingContent -= bytes

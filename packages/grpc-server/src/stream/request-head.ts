@@ -1,6 +1,5 @@
 /**
- * Validates the header fields of a request (RFC 9113, section 8), and those of gRPC; the rejections
- * have the texts of grpc-go.
+ * Validates HTTP/2 (RFC 9113, section 8) and gRPC request headers. Error messages match grpc-go's.
  */
 import { ACCEPTED_ENCODINGS, GZIP } from '../grpc/compression.ts'
 import { isBinary, Metadata } from '../grpc/metadata.ts'
@@ -15,7 +14,10 @@ export interface Refusal {
   readonly accepted?: string
 }
 
-/** Immutable: shared by all requests with the same header block. */
+/**
+ * Parsed request headers. Immutable, because requests with identical header blocks share an
+ * instance.
+ */
 export interface RequestHead {
   readonly path: string
   readonly metadata: Metadata
@@ -30,12 +32,12 @@ export interface RequestHead {
   readonly http: HttpHead | null
 }
 
-/** The head of a request that is not gRPC, except its path. */
+/** The headers of a non-gRPC request, excluding the path. */
 export interface HttpHead {
   readonly method: string
-  /** Empty if absent. */
+  /** The `:authority` pseudo-header, or an empty string if absent. */
   readonly authority: string
-  /** Names and values alternating, without the pseudo-header fields. */
+  /** Alternating names and values, excluding pseudo-headers. */
   readonly fields: readonly string[]
 }
 
@@ -57,7 +59,7 @@ interface Parsed {
   badBinary: { readonly name: string; readonly value: string } | null
 }
 
-/** The head of a request, or null if it is malformed, which is a stream error. */
+/** Parses request headers. Returns null if they are malformed, which is a stream error. */
 export function requestHead(fields: readonly string[]): RequestHead | null {
   const parsed = parse(fields)
   if (parsed === null) return null
@@ -76,15 +78,15 @@ export function requestHead(fields: readonly string[]): RequestHead | null {
   }
 }
 
-/** A head with the fields from which it was made. */
+/** Parsed request headers together with their raw fields. */
 export interface KnownHead {
   readonly fields: readonly string[]
   readonly head: RequestHead
 }
 
 /**
- * The head of a request that differs from a valid call only in its timeout, or null. Calls with
- * deadlines never repeat their header block, but need not be validated again.
+ * Reuses validated headers if `fields` differs only in `grpc-timeout`, and returns null otherwise.
+ * This is the fast path for calls with deadlines, which always miss the header block cache.
  */
 export function withOtherTimeout(known: KnownHead, fields: readonly string[]): RequestHead | null {
   if (known.head.refusal !== null || fields.length !== known.fields.length) return null
@@ -98,9 +100,7 @@ export function withOtherTimeout(known: KnownHead, fields: readonly string[]): R
   return { ...known.head, timeoutMs }
 }
 
-/**
- * The same test as etcd's. Types that only start like this, such as gRPC-Web, are rejected as gRPC.
- */
+/** Matches by prefix, as etcd does. Variants such as gRPC-Web therefore get a gRPC error. */
 function isGrpc(contentType: string): boolean {
   return contentType.startsWith('application/grpc')
 }

@@ -1,4 +1,4 @@
-/** The send queue of a stream: messages that wait for flow control. */
+/** Per-stream queue of messages blocked by flow control. */
 import { PREFIX_BYTES } from '../grpc/message-reader.ts'
 import {
   isLong,
@@ -14,15 +14,15 @@ export interface PayloadSink {
   bytes(bytes: Uint8Array): void
 }
 
-/** Queued data of a stream. */
+/** A stream's unsent data. */
 export interface PendingData {
   /** Size of the queue. */
   readonly bytes: number
-  /** If encoding fails, the client may send its request again. */
+  /** Whether the client may retry the request if encoding fails. */
   readonly isRepeatable: boolean
   /**
-   * Encodes the next `bytes` if they are not yet encoded. Throws if that fails. If it returns a
-   * promise, it is called again after that.
+   * Ensures that the next `bytes` bytes are encoded, throwing on failure. If a promise is returned,
+   * await it and call this method again.
    */
   prepare(bytes: number): Promise<void> | void
   /**
@@ -34,11 +34,11 @@ export interface PendingData {
 
 export class SendQueue implements PendingData {
   readonly #messages: QueuedMessage[] = []
-  /** Includes the message prefixes. */
+  /** Queue size in bytes, including message prefixes. */
   bytes = 0
   isRepeatable = true
 
-  /** A part of the first message has been sent. */
+  /** Whether the first message is partially sent. */
   get isWithinMessage(): boolean {
     return this.#messages[0]?.isBegun === true
   }
@@ -84,13 +84,11 @@ class QueuedMessage {
   readonly #length: number
   /** Bytes already sent, prefix included. */
   #sent = 0
-  /**
-   * Encoded chunks that are not completely sent: the next byte is at `#from` of the chunk at `#at`.
-   */
+  /** Encoded chunks waiting to be sent. The next byte is `#parts[#at][#from]`. */
   #parts: Uint8Array[]
   #at = 0
   #from = 0
-  /** Produces the next chunks of a message that is encoded while it is sent. */
+  /** Chunk iterator for a lazily encoded message. */
   readonly #source: Iterator<Uint8Array> | null
   readonly #long: LongMessage | null
   #encodedBytes: number
@@ -154,7 +152,8 @@ class QueuedMessage {
   #next(): void {
     this.#from = 0
     this.#at += 1
-    // A long message gets its next chunk before the last one is sent, so its list is never used up.
+    // Drop sent chunks once they make up half the list. Encoding runs ahead of sending, so the list
+    // never fully drains.
     if (2 * this.#at < this.#parts.length) return
     this.#parts.splice(0, this.#at)
     this.#at = 0
