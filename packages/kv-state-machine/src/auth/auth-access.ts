@@ -11,28 +11,31 @@ import type {
 import type { AuthStore } from './auth-store.ts'
 import { type AuthErrorCode, type Identity, ROOT } from '../commands/auth-types.ts'
 
-/** The error of a denied request, or null. */
+/** The error code if access is denied, or null if it is allowed. */
 type Refusal = AuthErrorCode | null
 
 /**
- * Authorization: the permissions of one user, evaluated against the state at each call. Everything
- * is permitted until authentication is enabled.
+ * Authorization checks for one user, evaluated against the current state. Each method returns an
+ * error code, or null if access is allowed. All checks pass while authentication is disabled.
  */
 export interface Access {
-  /** Requests permitted to every user. */
+  /** Requires any authenticated user. */
   user(): Refusal
-  /** Requests permitted only to root. */
+  /** Requires the root role. */
   root(): Refusal
-  /** Read all of an interval. */
+  /** Requires read permission on the entire key range. */
   read(interval: KeyInterval): Refusal
   write(interval: KeyInterval): Refusal
-  /** Execute a transaction: all operations in both branches, at any depth. */
+  /** Requires permission for every operation in both branches, including nested transactions. */
   txn(request: TxnRequest): Refusal
-  /** Read or delete all keys of a lease. A lease without keys is open to every user. */
+  /**
+   * Requires read or write permission on all keys attached to a lease. Any user may access a lease
+   * with no keys.
+   */
   keysOfLease(id: bigint, type: 'read' | 'write'): Refusal
-  /** Read a user: root can read all, others only themselves. */
+  /** Checks permission to view a user. Non-root users can only view themselves. */
   seeUser(name: string): Refusal
-  /** Read a role: root can read all, others only the roles they have. */
+  /** Checks permission to view a role. Non-root users can only view their own roles. */
   seeRole(name: string): Refusal
 }
 
@@ -113,7 +116,9 @@ class UserAccess implements Access {
     return this.#hasRole(name) ? this.user() : refusal
   }
 
-  /** Checks every command of the log, so that none can be forgotten. */
+  /**
+   * Authorizes a log command. The switch is exhaustive, so no command type can skip authorization.
+   */
   command(command: KvCommand): Refusal {
     switch (command.type) {
       case 'put':
@@ -129,12 +134,11 @@ class UserAccess implements Access {
       case 'lease-grant':
         return this.user()
       case 'lease-revoke':
-        // With a renewal, it is a lease expiry requested by the leader.
+        // A non-zero `renewal` marks an expiry proposed by the leader, which needs no permission.
         return command.request.renewal === 0 ? this.keysOfLease(command.request.id, 'write') : null
       case 'auth':
         return command.request.type === 'authenticate' ? null : this.root()
-      // Requested by members without an identity. Renewals were authorized before they were batched
-      // in one entry.
+      // Internal commands carry no identity. Lease renewals are authorized before they are batched.
       case 'publish-member':
       case 'lease-renew':
       case 'lease-checkpoint':

@@ -8,7 +8,7 @@ export type AuthOutcome =
 
 const DONE: AuthOutcome = { code: null, token: '' }
 
-/** Executes an authorized request, as the log entry at `index`. */
+/** Applies an authorized auth request from the log entry at `index`. */
 export function changeAuth(
   auth: AuthStore,
   request: AuthRequest,
@@ -17,7 +17,7 @@ export function changeAuth(
   if (request.type === 'authenticate') {
     const code = checkAuthentication(auth, request)
     if (code !== null) return { code }
-    // The index tells a member up to which entry it must have applied the log to know the token.
+    // Embed the log index, so that a member can wait for that entry before validating the token.
     const token = `${request.secret}.${index}`
     observer.authenticated(request.user, token, index)
     return { code, token }
@@ -53,7 +53,7 @@ function checkAuthentication(
 
 type Keeping = Extract<AuthRequest, { type: 'keep-tokens' }>
 
-/** The tokens were read at an earlier auth revision; some may have been revoked since. */
+/** Stores tokens unless the auth revision has changed, in which case some may have been revoked. */
 function keepTokens(auth: AuthStore, { revision, now, tokens }: Keeping): AuthErrorCode | null {
   if (!auth.enabled) return 'AUTH_NOT_ENABLED'
   if (auth.revision !== revision) return 'AUTH_REVISION_OLD'

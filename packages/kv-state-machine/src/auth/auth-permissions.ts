@@ -15,7 +15,9 @@ class IntervalUnion {
     this.#intervals = merged(intervals)
   }
 
-  /** Whether the union contains the whole interval; then a single merged interval does. */
+  /**
+   * Whether the union contains the entire range. Intervals are merged, so only one needs checking.
+   */
   covers({ from, to }: Bounds): boolean {
     const interval = this.#lastFrom(from)
     if (interval === null) return false

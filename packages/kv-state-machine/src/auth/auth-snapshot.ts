@@ -3,15 +3,15 @@ import { readRole, readUser, writeRole, writeUser } from '../commands/auth-codec
 import { type AuthStore, byText } from './auth-store.ts'
 import type { AuthState } from '../commands/auth-types.ts'
 
-/** Record types in their order: roles precede the users that refer to them. */
+/** Record types, in snapshot order. Roles precede the users that reference them. */
 const SWITCH = 1
 const ROLE = 2
 const USER = 3
 
-/** Writes records until the block is full. Returns their number, 0 at the end. */
+/** Fills a block with records. Returns the number written, or 0 when none remain. */
 export type FillBlock = (writer: Writer, maxBytes: number) => number
 
-/** Encodes users and roles in blocks. Equal states have equal bytes. */
+/** Encodes users and roles into blocks. The encoding is deterministic. */
 export function authBlocks({ enabled, revision, roles, users }: AuthState): FillBlock {
   const records: ((writer: Writer) => void)[] = [
     (writer) => {
@@ -38,7 +38,7 @@ export function authBlocks({ enabled, revision, roles, users }: AuthState): Fill
   }
 }
 
-/** Loads a block of records, and returns their number. Throws a CodecError if they are invalid. */
+/** Loads a block and returns its record count. Throws a CodecError on invalid records. */
 export function loadAuthBlock(reader: Reader, auth: AuthStore): number {
   let count = 0
   for (; reader.remaining > 0; count++) {

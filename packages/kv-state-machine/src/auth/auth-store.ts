@@ -51,7 +51,7 @@ export class AuthStore implements Auth {
     return [...this.#roles.keys()].sort(byText)
   }
 
-  /** The merged permissions of a user, without the root role, which needs none. */
+  /** Returns a user's merged permissions. The root role is handled separately by the caller. */
   resolvePermissions(user: AuthUser): UserPermissions {
     let permissions = this.#permissions.get(user.name)
     if (permissions === undefined) {
@@ -133,9 +133,9 @@ export class AuthStore implements Auth {
   }
 
   /**
-   * A permission for the same interval replaces the previous one. As in etcd, only the first
-   * permission with the same start key is compared. That is a fault, but old logs must give the state
-   * that they gave, so the API revokes the permission that is left over.
+   * Grants a permission, replacing any existing permission for the same range. As in etcd, only the
+   * first permission with the same start key is checked. This bug is preserved so that old logs
+   * replay identically; the API layer revokes the leftover duplicate.
    */
   grantPermission(name: string, permission: Permission): Change {
     if (!isPermissible(permission)) return 'INVALID_AUTH_MANAGEMENT'
@@ -214,7 +214,7 @@ export class AuthStore implements Auth {
   }
 }
 
-/** Throws a CodecError if the state contradicts itself. */
+/** Builds an auth store. Throws a CodecError if the state is inconsistent. */
 export function loadAuth(state: AuthState): AuthStore {
   const auth = new AuthStore()
   auth.loadAt(state)

@@ -5,13 +5,13 @@ import type { MemberAttributes } from '../commands/types.ts'
 import type { AuthStore } from './auth-store.ts'
 import type { KeptToken } from '../commands/auth-types.ts'
 
-/** Not a prefix of any member id: those consist of hexadecimal digits. */
+/** Cannot collide with member ids, which are hexadecimal. */
 const PREFIX = 'token '
 
 /**
- * In a snapshot, a token has the form of member attributes. The previous release rejects unknown
- * records, but ignores attributes of unknown members. So either release can lead during a rolling
- * upgrade.
+ * Encodes tokens as member attributes for a snapshot. The previous release rejects unknown record
+ * types but ignores attributes of unknown members, so this keeps snapshots compatible during a
+ * rolling upgrade.
  */
 export function withTokens(cluster: ClusterState, { tokens, revision }: AuthStore): ClusterState {
   const records = tokens.all().map(({ digest, user, until }): MemberAttributes => {

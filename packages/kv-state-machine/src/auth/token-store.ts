@@ -5,11 +5,11 @@
 import type { KeptToken } from '../commands/auth-types.ts'
 
 /**
- * The maximum number of tokens. Beyond it, those with the earliest expiry are deleted; tokens in
- * use expire last.
+ * Maximum number of stored tokens. Tokens closest to expiry are evicted first, which favours active
+ * tokens.
  */
 const MAX_TOKENS = 10_000
-/** The number left after a deletion, so that sorting is rare. */
+/** Number of tokens left after eviction. Evicting in batches amortizes the sort. */
 const KEPT_TOKENS = 9_000
 
 export class TokenStore {

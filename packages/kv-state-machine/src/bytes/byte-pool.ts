@@ -2,14 +2,14 @@ const BLOCK_BYTES = 8192
 const LARGEST = BLOCK_BYTES / 8
 
 /**
- * Allocates small arrays from shared blocks: a separate ArrayBuffer would cost several times as
- * much as filling it. An array keeps its block in memory, so blocks are small.
+ * Allocates small arrays from shared blocks to avoid per-ArrayBuffer overhead. Blocks are small
+ * because any live array retains its entire block.
  */
 export class BytePool {
   #block = new Uint8Array(0)
   #used = 0
 
-  /** Allocates `length` zero bytes. */
+  /** Allocates a zero-filled array of `length` bytes. */
   take(length: number): Uint8Array {
     if (length > LARGEST) return new Uint8Array(length)
     if (this.#used + length > this.#block.length) {

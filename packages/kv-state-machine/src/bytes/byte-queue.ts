@@ -1,6 +1,6 @@
 import { checkBytes } from '@coracle/raft-core/checks'
 
-/** Splits a stream of chunks into parts of known lengths. */
+/** Buffers incoming chunks so that they can be read in exact lengths. */
 export class ByteQueue {
   readonly #chunks: Uint8Array[] = []
   #length = 0
@@ -9,7 +9,7 @@ export class ByteQueue {
     return this.#length
   }
 
-  /** The chunk must not change until all of it has been taken. */
+  /** Appends a chunk, which must not be modified until it is fully consumed. */
   push(chunk: Uint8Array): void {
     checkBytes('a chunk of a snapshot', chunk)
     if (chunk.byteLength === 0) return

@@ -3,9 +3,9 @@ import { checkBytes } from '@coracle/raft-core/checks'
 const REVERSED_POLYNOMIAL = 0x82_f6_3b_78
 
 /**
- * CRC-32C (Castagnoli), the hash of etcd's HashKV. `continued` is the checksum of preceding bytes:
- * `crc32c(b, crc32c(a))` is the checksum of both. Processes eight bytes at a time (Intel's
- * slicing-by-8).
+ * Computes CRC-32C (Castagnoli), as used by etcd's HashKV, with the slicing-by-8 algorithm. Pass a
+ * previous checksum as `continued` to hash incrementally: `crc32c(b, crc32c(a))` is the checksum of
+ * `a` followed by `b`.
  */
 export function crc32c(bytes: Uint8Array, continued: number = 0): number {
   checkBytes('bytes', bytes)
@@ -28,7 +28,7 @@ export function crc32c(bytes: Uint8Array, continued: number = 0): number {
   return ~crc >>> 0
 }
 
-/** The checksum of two parts, from the checksum of each and the length of the second. */
+/** Combines the checksums of two buffers into the checksum of their concatenation. */
 export function combineCrc32c(first: number, second: number, secondBytes: number): number {
   // Each byte multiplies the first checksum by x^8. The highest bit is x^0.
   let shifted = first
@@ -40,7 +40,7 @@ export function combineCrc32c(first: number, second: number, secondBytes: number
   return (shifted ^ second) >>> 0
 }
 
-/** The product of two polynomials, modulo that of the checksum. */
+/** Multiplies two polynomials modulo the CRC polynomial. */
 function multiply(a: number, b: number): number {
   let product = 0
   for (let bits = a | 0, term = b; bits !== 0; bits <<= 1) {

@@ -1,6 +1,6 @@
-/** Protobuf's varints: seven bits a byte, the lowest first. */
+/** Protobuf varints: seven bits per byte, least significant group first. */
 
-/** Writes a safe integer of at least 0, and returns the end. */
+/** Writes a non-negative safe integer and returns the end offset. */
 export function writeVarint(target: Uint8Array, start: number, value: number): number {
   let at = start
   let rest = value
@@ -11,14 +11,14 @@ export function writeVarint(target: Uint8Array, start: number, value: number): n
   return at
 }
 
-/** The length of a varint. */
+/** Returns the encoded size of `value` in bytes. */
 export function varintBytes(value: number): number {
   let bytes = 1
   for (let limit = 0x80; value >= limit; limit *= 0x80) bytes += 1
   return bytes
 }
 
-/** The end of the varint at `start`. */
+/** Returns the offset just past the varint at `start`. */
 export function skipVarint(bytes: Uint8Array, start: number): number {
   let at = start
   while ((bytes[at] as number) >= 0x80) at += 1
@@ -27,7 +27,7 @@ export function skipVarint(bytes: Uint8Array, start: number): number {
 
 const bits = new DataView(new ArrayBuffer(8))
 
-/** Writes a signed 64-bit integer in two's complement, and returns the end. */
+/** Writes a signed 64-bit integer in two's complement and returns the end offset. */
 export function writeVarint64(target: Uint8Array, start: number, value: bigint): number {
   bits.setBigInt64(0, value)
   let high = bits.getUint32(0)
@@ -41,7 +41,7 @@ export function writeVarint64(target: Uint8Array, start: number, value: bigint):
   return at
 }
 
-/** Reads varints one after another. */
+/** Reads consecutive varints from a buffer. */
 export class VarintReader {
   bytes: Uint8Array = new Uint8Array(0)
   /** The position of the next varint. */

@@ -1,6 +1,6 @@
 /**
- * The replicated state of the cluster besides keys: member attributes, alarms and a downgrade. The
- * membership itself is part of Raft's state, not of this one.
+ * Replicated cluster metadata: member attributes, alarms and the downgrade target. Membership
+ * itself is managed by Raft.
  */
 import type {
   Alarm,
@@ -14,7 +14,7 @@ import type {
   ForgetMembersRequest,
 } from '../commands/types.ts'
 
-/** Immutable: a snapshot may refer to it. */
+/** Immutable, so that snapshots can share it. */
 export interface ClusterState {
   readonly members: ReadonlyMap<string, MemberAttributes>
   /** Ordered by {@link byMember}, without duplicates. */
@@ -34,8 +34,7 @@ export function publishMember(cluster: ClusterState, member: MemberAttributes): 
 }
 
 /**
- * Deletes the attributes and the alarms of removed members, since only the member itself clears its
- * alarms.
+ * Deletes the attributes and alarms of removed members, which can no longer clear their own alarms.
  */
 export function forgetMembers(cluster: ClusterState, { ids }: ForgetMembersRequest): ClusterState {
   const gone = new Set(ids)
@@ -46,7 +45,7 @@ export function forgetMembers(cluster: ClusterState, { ids }: ForgetMembersReque
   }
 }
 
-/** Raises or clears an alarm. `changed` contains it if its state changed. */
+/** Raises or clears an alarm. `changed` is empty if the request was a no-op. */
 export function changeAlarm(
   cluster: ClusterState,
   { action, alarm }: AlarmRequest,
@@ -63,8 +62,8 @@ export function setDowngrade(cluster: ClusterState, { target }: DowngradeRequest
 }
 
 /**
- * The error for a command that an active alarm forbids, or null. Commands that free space are
- * permitted.
+ * Returns an error code if an active alarm blocks the command. The no-space alarm still allows
+ * commands that free space.
  */
 export function errorByAlarm({ alarms }: ClusterState, command: KvCommand): KvErrorCode | null {
   if (alarms.length === 0) return null
@@ -94,7 +93,7 @@ function puts(operation: Operation): boolean {
   return success.some(puts) || failure.some(puts)
 }
 
-/** Orders by member, then by type: the same order on every node. */
+/** Orders alarms deterministically, by member and then by type. */
 export function byMember(a: Alarm, b: Alarm): number {
   if (a.memberId !== b.memberId) return a.memberId < b.memberId ? -1 : 1
   if (a.type === b.type) return 0

@@ -1,10 +1,10 @@
 /**
- * Completes requests with their defaults, and checks their types for callers in plain JavaScript: a
- * string or an ArrayBuffer in place of bytes would stand for another key. Each check throws a TypeError
- * that names the field.
+ * Fills in request defaults and validates types for plain JavaScript callers. Without validation, a
+ * string or ArrayBuffer would silently address the wrong key. Each check throws a TypeError naming
+ * the field.
  *
- * A complete request is a new literal with the fields in the order of the decoder's, so that the code
- * behind it sees one hidden class, whatever the caller wrote.
+ * Requests are rebuilt with the same field order as the decoder uses, which keeps downstream code
+ * monomorphic.
  */
 import { checkArray, checkBytes, checkObject, wrongType } from '@coracle/raft-core/checks'
 import type {
@@ -31,12 +31,12 @@ import type {
 } from './types.ts'
 
 /**
- * The maximum nesting depth of transactions, the outermost included. etcd's limit of 128
- * operations, of which every level uses at least one, allows 129 levels.
+ * Maximum transaction nesting depth, including the outermost level. For comparison, etcd's limit of
+ * 128 operations allows 129 levels.
  */
 export const MAX_TXN_DEPTH = 256
 
-// A position in these lists is a number in the log: they grow only at their end.
+// These lists are append-only, because their indexes are persisted in the log.
 export const OPERATIONS: readonly Operation['type'][] = ['range', 'put', 'delete-range', 'txn']
 export const SORT_TARGETS: readonly SortTarget[] = ['key', 'version', 'create', 'mod', 'value']
 export const SORT_ORDERS: readonly SortOrder[] = ['none', 'ascend', 'descend']
@@ -102,7 +102,7 @@ export function completeTxn(request: TxnInit, depth: number = 1): TxnRequest {
   }
 }
 
-/** Checks the key too. Without an end, the interval is that single key. */
+/** Validates `key` and `rangeEnd`. Returns `rangeEnd`, which defaults to empty (a single key). */
 export function completeRangeEnd(interval: Init<KeyInterval, 'key'>): Uint8Array {
   checkBytes('key', interval?.key)
   const { rangeEnd = NO_BYTES } = interval
@@ -123,7 +123,7 @@ export function requireNumber(name: string, value: number): void {
   if (typeof value !== 'number') throw wrongType(name, 'a number', value)
 }
 
-/** Returns the position of the value. */
+/** Returns the index of `value` in `values`, or throws a TypeError. */
 export function requireOneOf<Name extends string>(
   name: string,
   value: Name,

@@ -152,7 +152,7 @@ function writeInterval(writer: Writer, interval: KeyInterval): void {
   writer.bytes(interval.rangeEnd)
 }
 
-/** Copies, since a view would keep the whole log entry in memory. */
+/** Copies the keys, because views would retain the entire log entry. */
 function readInterval(reader: Reader): KeyInterval {
   return { key: reader.bytes().slice(), rangeEnd: reader.bytes().slice() }
 }

@@ -9,7 +9,7 @@ import type { KeyInterval } from '../engine/key-interval.ts'
 /** The authenticated user of a request. */
 export interface Identity {
   readonly user: string
-  /** The {@link Auth.revision} at which the user was authenticated; 0 without a user. */
+  /** The {@link Auth.revision} at which the user was authenticated, or 0 if unauthenticated. */
   readonly revision: number
 }
 
@@ -21,17 +21,20 @@ export interface Permission extends KeyInterval {
 
 export interface AuthUser {
   readonly name: string
-  /** Computed before the request is proposed: the log never contains a password. */
+  /**
+   * The password hash. Hashing happens before proposal, so the log never contains plaintext
+   * passwords.
+   */
   readonly passwordHash: string
   /** The user can only authenticate with a certificate. */
   readonly noPassword: boolean
-  /** Sorted by their bytes. */
+  /** Role names, sorted bytewise. */
   readonly roles: readonly string[]
 }
 
 export interface AuthRole {
   readonly name: string
-  /** Sorted by their keys. */
+  /** Granted permissions, sorted by key. */
   readonly permissions: readonly Permission[]
 }
 
@@ -51,7 +54,7 @@ export interface KeptToken {
   /** A one-way hash of the token. */
   readonly digest: string
   readonly user: string
-  /** In milliseconds since 1970. */
+  /** Expiry time, in milliseconds since the Unix epoch. */
   readonly until: number
 }
 
@@ -69,9 +72,11 @@ export type AuthRequest =
   /** Replicates tokens in use, so that restarted and new members accept them. */
   | {
       readonly type: 'keep-tokens'
-      /** The auth revision at which their users were read. */
+      /** The auth revision at which the tokens were validated. */
       readonly revision: number
-      /** The proposer's clock, in milliseconds since 1970; expired tokens are deleted. */
+      /**
+       * The proposer's time, in milliseconds since the Unix epoch. Used to delete expired tokens.
+       */
       readonly now: number
       readonly tokens: readonly KeptToken[]
     }
@@ -102,14 +107,12 @@ export type AuthRequest =
 
 export interface AuthResult {
   readonly type: 'auth'
-  /** The token, if the request was for one; otherwise empty. */
+  /** The issued token for an `authenticate` request, otherwise empty. */
   readonly token: string
   readonly revision: number
 }
 
-/**
- * Errors of requests about users, roles and permissions, and of any request that is not authorized.
- */
+/** Error codes for authentication, authorization, and user and role management. */
 export type AuthErrorCode =
   | 'AUTH_FAILED'
   | 'AUTH_NOT_ENABLED'
@@ -140,22 +143,21 @@ export interface Auth {
   role(name: string): AuthRole | null
   /** The replicated token with this digest, or null. It may have expired. */
   keptToken(digest: string): KeptToken | null
-  /** All names, sorted by their bytes. */
+  /** Returns all user names, sorted bytewise. */
   userNames(): readonly string[]
-  /** All names, sorted by their bytes. */
+  /** Returns all role names, sorted bytewise. */
   roleNames(): readonly string[]
 }
 
 /**
- * Notified of changes to tokens when they are applied, on every member; must not throw. The tokens
- * themselves are not replicated, only a {@link KeptToken} of each: token expiry depends on the
- * clocks of the members.
+ * Observes token changes as each member applies them. Methods must not throw. Token expiry depends
+ * on local clocks, so the replicated state holds only a {@link KeptToken} record for each token.
  */
 export interface AuthObserver {
-  /** The user has authenticated and received this token. */
+  /** Called when a token is issued to a user. */
   authenticated(user: string, token: string, index: number): void
-  /** All tokens of the user are invalid. */
+  /** Called when all of a user's tokens are invalidated. */
   credentialsChanged(user: string): void
-  /** All tokens are invalid: authentication was disabled, or a snapshot was restored. */
+  /** Called when all tokens are invalidated by disabling authentication or restoring a snapshot. */
   reset(): void
 }

@@ -10,7 +10,7 @@ import type {
   TxnRequest,
 } from './types.ts'
 
-/** Errors of the validation that etcd performs before a request is proposed. */
+/** Error codes for request validation, which runs before proposal as in etcd. */
 export type KvCheckCode =
   | 'KEY_EMPTY'
   | 'VALUE_PROVIDED'
@@ -37,7 +37,7 @@ export function checkDeleteRange(request: DeleteRangeRequest): KvCheckCode | nul
   return request.key.length === 0 ? 'KEY_EMPTY' : null
 }
 
-/** Validates the structure of all levels first, then the keys: the order of etcd's checks. */
+/** Validates a transaction in the same order as etcd: structure first, then duplicate keys. */
 export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCode | null {
   return finish(checkTxnInBatches(request, options))
 }
@@ -59,7 +59,10 @@ interface Room extends CheckOptions {
   readonly depth: number
 }
 
-/** A nested transaction may use what the longest list of the outer one leaves of the limit. */
+/**
+ * Validates a transaction's structure. The operation limit for a nested transaction is reduced by
+ * the length of its parent's longest list.
+ */
 function checkShape(request: TxnRequest, room: Room): KvCheckCode | null {
   const { compare, success, failure } = request
   const longest = Math.max(compare.length, success.length, failure.length)
@@ -107,7 +110,7 @@ interface Interval {
 function* collectWrittenKeys(operations: readonly Operation[]): Task<Keys | null> {
   const puts = new Set<Key>()
   const deletes: Interval[] = []
-  // Most deletes are of one key, and a long transaction must not compare each of them with each put.
+  // Keep single-key deletes in a set, to avoid quadratic time in large transactions.
   const deleted = new Set<Key>()
   const ranges: Interval[] = []
   const addDelete = (interval: Interval): void => {

@@ -1,6 +1,6 @@
 /**
- * The codes in a command: its format, its kinds and its flags. Encoders take them from fixed lists, so
- * no request can put an unknown one into the log. Only a later release can.
+ * Decoding of a command's format, type and flag codes. Encoders use fixed lists, so an unknown code
+ * can only come from a newer release.
  */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
 
@@ -25,8 +25,8 @@ export function readFlags(reader: Reader, known: number): number {
 export type OnUnknownCode = (error: CodecError) => void
 
 /**
- * Returns null for bytes that are no command, after telling `onUnknownCode` if a later release may
- * understand them. All releases agree that any other such bytes have no effect.
+ * Decodes a command, or returns null if it is invalid. Calls `onUnknownCode` first if the command
+ * may come from a newer release. Other malformed commands are no-ops in every release.
  */
 export function tryDecode<Decoded>(
   decode: (bytes: Uint8Array) => Decoded,
