@@ -1,4 +1,4 @@
-/** Names of earlier releases. */
+/** Deprecated aliases, kept for backward compatibility. */
 import type { CooperativeKvStateMachine } from './machine/cooperative-state-machine.ts'
 import { type TaskScheduler, taskScheduler } from './tasks/scheduler.ts'
 import {
@@ -21,7 +21,10 @@ export const turnstile: typeof taskScheduler = taskScheduler
 /** @deprecated Renamed to {@link CooperativeKvStateMachine}. */
 export type KvInTurns = CooperativeKvStateMachine
 
-/** Maps all items, with a yield after each batch. As released, `map` gets no index. */
+/**
+ * Maps items in batches, yielding between them. For backward compatibility, `map` is not passed an
+ * index.
+ */
 export function mapped<Item, Result>(
   items: ArrayLike<Item>,
   map: (item: Item) => Result,

@@ -39,11 +39,11 @@ import type {
 
 /** The first byte of every command: its format version. */
 const FORMAT = 1
-/** The first byte of a command with the identity of its user; an encoded command follows. */
+/** Prefix byte for a command wrapped with a user identity. */
 const ATTRIBUTED = 2
-/** The first byte of a command proposed by a member itself; an encoded command follows. */
+/** Prefix byte for an internal command proposed by a member. */
 const OWN = 3
-/** The first byte of a command of a migration, which has a codec of its own. */
+/** Prefix byte for a migration command, which uses a separate codec. */
 export const MIGRATION = 4
 
 const COMMANDS = [
@@ -74,9 +74,9 @@ const KEYS_ONLY = 1
 const COUNT_ONLY = 2
 
 /**
- * Encodes a command for the log. Puts, deletions, ranges and comparisons may leave out fields that are
- * 0, false or empty. Throws a RangeError if a number is not a safe integer, or if transactions are
- * nested deeper than {@link MAX_TXN_DEPTH}; a TypeError if it is malformed.
+ * Encodes a command for the Raft log. Puts, deletes, ranges and comparisons may omit fields that
+ * are 0, false or empty. Throws a TypeError if the command is malformed, or a RangeError if a
+ * number is not a safe integer or transaction nesting exceeds {@link MAX_TXN_DEPTH}.
  */
 export function encodeCommand(command: CommandInit): Uint8Array {
   if (command?.type === 'put') return encodePut(completePut(command.request))
@@ -130,7 +130,7 @@ export function encodeCommand(command: CommandInit): Uint8Array {
   return writer.finish()
 }
 
-/** Adds the identity of the user to an encoded command. */
+/** Attaches a user identity to an encoded command. */
 export function attributeCommand(command: Uint8Array, { user, revision }: Identity): Uint8Array {
   checkBytes('command', command)
   const writer = new Writer(command.byteLength + user.length + 16)
@@ -141,7 +141,7 @@ export function attributeCommand(command: Uint8Array, { user, revision }: Identi
   return writer.finish()
 }
 
-/** Marks an encoded command as proposed by a member itself, which is always authorized. */
+/** Marks an encoded command as internal (proposed by a member), which bypasses authorization. */
 export function ownCommand(command: Uint8Array): Uint8Array {
   checkBytes('command', command)
   const bytes = new Uint8Array(1 + command.byteLength)
@@ -151,8 +151,8 @@ export function ownCommand(command: Uint8Array): Uint8Array {
 }
 
 /**
- * Decodes a command, ignoring the identity. Throws a CodecError unless the bytes are exactly one
- * command. Keys and values are views.
+ * Decodes a command, ignoring any attached identity. Keys and values are views into `bytes`. Throws
+ * a CodecError unless the input is exactly one valid command.
  */
 export function decodeCommand(bytes: Uint8Array): KvCommand {
   const reader = new Reader(bytes)
@@ -168,7 +168,10 @@ export function decodeCommand(bytes: Uint8Array): KvCommand {
   return command
 }
 
-/** The identity of a command, or null if it has none. Throws a CodecError if it is malformed. */
+/**
+ * Returns the identity attached to a command, `'member'` for an internal command, or null. Throws a
+ * CodecError if the identity is malformed.
+ */
 export function identityOf(bytes: Uint8Array): Identity | 'member' | null {
   checkBytes('bytes', bytes)
   if (bytes[0] === OWN) return 'member'
@@ -220,7 +223,7 @@ function readCommand(reader: Reader): KvCommand {
 
 const pool = new BytePool()
 
-/** Like {@link writePut}, but faster: this is the path of every plain put. */
+/** Fast path for standalone puts. Uses the same encoding as {@link writePut}. */
 function encodePut(request: PutRequest): Uint8Array {
   const { key, value, lease } = request
   const leaseBytes = lease === 0n ? 0 : 8
@@ -238,7 +241,7 @@ function encodePut(request: PutRequest): Uint8Array {
   return bytes
 }
 
-/** Writes a length and the bytes, like `Writer.bytes`. Returns the end offset. */
+/** Writes length-prefixed bytes, like `Writer.bytes`, and returns the end offset. */
 function setBytes(target: Uint8Array, at: number, bytes: Uint8Array): number {
   const length = bytes.byteLength
   target[at] = length
@@ -487,7 +490,7 @@ function readLeaseCheckpoint(reader: Reader): LeaseCheckpointRequest {
   return { checkpoints }
 }
 
-/** A signed safe integer: clients may send negative limits and revisions. */
+/** Writes a signed safe integer. Clients may send negative limits and revisions. */
 export function writeInteger(writer: Writer, value: number): void {
   writer.boolean(value < 0)
   writer.u64(Math.abs(value))
@@ -500,7 +503,7 @@ export function readInteger(reader: Reader): number {
   return isNegative ? -magnitude : magnitude
 }
 
-/** 64 bits in two halves. */
+/** Writes a 64-bit lease id as two 32-bit words. */
 export function writeLease(writer: Writer, lease: bigint): void {
   requireLease(lease)
   const bits = BigInt.asUintN(64, lease)
@@ -513,7 +516,7 @@ export function readLease(reader: Reader): bigint {
   return BigInt.asIntN(64, (high << 32n) | BigInt(reader.u32()))
 }
 
-/** Every item takes at least two bytes, which bounds a valid count. */
+/** Reads a list, validating its count against a minimum item size of two bytes. */
 export function list<T>(reader: Reader, readItem: () => T): T[] {
   return Array.from({ length: reader.count(2) }, readItem)
 }

@@ -1,19 +1,19 @@
 /**
- * Requests as callers may write them: what is left out has the value that it has on etcd's wire. The
- * store completes them at its edge (`arguments.ts`), so all other code sees objects of one shape.
+ * Request types with optional fields, which default to their protobuf zero values. Defaults are
+ * filled in at the API boundary (`arguments.ts`), so internal code always sees complete requests.
  */
 import type { Compare, DeleteRangeRequest, KvCommand, PutRequest, RangeRequest } from './types.ts'
 
-/** All fields but `Needed` may be left out: numbers are 0, flags false and `rangeEnd` is empty. */
+/** Makes all fields except `Needed` optional. They default to 0, false or empty. */
 export type Init<Request, Needed extends keyof Request> = Pick<Request, Needed> & Partial<Request>
 
-/** By default the pairs are in the order of their keys. */
+/** A range request with optional fields. Results are sorted by key by default. */
 export type RangeInit = Init<RangeRequest, 'key'>
 export type PutInit = Init<PutRequest, 'key' | 'value'>
 export type DeleteRangeInit = Init<DeleteRangeRequest, 'key'>
 export type CompareInit = Init<Compare, 'key' | 'operator' | 'target'>
 
-/** All lists are needed: a misspelt `compare` must not make the writes unconditional. */
+/** All three lists are required, so that misspelling `compare` cannot make writes unconditional. */
 export interface TxnInit {
   readonly compare: readonly CompareInit[]
   readonly success: readonly OperationInit[]

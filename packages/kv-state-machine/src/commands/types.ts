@@ -1,9 +1,9 @@
 /**
- * Requests and results of the key-value store, with etcd's names.
+ * Request and result types for the key-value store, named after their etcd equivalents.
  *
- * Revisions, versions and counts are safe integers. Lease ids use all 64 bits and are bigint. As on
- * etcd's wire, a missing number is 0 and missing bytes are empty, so every field has a value.
- * Callers may leave such fields out (`inits.ts`).
+ * Revisions, versions and counts are safe integers. Lease ids are 64-bit bigints. As in protobuf,
+ * unset fields are 0 or empty rather than undefined. See `inits.ts` for variants with optional
+ * fields.
  */
 import type { Lease } from '../engine/index/leases.ts'
 import type { KeyInterval } from '../engine/key-interval.ts'
@@ -17,26 +17,26 @@ export type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value'
 export type SortOrder = 'none' | 'ascend' | 'descend'
 
 export interface RangeRequest extends KeyInterval {
-  /** At most this many pairs; 0 or less for all. */
+  /** Maximum number of key-value pairs to return. 0 or less means no limit. */
   readonly limit: number
-  /** Read as of this revision; 0 or less for the newest. */
+  /** Revision to read at. 0 or less means the latest revision. */
   readonly revision: number
   readonly sortOrder: SortOrder
   readonly sortTarget: SortTarget
   readonly keysOnly: boolean
   readonly countOnly: boolean
-  /** Filters on revisions, 0 for off. They do not change `count`. */
+  /** Revision filters, each disabled when 0. Filters do not affect `count`. */
   readonly minModRevision: number
   readonly maxModRevision: number
   readonly minCreateRevision: number
   readonly maxCreateRevision: number
 }
 
-/** A result of a command that returns pairs. */
+/** A command result whose key-value pairs can be loaded lazily. */
 export interface Deferrable {
   /**
-   * With the option `deferValues`, the pairs of this result if they have not been fetched. Its usual
-   * property for them blocks while it reads them, unless `fetchAll` has done so.
+   * The result's unfetched key-value pairs when `deferValues` is enabled. Call `fetchAll` first, or
+   * accessing `kvs`, `prevKv` or `prevKvs` performs a blocking read.
    */
   readonly deferred?: PlannedPairs
 }
@@ -46,7 +46,9 @@ export interface RangeResult extends Deferrable {
   readonly kvs: readonly KeyValue[]
   /** True if `limit` truncated the result. */
   readonly more: boolean
-  /** The number of keys in the interval at that revision, ignoring limit and filters. */
+  /**
+   * Total number of keys in the range at the requested revision, ignoring the limit and filters.
+   */
   readonly count: number
   /** The revision for the response header. */
   readonly revision: number
@@ -86,7 +88,7 @@ export type CompareTarget =
   | { readonly type: 'value'; readonly value: Uint8Array }
   | { readonly type: 'lease'; readonly value: bigint }
 
-/** Holds if `stored <operator> given` does for every key of the interval. */
+/** A transaction condition. True if `stored <operator> given` holds for every key in the range. */
 export interface Compare extends KeyInterval {
   readonly operator: CompareOperator
   readonly target: CompareTarget
@@ -124,7 +126,7 @@ export interface CompactResult {
 
 /** The attributes that a member publishes when it starts. */
 export interface MemberAttributes {
-  /** The member's id, as raft-core knows it. */
+  /** The member's Raft node id. */
   readonly id: string
   readonly name: string
   readonly clientUrls: readonly string[]
@@ -146,7 +148,7 @@ export interface ForgetMembersResult {
 export type AlarmType = 'no-space' | 'corrupt'
 
 export interface Alarm {
-  /** The id in raft-core of the member with the problem. */
+  /** Raft node id of the affected member. */
   readonly memberId: string
   readonly type: AlarmType
 }
@@ -158,7 +160,7 @@ export interface AlarmRequest {
 
 export interface AlarmResult {
   readonly type: 'alarm'
-  /** The alarm if the request changed its state; otherwise empty. */
+  /** Contains the alarm if it was raised or cleared. Empty if the request was a no-op. */
   readonly changed: readonly Alarm[]
   readonly revision: number
 }
@@ -174,12 +176,12 @@ export interface DowngradeResult {
 }
 
 /**
- * Starts a new cluster from this data: attributes, alarms, a downgrade and tokens of the old
- * cluster are deleted. With a higher revision, all earlier history counts as compacted, so that a
- * watcher of the old cluster cannot silently resume in the new one.
+ * Reinitializes the data for a new cluster by clearing member attributes, alarms, the downgrade
+ * target and tokens. Bumping the revision also compacts all earlier history, so watchers from the
+ * old cluster cannot silently resume.
  */
 export interface NewClusterRequest {
-  /** The increment of the revision. 0 keeps the revision and the history. */
+  /** Amount to add to the revision. 0 preserves the revision and history. */
   readonly bumpRevision: number
 }
 
@@ -201,15 +203,15 @@ export interface LeaseGrantResult {
 export interface LeaseRevokeRequest {
   readonly id: bigint
   /**
-   * On lease expiry, the renewal from which the leader measured the time: the lease stays if it was
-   * renewed since. 0 to revoke it in any case.
+   * For expiry, the renewal number the leader observed. The revocation is skipped if the lease has
+   * been renewed since. 0 revokes unconditionally.
    */
   readonly renewal: number
 }
 
 export interface LeaseRevokeResult {
   readonly type: 'lease-revoke'
-  /** False if the lease was renewed since. */
+  /** False if the revocation was skipped because the lease had been renewed. */
   readonly revoked: boolean
   readonly revision: number
 }
@@ -220,7 +222,7 @@ export interface LeaseRenewRequest {
 
 export interface LeaseRenewResult {
   readonly type: 'lease-renew'
-  /** The granted time of each lease, in the order of the request; 0 if the lease does not exist. */
+  /** The TTL of each lease in request order, or 0 if the lease does not exist. */
   readonly ttls: readonly number[]
   readonly revision: number
 }
@@ -228,11 +230,11 @@ export interface LeaseRenewResult {
 export interface LeaseCheckpoint {
   readonly id: bigint
   /**
-   * The renewal from which the remaining time was measured; the checkpoint is ignored if the lease
-   * was renewed since.
+   * The renewal number that `remainingTtl` applies to. The checkpoint is ignored if the lease has
+   * been renewed since.
    */
   readonly renewal: number
-  /** In whole seconds, rounded up. */
+  /** Remaining TTL in seconds, rounded up. */
   readonly remainingTtl: number
 }
 
@@ -245,7 +247,7 @@ export interface LeaseCheckpointResult {
   readonly revision: number
 }
 
-/** A command of the replicated log. */
+/** A command in the replicated log. */
 export type KvCommand =
   | { readonly type: 'put'; readonly request: PutRequest }
   | { readonly type: 'delete-range'; readonly request: DeleteRangeRequest }
@@ -262,7 +264,9 @@ export type KvCommand =
   | { readonly type: 'downgrade'; readonly request: DowngradeRequest }
   | { readonly type: 'new-cluster'; readonly request: NewClusterRequest }
 
-/** Why a request had no effect. etcd-api maps each code to etcd's error. */
+/**
+ * Error code of a rejected request, which had no effect. etcd-api maps each code to an etcd error.
+ */
 export type KvErrorCode =
   | AuthErrorCode
   | 'COMPACTED'

@@ -1,6 +1,6 @@
 /**
- * The keys from `key` (inclusive) to `rangeEnd` (exclusive). An empty `rangeEnd` means the one key;
- * a single zero byte means every key from `key` on. An end at or before `key` selects nothing.
+ * The key range [key, rangeEnd). An empty `rangeEnd` selects only `key`, and a single zero byte
+ * selects all keys >= `key`. Otherwise, the range is empty if `rangeEnd` <= `key`.
  */
 export interface KeyInterval {
   readonly key: Uint8Array

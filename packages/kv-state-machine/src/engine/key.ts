@@ -2,9 +2,9 @@ import type { BytePool } from '../bytes/byte-pool.ts'
 import type { KeyInterval } from './key-interval.ts'
 
 /**
- * Keys are bytes outside and strings of one character per byte (latin1) inside. Bytewise order is
- * then string order, and the engine compares and hashes them natively: measured on 65-byte keys
- * with a common prefix of 52, comparing takes 23 ns as strings and 172 ns as byte arrays.
+ * Internally, keys are latin1 strings (one character per byte). This preserves bytewise order and
+ * lets V8 compare and hash them natively. Comparing 65-byte keys with a 52-byte common prefix takes
+ * 23 ns as strings and 172 ns as byte arrays.
  */
 export type Key = string
 
@@ -16,7 +16,7 @@ export interface Bounds {
   readonly single: boolean
 }
 
-/** Longer keys are converted in pieces, because the number of arguments of a call is limited. */
+/** Long keys are converted in chunks to stay within the function argument limit. */
 const PIECE = 4096
 
 const ascii = new TextDecoder()
@@ -24,7 +24,7 @@ const ascii = new TextDecoder()
 export function toKey(bytes: Uint8Array): Key {
   let any = 0
   for (let at = 0; at < bytes.length; at++) any |= bytes[at] as number
-  // Where all bytes are ASCII, UTF-8 and latin1 agree, and TextDecoder is four times faster.
+  // ASCII fast path. TextDecoder gives the same result as latin1 and is four times faster.
   if (any < 0x80) return ascii.decode(bytes)
   let key = ''
   for (let at = 0; at < bytes.length; at += PIECE) {

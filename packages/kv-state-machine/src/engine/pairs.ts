@@ -17,35 +17,41 @@ export class PairsGoneError extends Error {
 }
 
 /**
- * Pairs that were found but not fetched. Iterating them blocks while the disk is read; `fetchAll` and
- * `batches` do not. All throw a {@link PairsGoneError} when the result has expired, and the error of
- * the disk if a read fails.
+ * Key-value pairs that have been located but not yet loaded. Iteration performs blocking disk
+ * reads; use `fetchAll` or `batches` to avoid blocking. Reads throw a {@link PairsGoneError} if the
+ * result has expired, and propagate I/O errors.
  */
 export interface PlannedPairs extends Pairs {
-  /** They are few and small enough to be fetched at once. */
+  /** Whether the result is small enough to fetch in one step. */
   readonly isShort: boolean
-  /** Fetches all pairs and keeps them, so that iterating needs no disk. */
+  /** Fetches and caches all pairs, so that later iteration needs no disk I/O. */
   fetchAll(): MaybePromise<readonly KeyValue[]>
-  /** The pairs in order, up to about 256 KiB at a time. */
+  /** Iterates over the pairs in batches of up to about 256 KiB. */
   batches(): Iterable<PairBatch>
-  /** The size of all batches when they are encoded, in bytes. Reads no value. */
+  /** Computes the total encoded size in bytes without reading any values. */
   measure(): Task<number>
   /**
-   * Keeps their files until the returned function is called. Without a pin, pairs expire when they are
-   * compacted and their file is removed.
+   * Pins the underlying files until the returned function is called. An unpinned result can expire
+   * after compaction deletes its files.
    */
   pin(): () => void
 }
 
 export interface PairBatch {
-  /** Returns a promise if the disk is slow. Without this call, the other methods block. */
+  /**
+   * Loads the batch, returning a promise if the read is asynchronous. If this is not called first,
+   * the other methods perform blocking reads.
+   */
   fetch(): MaybePromise<void>
   pairs(): readonly KeyValue[]
-  /** The pairs as the repeated protobuf field of `mvccpb.KeyValue` with this number, from 1 to 15. */
+  /**
+   * Encodes the batch as a repeated `mvccpb.KeyValue` protobuf field. `field` is the field number,
+   * from 1 to 15.
+   */
   encode(field: number): Uint8Array
 }
 
-/** Whether pairs are {@link PlannedPairs}, and not an array. */
+/** Type guard that distinguishes {@link PlannedPairs} from a plain array. */
 export function isPlanned(pairs: Pairs): pairs is PlannedPairs {
   return 'batches' in pairs
 }

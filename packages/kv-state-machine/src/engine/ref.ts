@@ -1,16 +1,16 @@
-/** The sequence number of a change: from 1 on, below 2^52, never reused. */
+/** A change's sequence number, in [1, 2^52). Never reused. */
 export type Sequence = number
 
 /**
- * A reference to a version of a key: twice its sequence number in the change log, plus one for a
- * tombstone. So it is known without a lookup whether the key is live. 0 is no version.
+ * A reference to a key version: its sequence number shifted left by one, with a tombstone flag in
+ * the low bit so that liveness checks need no lookup. 0 means no version.
  */
 export type Ref = number
 
 export const NO_REF: Ref = 0
 
 export function isLive(ref: Ref): boolean {
-  // The lowest bit is exact for all safe integers.
+  // Truncation to 32 bits preserves the low bit of any safe integer.
   return ref !== NO_REF && (ref & 1) === 0
 }
 

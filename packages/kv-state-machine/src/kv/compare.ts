@@ -1,4 +1,4 @@
-/** The comparisons of transactions. Only those of values read records. */
+/** Evaluates transaction comparisons. Only value comparisons need to read records. */
 import { compareBytes } from '../bytes/compare.ts'
 import type { Compare, CompareOperator } from '../commands/types.ts'
 import { toBounds } from '../engine/key.ts'
@@ -6,7 +6,7 @@ import { type Readable, select } from '../engine/mvcc/reading.ts'
 import { type IoTask, isBatchEnd } from '../tasks/task.ts'
 import { readAttribute } from './range.ts'
 
-/** An empty interval is compared like a missing key, whose numbers are all 0. */
+/** Evaluates a comparison. An empty range behaves like a missing key, with all numeric fields 0. */
 export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
   const { target, operator } = compare
   const hasEntries = target.type !== 'value' && target.type !== 'mod'

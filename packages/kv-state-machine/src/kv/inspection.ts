@@ -1,4 +1,6 @@
-/** Sizes, versions and deletions of keys, from the index and the columns of the log: no value is read. */
+/**
+ * Reports space usage, key versions and deletions from in-memory metadata, without reading values.
+ */
 import { findNewest, scan } from '../engine/index/tree.ts'
 import { type Key, toKey } from '../engine/key.ts'
 import { endOfRevision, locate, type Located, newestBefore } from '../engine/log/change-log.ts'
@@ -8,19 +10,22 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'
 import { type Cancellable, type Task, untilCancelled } from '../tasks/task.ts'
 
-/** Bytes are those of the records: key, value and a few bytes of revisions. */
+/** Space usage statistics. Byte counts include keys, values and a small per-record overhead. */
 export interface KvUsage {
-  /** Keys that exist. */
+  /** Number of live keys. */
   readonly keys: number
-  /** Of their newest versions. */
+  /** Bytes used by the latest versions of live keys. */
   readonly liveBytes: number
-  /** Of earlier versions and deleted keys: what a compaction would free. */
+  /** Bytes used by old versions and deleted keys, which compaction would free. */
   readonly historyBytes: number
 }
 
 export interface KvUsageByChild {
   readonly total: KvUsage
-  /** The largest first. A child is a key, or a prefix that ends with the next `/` but a leading one. */
+  /**
+   * Usage per child, largest first. A child is a key, or a prefix up to the next `/` (ignoring a
+   * leading `/`).
+   */
   readonly children: readonly (KvUsage & { readonly key: Uint8Array })[]
 }
 
@@ -29,25 +34,27 @@ export interface KvVersion {
   readonly isDeletion: boolean
 }
 
-/** Keys that one revision deleted, and that were not created again. */
+/** A group of keys that were deleted in the same revision and have not been recreated. */
 export interface KvDeletion {
   readonly revision: number
   readonly keys: number
-  /** The longest prefix that they share. */
+  /** Longest common prefix of the deleted keys. */
   readonly prefix: Uint8Array
 }
 
-/** A frozen view of the keys. What is below a prefix is scanned in batches, between which other work runs. */
+/**
+ * A point-in-time view for inspecting keys. Prefix scans run in batches and yield to other work.
+ */
 export interface KvInspection {
-  /** The usage of a prefix, and of its `limit` largest children. */
+  /** Returns the space usage of a prefix and of its `limit` largest children. */
   usage(prefix: Uint8Array, limit: number, cancellable: Cancellable): Promise<KvUsageByChild>
-  /** The `limit` newest deletions below a prefix whose previous revision can still be read. */
+  /** Returns the `limit` most recent deletions under a prefix that have not been compacted. */
   deletions(
     prefix: Uint8Array,
     limit: number,
     cancellable: Cancellable,
   ): Promise<readonly KvDeletion[]>
-  /** The versions of a key up to a revision that are not compacted, the newest first. */
+  /** Lists a key's uncompacted versions up to `revision`, newest first. */
   versions(key: Uint8Array, revision: number): Iterable<KvVersion>
 }
 
@@ -125,7 +132,10 @@ function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersi
     yield { revision: at.segment.main(at.slot), isDeletion: at.segment.isTombstone(at.slot) }
 }
 
-/** Compacted records are swept in the background, so those that are left must be told by their revision. */
+/**
+ * Finds an uncompacted record. Checks the revision too, because the background sweep may be
+ * lagging.
+ */
 function retained(view: KeysView, ref: Ref): Located | null {
   const at = ref === NO_REF ? null : locate(view.log, ref)
   return at !== null && (isLive(ref) || at.segment.main(at.slot) > view.compactRevision) ? at : null
@@ -135,7 +145,7 @@ function before(view: KeysView, { segment, slot }: Located): Located | null {
   return segment.main(slot) > view.compactRevision ? retained(view, segment.previous(slot)) : null
 }
 
-/** The keys with a prefix, deleted ones too, in order. */
+/** Iterates in order over keys with a prefix, including tombstones. */
 function* entriesBelow(view: KeysView, prefix: Key): Iterable<{ key: Key; ref: Ref }> {
   for (let from = prefix; ;) {
     const batch: { key: Key; ref: Ref }[] = []

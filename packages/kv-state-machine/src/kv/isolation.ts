@@ -6,11 +6,11 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { readsToPlan } from './range.ts'
 
 /**
- * Whether a command may be interrupted between two of its changes: it processes more keys than fit in
- * one batch, or it may wait for a disk there.
+ * Whether a command can yield between writes, either because it spans multiple batches or because
+ * it may need a disk read.
  */
 export function needsIsolation(store: Store, command: KvCommand): boolean {
-  // Deleted keys that are not compacted yet are visited, too.
+  // Count tombstones too, because the scan visits them.
   const isLong = (interval: KeyInterval): boolean => {
     if (interval.rangeEnd.length === 0) return false
     const deleted = store.entries - store.keyCount

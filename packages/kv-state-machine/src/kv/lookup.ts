@@ -1,11 +1,14 @@
-/** Short reads for a caller in this process. They count nothing that was not asked for, and have no request. */
+/**
+ * Fast path for small in-process reads. Skips building a range request and counting total matches.
+ */
 import type { KeyValue } from '../engine/key-value.ts'
 import { type Readable, select, selectKeys } from '../engine/mvcc/reading.ts'
 import { type IoTask, tryAtOnce } from '../tasks/task.ts'
 import { checkRevision } from './range.ts'
 
 /**
- * Some keys, or the first `limit` of an interval, at a revision. A key has one character for each byte.
+ * A read at a revision, of either a list of keys or the first `limit` keys in a range. Keys are
+ * latin1 strings.
  *
  * @internal
  */
@@ -19,10 +22,13 @@ export type Lookup = { readonly revision: number } & (
     }
 )
 
-/** The caller decodes all pairs in one go. */
+/** Maximum result size. Bounded because the caller decodes the result synchronously. */
 const MAX_BYTES = 2 << 20
 
-/** The pairs that exist, in the order asked for. Null if the read is long, or the revision is not here. */
+/**
+ * Returns matching key-value pairs in the requested order, or null if the read is too large or the
+ * revision is unavailable.
+ */
 export function* lookUp(of: Readable, lookup: Lookup): IoTask<KeyValue[] | null> {
   if (checkRevision(of, lookup.revision) !== null) return null
   const selection =

@@ -15,14 +15,14 @@ export function checkRevision(of: Readable, revision: number): KvErrorCode | nul
   return revision < of.compactRevision ? 'COMPACTED' : null
 }
 
-/** The result of a range before its pairs are fetched. */
+/** A range result whose key-value pairs have not been fetched yet. */
 export interface RangePlan extends Omit<RangeResult, 'kvs'> {
   readonly found: Selection | KeyList
 }
 
 /**
- * Plans a range whose revision was checked, in etcd's order: select, filter, sort, apply the limit.
- * It waits for a disk only if {@link readsToPlan}.
+ * Plans a range read in the same order as etcd: select, filter, sort, limit. The revision must
+ * already be validated. Performs disk I/O only if {@link readsToPlan} is true.
  */
 export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePlan> {
   const { keysOnly, sortOrder, sortTarget } = request
@@ -38,11 +38,11 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   if (request.countOnly)
     return plan(new Selection(of.pins, false), false, yield* count(of, bounds, revision))
   const limit = request.limit > 0 ? request.limit : Infinity
-  // The index is walked in either direction, so an order by key needs no sorting.
+  // Ordering by key needs no sort, because the index can be scanned in either direction.
   const isInOrder = sortTarget === 'key'
   const descends = isInOrder && sortOrder === 'descend'
-  // Without a sort order and filters, etcd reads only limit + 1 pairs. So a sort target without an
-  // order sorts only the first pairs by key, not the whole interval.
+  // With no sort order or filters, etcd reads only `limit + 1` keys. Match that behaviour: a sort
+  // target alone sorts just those keys, not the entire range.
   const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
   const isLatest = revision === null || revision === of.readRevision
   if (keysOnly && isLatest && isInOrder && !descends && !needsAll) {
@@ -66,7 +66,7 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   return plan(yield* selection.listKeys(new KeyList(of)), more, total)
 }
 
-/** Whether the index and the columns may not suffice to plan a range. */
+/** Whether planning this range may require disk reads. */
 export function readsToPlan(request: RangeRequest): boolean {
   return request.sortTarget === 'value' || (request.revision > 0 && needsHeads(request))
 }
@@ -105,14 +105,14 @@ function* passing(all: Selection, request: RangeRequest): IoTask<Selection> {
   )
 }
 
-/** A bound of 0 is none. */
+/** A bound of 0 means unbounded. */
 function isBetween(min: number, revision: number, max: number): boolean {
   return revision >= min && (max === 0 || revision <= max)
 }
 
 /**
- * The indexes of the first `limit` pairs. Pairs with equal targets stay ordered by key; etcd does not
- * define their order.
+ * Returns the indexes of the first `limit` results in sort order. Ties are ordered by key (etcd
+ * leaves this unspecified).
  */
 function* order(
   selection: Selection,
@@ -126,7 +126,7 @@ function* order(
   return yield* leastIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
 }
 
-/** A comparison of versions by their indexes in a selection. */
+/** Builds a comparator over selection indexes for a sort target. */
 function* comparison(
   selection: Selection,
   target: Exclude<SortTarget, 'key'>,
@@ -140,7 +140,7 @@ function* comparison(
   return (a, b) => (numbers[a] as number) - (numbers[b] as number)
 }
 
-/** The attribute of a version that a range sorts by, or a transaction compares. */
+/** Reads a numeric field for use in a sort or a transaction comparison. */
 export function readAttribute(
   selection: Selection,
   at: number,

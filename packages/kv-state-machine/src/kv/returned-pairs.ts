@@ -8,12 +8,13 @@ import type { IoTask } from '../tasks/task.ts'
 
 type Returning = PutResult | DeleteRangeResult | RangeResult
 
-/** The property of each result that has its pairs. */
+/** The property that holds the key-value pairs for each result type. */
 const PROPERTY = { put: 'prevKv', 'delete-range': 'prevKvs', range: 'kvs' } as const
 
 /**
- * The pairs that commands only return. They decide nothing, so they are fetched after the command:
- * before the next one, or, if they are deferred, only by the member that answers.
+ * Loads key-value pairs that are needed only for a command's response. They do not affect
+ * execution, so they are fetched afterwards: before the next command or, in deferred mode, only on
+ * the responding member.
  */
 export class ReturnedPairs {
   /** Null unless pairs are deferred. */
@@ -25,12 +26,12 @@ export class ReturnedPairs {
     this.#views = views
   }
 
-  /** Whether results lack their pairs until {@link fetch}. */
+  /** Whether any results are waiting for {@link fetch}. */
   get areMissing(): boolean {
     return this.#missing.length > 0
   }
 
-  /** Gives a result the pairs of a selection, now or later, and returns it. */
+  /** Populates a result from a selection, immediately or lazily, and returns the result. */
   attach<Result extends Returning>(result: Result, selection: Selection): Result {
     const pairs = selection.pairsAtHand()
     if (pairs !== null) return fill(result, pairs)
@@ -50,7 +51,10 @@ export class ReturnedPairs {
     }
   }
 
-  /** The pins of the results so far. Release them when whoever answers has had time to pin its own. */
+  /**
+   * Takes ownership of the current pins. Release them after response handlers have had a chance to
+   * pin their results.
+   */
   takePins(): Unpin {
     const unpins = this.#unpins.splice(0)
     return () => {

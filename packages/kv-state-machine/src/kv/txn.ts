@@ -28,10 +28,11 @@ interface Path {
 type Step = Exclude<Operation, { readonly type: 'txn' }>
 
 /**
- * Executes a transaction. First it evaluates all comparisons, including those of nested
- * transactions, against the state before the transaction. Then it checks the chosen operations for
- * errors. After that nothing can fail, and it executes the operations in order; each sees the
- * effects of the previous ones.
+ * Executes a transaction in three phases:
+ *
+ * 1. Evaluate all comparisons, including nested ones, against the initial state.
+ * 2. Validate the selected operations, so that none can fail part-way.
+ * 3. Execute the operations in order. Each sees the effects of earlier operations.
  */
 export function* executeTxn(
   store: Store,
@@ -120,8 +121,8 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
 }
 
 /**
- * In a transaction only 0 means the latest revision; a separate range also accepts negative
- * numbers.
+ * Inside a transaction, only 0 means the latest revision. Standalone ranges also accept negative
+ * values.
  */
 function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
   if (revision === 0) return null
@@ -160,7 +161,7 @@ function* runStep(
       return yield* deleteRange(store, step.request, returned)
     case 'path': {
       const results = yield* runSteps(store, step, returned)
-      // As in etcd, a nested transaction has revision 0; its operations have theirs.
+      // As in etcd, a nested transaction's own result reports revision 0.
       return { type: 'txn', succeeded: step.succeeded, results, revision: 0 }
     }
   }

@@ -16,8 +16,8 @@ import { finish, forEach, type IoTask, type Task } from '../tasks/task.ts'
 import type { ReturnedPairs } from './returned-pairs.ts'
 
 /**
- * The error of a put, or null: it would keep the value or lease of a missing key, or its lease does
- * not exist.
+ * Validates a put. Returns an error code if the lease does not exist, or if `ignoreValue` or
+ * `ignoreLease` is set for a missing key.
  */
 export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
   if (request.ignoreValue || request.ignoreLease) {
@@ -45,19 +45,18 @@ export function executePut(
   return failure(code)
 }
 
-/** Executes a put with `ignoreValue`, for which it fetches the value. */
+/** Executes an `ignoreValue` put by reading and rewriting the current value. */
 export function* putKeepingValue(
   store: Store,
   request: PutRequest,
   returned: ReturnedPairs,
 ): IoTask<PutResult> {
   const [kept] = yield* selectNewest(store, toKey(request.key)).pairs()
-  // The key existed before the transaction. If the transaction itself has deleted it, there is
-  // nothing to keep.
+  // Use an empty value if an earlier operation in this transaction deleted the key.
   return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)
 }
 
-/** Executes a put that passed {@link errorOfPut}, with the value of the request. */
+/** Writes the request's value. The request must have passed {@link errorOfPut}. */
 export function put(store: Store, request: PutRequest, returned: ReturnedPairs): PutResult {
   const { value, prevKv, ignoreValue, ignoreLease } = request
   const key = toKey(request.key)
@@ -70,7 +69,7 @@ export function put(store: Store, request: PutRequest, returned: ReturnedPairs):
   return previous === null ? result : returned.attach(result, previous)
 }
 
-/** Deletes the live keys of an interval. If there are none, it succeeds without a new revision. */
+/** Deletes all keys in a range. If no keys match, the revision is not incremented. */
 export function* deleteRange(
   store: Store,
   request: DeleteRangeRequest,

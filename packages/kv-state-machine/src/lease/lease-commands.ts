@@ -15,16 +15,16 @@ import type {
 } from '../commands/types.ts'
 
 /**
- * Notified of every change to a lease when it is applied, on every member; must not throw. Members
- * measure the time since the last renewal with their own clocks.
+ * Observes lease changes as each member applies them, so that expiry can be tracked with the local
+ * clock. Methods must not throw.
  */
 export interface LeaseObserver {
-  /** The lease was granted or renewed: its time to live starts again. */
+  /** Called when a lease is granted or renewed, which resets its TTL. */
   renewed(lease: Lease): void
-  /** The leader has replicated the remaining time. */
+  /** Called when the leader checkpoints a lease's remaining TTL. */
   checkpointed(lease: Lease): void
   ended(id: bigint): void
-  /** A snapshot has replaced all leases: read them again. */
+  /** Called after a snapshot is restored. The observer should reload all leases. */
   restored(): void
 }
 
@@ -38,7 +38,10 @@ export function grantLease(
   return { type: 'lease-grant', revision: store.readRevision }
 }
 
-/** Revokes a lease and deletes its keys in one revision; without keys there is no new revision. */
+/**
+ * Revokes a lease and deletes its keys atomically. If it has no keys, the revision is not
+ * incremented.
+ */
 export function* revokeLease(
   store: Store,
   { id, renewal }: LeaseRevokeRequest,

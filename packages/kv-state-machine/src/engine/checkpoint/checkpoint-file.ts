@@ -1,18 +1,23 @@
-/** A checkpoint: the part of the state that is not in segments or in the index, and their files. */
+/**
+ * The checkpoint file format. A checkpoint lists the segment and index files, and stores all
+ * remaining state.
+ */
 import type { SnapshotMeta } from '@coracle/raft-core'
 import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
 import { forEach, type Task } from '../../tasks/task.ts'
 import type { KeysInfo } from '../mvcc/store.ts'
 import type { FileInfo } from '../files/stored-file.ts'
 
-/** A segment as of the checkpoint. */
+/** A segment's metadata at the time of the checkpoint. */
 export interface SegmentInfo {
-  /** The index of its file in the checkpoint, and its own in the file. */
+  /** Index into the checkpoint's file list. `at` is the segment's index within that file. */
   readonly file: number
   readonly at: number
-  /** The file may contain later records, which are made again from the Raft log. */
+  /**
+   * Number of records. Any further records in the file are ignored and replayed from the Raft log.
+   */
   readonly count: number
-  /** One bit for each compacted record; null if there is none. */
+  /** Bitmap of compacted records, or null if there are none. */
   readonly dead: Uint8Array | null
 }
 
@@ -22,7 +27,7 @@ export interface Checkpoint {
   readonly index: FileInfo
   readonly files: readonly FileInfo[]
   readonly segments: readonly SegmentInfo[]
-  /** Revisions, members, alarms, leases and users: a snapshot without changes. */
+  /** Revisions, members, alarms, leases and users, encoded as a snapshot with no key history. */
   readonly rest: Uint8Array
 }
 

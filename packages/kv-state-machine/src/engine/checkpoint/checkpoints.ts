@@ -19,33 +19,33 @@ import { type DiskSizes, findExtent, Flusher, listParts } from './flusher.ts'
 import { openSegments } from './open-segments.ts'
 import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
 
-/** A checkpoint that is durable. */
+/** A checkpoint that has been persisted. */
 export interface StoredCheckpoint {
   readonly meta: SnapshotMeta
   readonly state: EncodableState
   readonly index: StoredFile
-  /** Its own file, and those of its segments. */
+  /** The checkpoint file and its segment files. */
   readonly files: readonly StoredFile[]
-  /** Everything but the keys, in the format of snapshots. */
+  /** All non-key state, in snapshot format. */
   readonly rest: Uint8Array
 }
 
 /**
- * What listing a segment counts as, in bytes written. A store of large values has a small index, and
- * would otherwise list all its segments after every few commands.
+ * Nominal checkpoint cost per segment, in bytes. Without it, a store with large values and a small
+ * index would checkpoint too often.
  */
 const COST_PER_SEGMENT = 1024
 
 /**
- * The state on disk: the newest checkpoint and the files that it names. Any other file does not
- * count: it is removed at the next start, and its changes are made again from the Raft log.
+ * Manages the on-disk state: the latest checkpoint and the files it references. Unreferenced files
+ * are deleted at startup, and their changes are replayed from the Raft log.
  *
- * A crash at any moment leaves a complete state, because of three invariants:
+ * Three invariants make the state crash-consistent:
  *
- * 1. A file is durable before it has its name, and never changes afterwards.
- * 2. A checkpoint is written after all files that it names, so its own file commits it.
- * 3. A file is removed only when neither the newest durable checkpoint, nor the log in use, nor a
- *    reader needs it.
+ * 1. A file is synced before it gets its final name, and is immutable afterwards.
+ * 2. The checkpoint file is written after all files it references, and acts as the commit record.
+ * 3. A file is deleted only when the latest durable checkpoint, the live log and all readers no
+ *    longer need it.
  */
 export class Checkpoints<State extends HasStore = HasStore> {
   readonly codec: StateCodec<State>
@@ -54,11 +54,11 @@ export class Checkpoints<State extends HasStore = HasStore> {
   readonly pins: Pins
   readonly #directory: StateDirectory
   readonly #flusher: Flusher
-  /** The checkpoint that a start would open. It changes only when the next one is durable. */
+  /** The latest durable checkpoint, which recovery would use. */
   #newest: StoredCheckpoint | null = null
   /**
-   * Keeps flushes apart from each other and from the search for unused files. A new file is known
-   * to the directory before its segments refer to it, and in between it would look unused.
+   * Serializes flushes and the scan for unused files. A new file is registered before segments
+   * reference it, so a concurrent scan could mistake it for garbage.
    */
   readonly #mutex = new Mutex()
 
@@ -75,14 +75,14 @@ export class Checkpoints<State extends HasStore = HasStore> {
     return this.#newest
   }
 
-  /** Opens the state of the newest checkpoint in an empty store; null if there is none. */
+  /** Loads the latest checkpoint into an empty store. Returns null if there is no checkpoint. */
   async open(store: Store, run: Run): Promise<State | null> {
     const file = await this.#directory.open()
-    // Files without a checkpoint may mean that it was lost. They stay until there is a new one, so
-    // that their data can still be salvaged.
+    // The checkpoint may have been lost. Keep any other files until the next checkpoint, so that
+    // their data can be salvaged.
     if (file === null) return null
-    // A damaged checkpoint is an error, even if an older one is still there: the Raft log may have
-    // been compacted up to this one.
+    // Do not fall back to an older checkpoint on corruption, because the Raft log may already be
+    // compacted past it.
     await checkHeader(file)
     const { content } = await readBlock(file, FILE_HEADER.byteLength)
     const { meta, rest, ...checkpoint } = decodeCheckpoint(content)
@@ -96,25 +96,26 @@ export class Checkpoints<State extends HasStore = HasStore> {
       segments,
     )
     this.#newest = { meta, state: this.codec.freeze(state), index, rest, files: [file, ...files] }
-    // Nothing is removed until the whole checkpoint has proved readable.
+    // Delete unused files only after the checkpoint has loaded successfully.
     await this.removeUnused(() => store.freezeLog(), run)
     return state
   }
 
   /**
-   * Makes the current state the newest checkpoint. Resolves when it is durable, with its cost in
-   * bytes. The files of the checkpoint before it stay until {@link removeUnused}.
+   * Writes a checkpoint of the current state. Resolves with its cost in bytes once it is durable.
+   * The previous checkpoint's files are kept until {@link removeUnused}.
    */
   async write(meta: SnapshotMeta, of: State, run: Run): Promise<number> {
     const { scheduler, signal } = run
     const { store } = of
-    // The log, the index and the rest are frozen before the first `await`, so that all three show
-    // the same command. Later commands go on while they are written.
+    // Freeze all state before the first `await` to get a consistent view. Commands continue to be
+    // applied during the write.
     const state = this.codec.freeze(of)
     const pages = indexFile(store.freezeKeys().root, scheduler)
     const { view: keys } = state
     const { files, segments } = await this.#flushing(store, async () => {
-      // A restart heals a wrong state in memory, but not one that has been written.
+      // Check invariants before persisting. Unlike in-memory corruption, a bad checkpoint survives
+      // a restart.
       assert(keys.sweep.next <= keys.end && keys.sweep.end <= keys.end, 'a sweep is within the log')
       await scheduler.run(assertLog(keys.log, keys.revision))
       await this.#flusher.flushAll(keys.log, run)
@@ -128,7 +129,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
       files.every((file) => !file.isRemoved && !this.#directory.obsolete.has(file)),
       'a checkpoint names no file that is being removed',
     )
-    // This is the commit. Until the file has its name, a start opens the checkpoint before it.
+    // Commit point. Recovery uses the previous checkpoint until this file exists.
     const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
     this.#newest = { meta, state, index, rest, files: [file, ...files] }
     return Math.max(index.bytes + file.bytes, segments.length * COST_PER_SEGMENT)
@@ -140,15 +141,15 @@ export class Checkpoints<State extends HasStore = HasStore> {
     return this.#flushing(store, () => this.#flusher.flushComplete(log, run))
   }
 
-  /** Flushes segments of another member, and releases their memory. */
+  /** Flushes segments received from another member and releases their memory. */
   async flushReceived(segments: readonly Segment[], run: Run): Promise<void> {
     const parts = segments.map((segment) => ({ segment, count: segment.count }))
     await this.#mutex.run(() => this.#flusher.write(parts, run))
-    // A snapshot can be larger than the memory, so its segments bypass the cache.
+    // Bypass the cache, because a snapshot may not fit in memory.
     for (const { records } of segments) records.evict()
   }
 
-  /** The size of the records in files that the log in use no longer refers to. */
+  /** Returns the size of on-disk records that the live log no longer references. */
   unusedBytes({ segments }: LogView): number {
     let bytes = this.#directory.recordBytes
     for (const { records } of segments) bytes -= records.findExtent(0)?.length ?? 0
@@ -156,33 +157,34 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /**
-   * Removes the files that neither the newest checkpoint nor the log in use needs, which `live`
-   * freezes. A pinned file goes with its last pin. No checkpoint may be written or received meanwhile.
+   * Deletes files not referenced by the latest checkpoint or the log returned by `live`. Pinned
+   * files are deleted when their last pin is released. Must not run while a checkpoint is being
+   * written or received.
    */
   async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
     await this.#mutex.run(async () => {
       this.#directory.keepOnly(await scheduler.run(filesInUse(live(), this.#newest)))
-      // Readers pin segments. Those pins must reach the obsolete files before any is removed.
+      // Propagate readers' segment pins to the obsolete files before deleting anything.
       await scheduler.run(this.pins.pinObsolete())
     })
-    // This is outside the mutex. Thousands of files take seconds, in which new segments must be
-    // flushed, or commands would wait.
+    // Delete outside the mutex. Deleting thousands of files takes seconds, and blocking flushes
+    // that long would stall writes.
     await this.#directory.removeObsolete(signal)
   }
 
-  /** Keeps a checkpoint readable when there is a newer one. */
+  /** Pins a checkpoint so that it stays readable after it is superseded. */
   pin({ state, index }: StoredCheckpoint): Unpin {
     return this.pins.pin(state.view.log.segments, [index])
   }
 
-  /** Resolves when no file is being removed any more. */
+  /** Waits for in-flight file deletions. */
   close(): Promise<void> {
     return this.#directory.close()
   }
 
-  /** Runs work that flushes what `store` has written until now. */
+  /** Runs a flush under the mutex, then advances the store's `flushedBytes`. */
   async #flushing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
-    // What commands write during the work is not part of it, and still counts as unflushed.
+    // Capture the position first, because concurrent writes are not included in this flush.
     const { writtenBytes } = store
     const result = await this.#mutex.run(work)
     store.flushedBytes = writtenBytes
@@ -190,14 +192,14 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 }
 
-/** The files that must stay (invariant 3), apart from those that only readers need. */
+/** Returns the files that must be kept (invariant 3), not counting reader pins. */
 function* filesInUse(
   live: LogView,
   newest: StoredCheckpoint | null,
 ): Task<ReadonlySet<StoredFile>> {
   const used = new Set(newest === null ? [] : [newest.index, ...newest.files])
-  // The files that the checkpoint names are for a start. Its frozen log is for transfers, and may
-  // refer to others, because a flush can move a segment after the checkpoint was written.
+  // Also keep the files behind the checkpoint's frozen log, which snapshot transfers read. A later
+  // flush may have moved its segments to files that the checkpoint does not list.
   for (const { segments } of newest === null ? [live] : [live, newest.state.view.log])
     yield* forEach(segments, ({ records }) => {
       const extent = records.findExtent(0)
@@ -208,7 +210,7 @@ function* filesInUse(
 
 const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()
 
-/** Encodes all that is not in segments or in the index, as a snapshot of a store without keys. */
+/** Encodes all non-key state as a snapshot with no keys. */
 async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promise<Uint8Array> {
   const view = { ...state.view, log: NO_KEYS.log, sweep: NO_KEYS.sweep }
   const writer = new Writer()
@@ -216,7 +218,7 @@ async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promis
   return writer.finish()
 }
 
-/** The segments of a log that is stored completely, and their files. */
+/** Lists the segments and files of a fully flushed log. */
 function* describeSegments(log: LogView): Task<{
   readonly files: readonly StoredFile[]
   readonly segments: readonly SegmentInfo[]

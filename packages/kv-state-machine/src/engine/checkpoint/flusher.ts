@@ -13,14 +13,13 @@ export interface DiskSizes {
 }
 
 /**
- * Flushes the segments of a log to files, and keeps the newest ones in memory as well. Records are
- * always in memory or in a durable file: a segment learns of its file only when that is complete,
- * and gives up its memory only after that. Calls must not overlap.
+ * Flushes log segments to files and caches the most recent segments in memory. A segment is evicted
+ * only after its file is durable, so records are always readable. Calls must not overlap.
  */
 export class Flusher {
   readonly #directory: StateDirectory
   readonly #sizes: DiskSizes
-  /** Complete segments in memory and in a file, the oldest first. */
+  /** Flushed segments still cached in memory, oldest first. */
   readonly #cached = new Set<RecordBytes>()
   #cachedBytes = 0
 
@@ -29,13 +28,13 @@ export class Flusher {
     this.#sizes = sizes
   }
 
-  /** Flushes all segments of a frozen log but the last one, which can grow. */
+  /** Flushes all segments except the active (last) one. */
   async flushComplete({ segments }: LogView, run: Run): Promise<void> {
     const inMemory = await run.scheduler.run(
       filtered(segments, ({ records }, at) => records.isInMemory && at < segments.length - 1),
     )
     const parts = inMemory.map((segment) => ({ segment, count: segment.count }))
-    // Some of them are in a file already, and in memory only because they are cached.
+    // Skip cached segments that are already on disk.
     await this.write(
       parts.filter((part) => findExtent(part) === null),
       run,
@@ -43,15 +42,14 @@ export class Flusher {
     for (const { records } of inMemory) this.#cache(records)
   }
 
-  /** Resolves when all records of a frozen log are in files. */
+  /** Flushes every record in a frozen log. */
   async flushAll(log: LogView, run: Run): Promise<void> {
     await this.write(await run.scheduler.run(partsToFlush(log, this.#sizes.fileBytes)), run)
-    // This writes nothing more. It hands the complete segments to the cache, which bounds their
-    // memory.
+    // Everything is already written. This only registers the segments with the cache for eviction.
     await this.flushComplete(log, run)
   }
 
-  /** Writes the parts to new files, from which they are read afterwards. */
+  /** Writes segment slices to new files and points the segments at them. */
   async write(all: readonly Part[], { scheduler, signal }: Run): Promise<void> {
     for (const parts of groupIntoFiles(all, this.#sizes.fileBytes)) {
       const layout: Layout = { offsets: [], blocksAt: 0 }
@@ -78,27 +76,26 @@ export class Flusher {
   }
 }
 
-/** The segments of a frozen log, up to its end. */
+/** Returns the slice of each segment that is visible in a frozen log. */
 export function* listParts({ segments, end }: LogView): Task<Part[]> {
   const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
   return yield* filtered(parts, ({ count }) => count > 0)
 }
 
-/** Where a part is in a file; null if it is in none, or if the file has only its beginning. */
+/** Returns a slice's location on disk, or null if it is not fully flushed. */
 export function findExtent(part: Part): FileExtent | null {
   return part.segment.records.findExtent(countBytes(part))
 }
 
-/** The size of the records of a part. */
+/** Returns the total size of a slice's records. */
 export function countBytes({ segment, count }: Part): number {
   return segment.columns.offset(count)
 }
 
 /**
- * The parts that a checkpoint must write: those that are in no file, and those of some small files.
- * Frequent checkpoints would otherwise leave ever more small files. A file is written again only
- * together with at least half as many other bytes, so its records land in a file that is half as
- * large again, and each is copied a logarithmic number of times.
+ * Selects the slices a checkpoint must write: unflushed data, plus small files to merge so that
+ * they do not accumulate. A file is merged only if the result is at least 1.5 times its size, which
+ * keeps write amplification logarithmic.
  */
 function* partsToFlush(log: LogView, fileBytes: number): Task<Part[]> {
   const parts = yield* listParts(log)
@@ -107,11 +104,11 @@ function* partsToFlush(log: LogView, fileBytes: number): Task<Part[]> {
   const files = yield* mapped(parts, (part) => {
     const file = findExtent(part)?.file
     if (file !== undefined) usedBytes.set(file, (usedBytes.get(file) ?? 0) + countBytes(part))
-    // The last segment grows, and is stored again by each checkpoint.
+    // Exclude the active segment, which every checkpoint rewrites.
     else if (part !== parts.at(-1)) bytes += countBytes(part)
     return file
   })
-  // `undefined` stands for the parts that are in no file. The smallest files are added first.
+  // `undefined` selects unflushed slices. Merge the smallest files first.
   const toFlush = new Set<StoredFile | undefined>([undefined])
   for (const [file, used] of [...usedBytes].sort(([, a], [, b]) => a - b)) {
     if (used > 2 * bytes || used + bytes > fileBytes / 2) break
@@ -121,7 +118,7 @@ function* partsToFlush(log: LogView, fileBytes: number): Task<Part[]> {
   return yield* filtered(parts, (_, at) => toFlush.has(files[at]))
 }
 
-/** Groups parts into files of about `fileBytes`. A small rest joins the last file. */
+/** Groups slices into files of about `fileBytes`. A small remainder is added to the last file. */
 function* groupIntoFiles(
   parts: readonly Part[],
   fileBytes: number,

@@ -1,4 +1,4 @@
-/** Opens the segments of a checkpoint: their columns are loaded, their records stay in the files. */
+/** Opens a checkpoint's segments. Only metadata columns are loaded; records stay on disk. */
 import { CodecError } from '@coracle/raft-core/codec'
 import { nextTurn, type Run } from '../../tasks/run.ts'
 import type { StoredFile } from '../files/stored-file.ts'
@@ -9,7 +9,9 @@ import { Segment } from '../log/segment.ts'
 import type { Checkpoint } from './checkpoint-file.ts'
 import { revisionBefore, unwrappedColumns } from './wrapped-revisions.ts'
 
-/** Decoding the columns of this many takes a few milliseconds at most. */
+/**
+ * Segments to decode before yielding to the event loop. A batch takes at most a few milliseconds.
+ */
 const SEGMENTS_PER_TURN = 64
 
 export async function openSegments(
@@ -23,18 +25,17 @@ export async function openSegments(
     await nextTurn(run)
   }
   const segments: Segment[] = []
-  // From the last to the first, because each segment bounds the revisions of the one before it.
+  // Iterate in reverse, because each segment gives an upper bound for its predecessor's revisions.
   for (const { file: fileAt, at, count, dead } of infos.toReversed()) {
     const [file, stored] = [files[fileAt], inFiles[fileAt]?.[at]]
     if (file === undefined || stored === undefined)
       throw new CodecError('a checkpoint names a segment that does not exist')
     const { offset } = stored
     const next = segments.at(-1)
-    // The file may have more records than the checkpoint counts. They are ignored, because the Raft
-    // log makes them again.
+    // Ignore records written after the checkpoint. They are replayed from the Raft log.
     let columns = stored.columns(count)
-    // Only a segment that spans so many revisions can have overflowed (see wrapped-revisions.ts),
-    // so a start normally reads no record.
+    // Read the records only if the revision span is large enough to have overflowed (see
+    // wrapped-revisions.ts).
     if ((next?.main(0) ?? revision) - columns.firstRevision >= MAX_DISTANCE) {
       const records = await file.read(offset, stored.end - offset)
       const lastRevision = next === undefined ? revision : await revisionBeforeSegment(next)

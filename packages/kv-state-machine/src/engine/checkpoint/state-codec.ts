@@ -1,16 +1,16 @@
-/** The engine stores keys. What else belongs to the state, such as users, is opaque to it. */
+/** Interfaces that let the engine persist non-key state, such as users, as opaque data. */
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import type { Store, StoreView } from '../mvcc/store.ts'
 
-/** A store, and whatever is saved with it. */
+/** A store plus any additional state persisted with it. */
 export interface HasStore {
   readonly store: Store
 }
 
-/** A state at one moment. */
+/** A point-in-time view of the state. */
 export interface EncodableState {
   readonly view: StoreView
-  /** The snapshot of this state with the changes of `view`. */
+  /** Encodes a snapshot of this state, using the key history from `view`. */
   encode(view: StoreView, scheduler: IoScheduler): AsyncIterable<Uint8Array>
 }
 

@@ -1,8 +1,8 @@
 /**
- * Version 0.1 merged records that are 2^31 or more revisions apart into one segment, and wrote their
- * revisions modulo 2^31. Where the distance from the row before became negative, it wrote only its
- * lowest byte, which may look like the start of a longer varint. The records are intact, so the
- * columns are rebuilt from them.
+ * Repairs a revision overflow in files written by version 0.1. That version could merge records
+ * 2^31 or more revisions apart into one segment, storing their revisions modulo 2^31. Negative
+ * deltas were truncated to one byte, which can look like the start of a longer varint. The records
+ * themselves are intact, so the columns are rebuilt from them.
  */
 import { skipVarint, VarintReader } from '../../bytes/varint.ts'
 import { readRestOfRow } from '../log/columns-codec.ts'
@@ -17,9 +17,9 @@ export interface Suspect {
   readonly stored: StoredSegment
   readonly count: number
   readonly records: Uint8Array
-  /** The latest revision that its last change can have. */
+  /** Upper bound on the revision of the segment's last change. */
   readonly lastRevision: number
-  /** Changes from `end` on are later than the compacted revision. */
+  /** Compaction progress. Changes at or after `sweep.end` are newer than the compacted revision. */
   readonly sweep: Sweep
 }
 
@@ -27,7 +27,7 @@ interface Parsed extends Pick<Row, 'sequence' | 'ancestry' | 'end'> {
   readonly record: Uint8Array
 }
 
-/** The right columns. If the records do not tell, those of the file. */
+/** Returns the repaired columns, or the stored columns if they are correct or cannot be rebuilt. */
 export function unwrappedColumns(suspect: Suspect): Columns {
   const { stored, count, sweep } = suspect
   const written = stored.columns(count)
@@ -45,12 +45,17 @@ export function unwrappedColumns(suspect: Suspect): Columns {
   return columns
 }
 
-/** The latest revision of the change before this one. Exact unless that change is compacted. */
+/**
+ * Returns an upper bound on the preceding change's revision. Exact unless that change was
+ * compacted.
+ */
 export function revisionBefore(record: Uint8Array, main: number): number {
   return readSub(record) > 0 ? main : main - 1
 }
 
-/** A put has its revision in its record. That of a deletion follows from the next change. */
+/**
+ * Recovers revisions. Puts store theirs in the record; a delete's is inferred from the next change.
+ */
 function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
   let latest = lastRevision
   return parsed
@@ -63,7 +68,10 @@ function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
     .reverse()
 }
 
-/** Tries both lengths of each revision. The right ones lead from intact record to intact record. */
+/**
+ * Parses rows by backtracking over both possible lengths of each revision field. Record checksums
+ * identify the correct parse.
+ */
 function parseRows(
   { stored: { encoded }, count, records }: Suspect,
   first: Sequence,

@@ -4,23 +4,23 @@ import { MAX_UNFLUSHED_FILES } from '../sizes.ts'
 import { type CleanedMachine, CleaningPass } from './cleaning-pass.ts'
 import type { Throttle } from './pace.ts'
 
-/** After a compaction, files are cleaned if more than this share of their bytes is dead. */
+/** Garbage collection runs after a compaction if the dead-byte ratio exceeds this threshold. */
 const MAX_DEAD_SHARE = 1 / 2
-/** Above this share, commands wait for cleaning, or the files could grow without a bound. */
+/** Above this dead-byte ratio, commands wait for garbage collection, which bounds disk usage. */
 const BACKPRESSURE_DEAD_SHARE = 3 / 4
 
-/** Work that nobody has asked for, and that never runs twice at once. `done` does not reject. */
+/** State of a background job, which never runs concurrently with itself. `done` never rejects. */
 type Job = { readonly name: 'idle' } | { readonly name: 'running'; readonly done: Promise<void> }
 
 const IDLE: Job = { name: 'idle' }
 
 /**
- * The work of a durable store between commands: flushes complete segments, sweeps after a
- * compaction, and cleans files. None of it changes what a read returns, so every member does it at
- * its own pace, and none of it is needed for durability, which rests on the Raft log.
+ * Background maintenance for a durable store: segment flushes, compaction sweeps and garbage
+ * collection. Members run it independently, because it does not affect read results, and durability
+ * is provided by the Raft log.
  *
- * The disk reports every failure. After a failed read, cleaning goes on with the other segments,
- * and tries that one again after the next compaction.
+ * Failures are reported through `Disk`. Garbage collection skips unreadable segments and retries
+ * them after the next compaction.
  */
 export class BackgroundWork {
   readonly #machine: CleanedMachine
@@ -29,11 +29,13 @@ export class BackgroundWork {
   #flushing: Job = IDLE
   #cleaning: Job = IDLE
   /**
-   * The pass of `#cleaning`, and those of `defragment`. They may overlap, because the log
-   * ignores the rewrite of a segment that another pass has replaced.
+   * Running garbage collection and defragmentation passes. They can safely overlap, because
+   * rewriting an already replaced segment is a no-op.
    */
   readonly #passes = new Set<CleaningPass>()
-  /** The compaction for which cleaning last began. Only a compaction makes records dead. */
+  /**
+   * The compacted revision when garbage collection last started. Only compaction creates garbage.
+   */
   #cleanedRevision = -1
 
   constructor(machine: CleanedMachine, checkpoints: Checkpoints, throttle: Throttle) {
@@ -42,7 +44,7 @@ export class BackgroundWork {
     this.#checkpoints = checkpoints
   }
 
-  /** Starts the work that is due. */
+  /** Starts a flush or garbage collection if needed. */
   start(run: Run): void {
     if (run.signal.aborted || !this.#checkpoints.disk.isWritable) return
     const { compactRevision } = this.#machine.store
@@ -52,11 +54,12 @@ export class BackgroundWork {
       this.#cleaning = { name: 'running', done: this.#cleanAfterCompaction(run) }
   }
 
-  /** What the next command has to wait for, if this work is behind. */
+  /** A promise that the next command must await if background work is lagging, otherwise null. */
   get backpressure(): Promise<void> | null {
     if (this.#isFlushingBehind) return whenDone(this.#flushing)
     if (!this.#isCleaningBehind) return null
-    // Commands wait for one segment and not for the whole pass, so they slow down but never stop.
+    // Wait for a single segment rather than the whole pass, so that writes slow down instead of
+    // stalling.
     for (const { state } of this.#passes) if (state.name === 'rewriting') return state.done
     return null
   }
@@ -66,7 +69,7 @@ export class BackgroundWork {
     return this.#clean(0, run)
   }
 
-  /** Resolves when the work no longer uses the files. Its signal must have been aborted. */
+  /** Waits for background I/O to finish. The caller must abort the signal first. */
   async ended(): Promise<void> {
     const rewrites = [...this.#passes].flatMap(({ state }) =>
       state.name === 'rewriting' ? [state.done] : [],
@@ -74,7 +77,7 @@ export class BackgroundWork {
     await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#cleaning), ...rewrites])
   }
 
-  /** How many files the records that are only in memory would fill. */
+  /** Amount of unflushed data, as a multiple of the file size. */
   get #unflushedFiles(): number {
     const { writtenBytes, flushedBytes } = this.#machine.store
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
@@ -95,12 +98,12 @@ export class BackgroundWork {
   }
 
   async #cleanAfterCompaction(run: Run): Promise<void> {
-    // Noted before the pass, so that a compaction during it gets a pass of its own, and so that a
-    // pass that fails is not repeated in a loop.
+    // Record the revision first, so that a concurrent compaction triggers another pass and a failed
+    // pass is not retried in a loop.
     this.#cleanedRevision = this.#machine.store.compactRevision
     await this.#inBackground(this.#clean(MAX_DEAD_SHARE, run), run)
     this.#cleaning = IDLE
-    // No further command may come to start what has become due meanwhile.
+    // Check for pending work now, because no further command may arrive to trigger it.
     this.start(run)
   }
 
@@ -123,15 +126,15 @@ export class BackgroundWork {
   }
 
   /**
-   * Rewritten records fill the memory as new ones do. Cleaning stops well below the limit at which
-   * commands wait, so that it is never the cause of their waiting.
+   * Flushes rewritten records. Garbage collection pauses well below the backpressure threshold for
+   * unflushed data, so it never causes a write stall.
    */
   #keepFlushing(run: Run): Promise<void> | null {
     this.start(run)
     return this.#unflushedFiles >= MAX_UNFLUSHED_FILES / 4 ? whenDone(this.#flushing) : null
   }
 
-  /** Nobody awaits this work, so its errors go to the disk's policy. A shutdown is no error. */
+  /** Reports errors from a background task to `Disk`, except for aborts during shutdown. */
   async #inBackground(work: Promise<void>, { signal }: Run): Promise<void> {
     try {
       await work

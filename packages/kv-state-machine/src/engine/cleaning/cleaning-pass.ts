@@ -6,11 +6,11 @@ import type { Store } from '../mvcc/store.ts'
 import { segmentsToClean } from './cleaning.ts'
 import { Pace, type Throttle } from './pace.ts'
 
-/** What cleaning needs of the state machine. */
+/** The state machine interface used by garbage collection. */
 export interface CleanedMachine {
-  /** Replaced when the snapshot of another member is adopted. */
+  /** The current store. Replaced when a snapshot is installed. */
   readonly store: Store
-  /** Resolves when the command that is partly applied is complete; null if there is none. */
+  /** Resolves when the in-progress command finishes. Null if no command is in progress. */
   readonly commandInProgress: Promise<void> | null
   finishSweep(run: Run): Promise<void>
 }
@@ -18,9 +18,9 @@ export interface CleanedMachine {
 interface PassParts {
   readonly machine: CleanedMachine
   readonly throttle: Throttle
-  /** Starts to flush what has been rewritten. Returns a promise if the pass has to wait for that. */
+  /** Starts flushing rewritten records. Returns a promise if the pass must wait for the flush. */
   readonly keepFlushing: () => Promise<void> | null
-  /** Whether commands are being held back. The pass then takes no rests. */
+  /** Whether commands are under backpressure, in which case the pass runs unthrottled. */
   readonly isUrgent: () => boolean
 }
 
@@ -29,21 +29,21 @@ interface PassParts {
  * choosing ──► rewriting ◄──► resting ──► ended
  * ```
  *
- * A pass can end in any state: by an error, by its signal, or because the store was replaced.
+ * An error, an abort or a store replacement can end the pass from any state.
  */
 type PassState =
-  /** Waits for the sweep, and picks the files. Nothing has been freed yet. */
+  /** Waiting for the compaction sweep and selecting files. */
   | { readonly name: 'choosing' }
-  /** Reads one segment and writes its live records again. */
+  /** Rewriting one segment's live records. */
   | { readonly name: 'rewriting'; readonly done: Promise<void> }
-  /** Between two segments: waits for a flush, or gives way to clients. */
+  /** Paused between segments for a flush or for throttling. */
   | { readonly name: 'resting' }
   | { readonly name: 'ended' }
 
 /**
- * One round of cleaning: moves the live records out of some files. It changes only the log in
- * memory. The old files stay until a checkpoint no longer names them, so a crash at any moment of a
- * pass loses its work and nothing else.
+ * A garbage collection pass, which copies live records out of selected files. It modifies only the
+ * in-memory log, and old files are kept until no checkpoint references them, so a crash cannot lose
+ * data.
  */
 export class CleaningPass {
   readonly #parts: PassParts
@@ -61,13 +61,13 @@ export class CleaningPass {
   }
 
   /**
-   * Cleans until at most `maxDeadShare` of the bytes in files are dead. If segments cannot be read,
-   * cleans all others, and then rejects with the first error.
+   * Collects garbage until the dead-byte ratio is at most `maxDeadShare`. Skips unreadable
+   * segments, then rejects with the first read error.
    */
   async clean(maxDeadShare: number): Promise<void> {
     assert(this.#state.name === 'choosing', 'a pass of cleaning runs once')
     try {
-      // Until the sweep has marked them, compacted records look live, and would be copied.
+      // Finish the sweep first, or compacted records would be copied as if they were live.
       await this.#parts.machine.finishSweep(this.#run)
       await this.#cleanStore(this.#parts.machine.store, maxDeadShare)
     } finally {
@@ -79,12 +79,12 @@ export class CleaningPass {
     const { machine, throttle, keepFlushing, isUrgent } = this.#parts
     const { scheduler, signal } = this.#run
     const log = store.freezeLog()
-    // A checkpoint during the pass could otherwise remove a file that is still to be read.
+    // Pin the segments so that a concurrent checkpoint cannot delete their files.
     const unpin = store.pins.pin(log.segments)
     const pace = new Pace(store.counts, throttle)
     try {
       for (const segment of await scheduler.run(segmentsToClean(log, maxDeadShare))) {
-        // The files of a replaced store go as a whole.
+        // Stop if the store was replaced, since its files are now obsolete.
         if (machine.store !== store) return
         const done = this.#rewrite(store, segment)
         this.#state = { name: 'rewriting', done }
@@ -104,14 +104,14 @@ export class CleaningPass {
   async #rewrite(store: Store, segment: Segment): Promise<void> {
     const { machine } = this.#parts
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
-    // The read may not have left the event loop, and a pass must not keep it for all segments.
+    // Yield explicitly, because the read may have completed synchronously.
     await this.#run.scheduler.run(pause())
-    // The log must not change under a command that is partly applied. The next command can
-    // begin as soon as one has ended, so the check is repeated, and nothing is awaited after it.
+    // The log must not change mid-command. Loop because another command may start immediately, and
+    // do not await anything after this check.
     while (machine.commandInProgress !== null) await machine.commandInProgress
-    // One unreadable file must not keep all others from being cleaned.
+    // Defer the error so that the remaining files are still collected.
     if (read.status === 'rejected') this.#readErrors.push(read.reason)
-    // The last segment may have grown since the read, and would lose its newest records.
+    // Skip the segment if it grew during the read, or its newest records would be lost.
     else if (read.value.length === segment.usedBytes) store.rewrite(segment, read.value)
   }
 }

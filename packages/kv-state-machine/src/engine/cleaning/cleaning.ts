@@ -1,4 +1,4 @@
-/** Decides which files are cleaned: their live records are written again, and they are removed. */
+/** Selects files for garbage collection. */
 import { filtered, forEach, type Task } from '../../tasks/task.ts'
 import type { LogView } from '../log/change-log.ts'
 import type { Segment } from '../log/segment.ts'
@@ -12,16 +12,16 @@ interface Usage {
 }
 
 /**
- * The segments to rewrite so that at most `maxDeadShare` of the bytes in files are dead. The files
- * with the lowest share of live bytes come first: they free the most for what is written.
+ * Returns the segments to rewrite to reduce the dead-byte ratio to `maxDeadShare`. Prefers files
+ * with the lowest live ratio, which minimizes write amplification.
  */
 export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segment[]> {
-  // Space returns only when a whole file is removed, so files are chosen and not segments.
+  // Select by file, because disk space is reclaimed only when an entire file is deleted.
   const byFile = new Map<StoredFile, Usage>()
   yield* forEach(log.segments, (segment) => {
     const file = segment.records.findExtent()?.file
     if (file === undefined) return
-    // The size comes from the file, because it may hold segments that the log has dropped.
+    // Use the file's size, which includes segments already dropped from the log.
     const usage = byFile.get(file) ?? { file, bytes: countRecordBytes(file), liveBytes: 0 }
     byFile.set(file, usage)
     usage.liveBytes += segment.liveBytes
@@ -35,6 +35,6 @@ export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segme
     chosen.add(usage.file)
     deadBytes -= usage.bytes - usage.liveBytes
   }
-  // In the order of the log: neighbours are merged if they are rewritten one after another.
+  // Return segments in log order so that adjacent segments can be merged.
   return yield* filtered(log.segments, ({ records }) => chosen.has(records.findExtent()?.file))
 }

@@ -1,14 +1,21 @@
 import type { KvCounts } from '../mvcc/counts.ts'
 
-/** Returns a promise if bulk work should be throttled, so that clients have processor and disk. */
+/**
+ * Returns a promise to await when background work should yield CPU and disk bandwidth to clients.
+ */
 export type Throttle = () => Promise<void> | undefined
 
-/** Cleaning stays this many times ahead of the puts, or it might never catch up with them. */
+/**
+ * Minimum ratio of garbage collection throughput to write throughput, so that collection keeps up.
+ */
 const CLEANING_LEAD = 2
-/** A transfer is more urgent: until it ends, the cluster lacks a member, and the Raft log grows. */
+/**
+ * Minimum ratio of snapshot transfer throughput to write throughput. It is high because the cluster
+ * is short one member, and the Raft log grows, until the transfer completes.
+ */
 export const TRANSFER_LEAD = 16
 
-/** The pace of one piece of bulk work, a transfer or a cleaning: throttled only if there are clients. */
+/** Throttles a snapshot transfer or garbage collection pass while clients are active. */
 export class Pace {
   readonly #counts: KvCounts
   readonly #throttle: Throttle
@@ -25,18 +32,18 @@ export class Pace {
     this.#operations = countOperations(counts)
   }
 
-  /** Call after each step, with its size. Returns what to wait for before the next one. */
+  /** Records a step of `bytes` bytes. Returns a promise if the next step should be delayed. */
   after(bytes: number): Promise<void> | undefined {
     const before = this.#operations
     this.#operations = countOperations(this.#counts)
     this.#bytes += bytes
-    // Resting is of use only if a client has done something since the last step, and is safe only
-    // while the work gains on what clients add to it.
+    // Throttle only if clients were active since the last step and the job is outpacing their
+    // writes.
     const isAhead = this.#bytes >= this.#minLead * (this.#counts.putBytes - this.#putBytesAtStart)
     return isAhead && this.#operations > before ? this.#throttle() : undefined
   }
 
-  /** Passes the chunks on, each as a step. */
+  /** Throttles a stream of chunks. */
   async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of chunks) {
       yield chunk

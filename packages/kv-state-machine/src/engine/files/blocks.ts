@@ -1,11 +1,14 @@
 /**
- * The files of the state begin with a header. What a start reads is in blocks: the length, the
- * CRC-32 of the content, and the content.
+ * Common layout of state files. Each starts with a header. Data loaded at startup is stored in
+ * blocks, each consisting of a length, a CRC-32 and the payload.
  */
 import { crc32, Reader, Writer } from '@coracle/raft-core/codec'
 import type { StoredFile } from './stored-file.ts'
 
-/** `CKVD`, the version of the format, and its complement, which tells corruption from a later version. */
+/**
+ * The magic `CKVD`, the format version and its complement. The complement distinguishes a newer
+ * version from corruption.
+ */
 export const FILE_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x44, 1, 0xfe)
 
 const BLOCK_HEADER_BYTES = 8
@@ -18,7 +21,7 @@ export function block(content: Uint8Array): Uint8Array {
   return writer.finish()
 }
 
-/** Reads the block at `offset`, and returns its content and its end. */
+/** Reads the block at `offset` and returns its payload and end offset. */
 export async function readBlock(
   file: StoredFile,
   offset: number,
@@ -27,7 +30,7 @@ export async function readBlock(
   const length = header.u32()
   const start = offset + BLOCK_HEADER_BYTES
   const content = await readWhole(file, start, length)
-  // Zeros would pass for an empty block, and none is written.
+  // Reject empty blocks. They are never written, and a zeroed region would pass the checksum.
   if (length === 0 || crc32(content) !== header.u32()) throw file.corruptedAt(start)
   return { content: new Reader(content), end: start + length }
 }

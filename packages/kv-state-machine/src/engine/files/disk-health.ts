@@ -1,20 +1,21 @@
-/** What a store on disk tells about failures of that disk. */
+/** Disk failure reporting for the durable store. */
 
 /**
- * `read`, `write` (which includes fsync) and `remove` are errors of the system. `corruption`: a file
- * does not have the bytes that were written. `defect`: work in the background has hit a bug.
+ * The type of a disk fault. `read`, `write` (including fsync) and `remove` are I/O errors.
+ * `corruption` means that stored data failed verification. `defect` indicates a bug in a background
+ * task.
  */
 export type DiskFaultKind = 'read' | 'write' | 'remove' | 'corruption' | 'defect'
 
-/** One failure, whether a request or work in the background has met it. */
+/** A disk failure encountered by a request or a background task. */
 export interface DiskFault {
   readonly kind: DiskFaultKind
-  /** The name of the file; null if it is not known. */
+  /** The affected file's name, or null if unknown. */
   readonly file: string | null
   readonly error: Error
   /**
-   * The member should stop: after a failed write, a defect, or corruption of anything but a compacted
-   * record. Other faults fail only the work that has met them.
+   * Whether the member should shut down. True for write errors, internal bugs and corruption,
+   * except in compacted records. Non-fatal faults fail only the affected operation.
    */
   readonly isFatal: boolean
 }
@@ -23,10 +24,13 @@ export interface DiskHealth {
   /** The number of faults since the store was created. */
   readonly faults: Readonly<Record<DiskFaultKind, number>>
   /**
-   * Repeats the reads and removals that have failed. Resolves with a fault that is fatal or persists,
-   * or with null.
+   * Retries failed reads and deletions. Resolves with any fatal or persistent fault, or null if the
+   * disk is healthy.
    */
   check(): Promise<DiskFault | null>
-  /** Counts a fault and passes it to `onFault`. For other files of the member, such as Raft's log. */
+  /**
+   * Counts a fault and passes it to `onFault`. Use it for files outside the store, such as the Raft
+   * log.
+   */
   report(fault: DiskFault): void
 }

@@ -5,7 +5,7 @@ import type { DiskFault, DiskFaultKind, DiskHealth } from './disk-health.ts'
 
 export interface DiskOptions {
   readonly onFault?: (fault: DiskFault) => void
-  /** Whether no new read can reach a change. Default: none is compacted. */
+  /** Returns whether a change has been compacted. Defaults to always false. */
   readonly isCompacted?: (sequence: Sequence) => boolean
 }
 
@@ -14,7 +14,7 @@ interface Failed {
   readonly repeat: () => MaybePromise<unknown>
 }
 
-/** All I/O of the engine passes here, so that every fault is reported, once, by one policy. */
+/** Wraps all engine I/O so that each fault is classified consistently and reported exactly once. */
 export class Disk implements DiskHealth {
   readonly faults: Record<DiskFaultKind, number> = {
     read: 0,
@@ -27,7 +27,7 @@ export class Disk implements DiskHealth {
   readonly #files: StateFiles
   readonly #onFault: (fault: DiskFault) => void
   readonly #reported = new WeakSet<Error>()
-  /** The last failed call on each file. */
+  /** The most recent failed operation for each file. */
   readonly #failed = new Map<string, Failed>()
   #fatal: DiskFault | null = null
 
@@ -44,12 +44,12 @@ export class Disk implements DiskHealth {
     return this.#files.location ?? 'of the state'
   }
 
-  /** False after a failed write or a defect: the store could not keep further changes. */
+  /** False after a write error or internal bug, when changes can no longer be persisted. */
   get isWritable(): boolean {
     return this.#fatal === null || this.#fatal.kind === 'corruption'
   }
 
-  /** Throws the reason unless {@link isWritable}. */
+  /** Throws the fatal error if {@link isWritable} is false. */
   checkWritable(): void {
     if (this.#fatal !== null && !this.isWritable) throw this.#fatal.error
   }
@@ -58,7 +58,7 @@ export class Disk implements DiskHealth {
     return this.#files.names()
   }
 
-  /** Returns a promise if the disk is slow. */
+  /** Reads synchronously, or asynchronously if the disk is slow. */
   read(name: string, offset: number, length: number, into?: Uint8Array): MaybePromise<Uint8Array> {
     try {
       const bytes = this.#files.read(name, offset, length, into)
@@ -78,7 +78,7 @@ export class Disk implements DiskHealth {
     }
   }
 
-  /** A failure is fatal: after a failed fsync, nothing tells what the disk has kept. */
+  /** Write errors are fatal, because the on-disk state is unknown after a failed fsync. */
   async write(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const source = { hasFailed: false }
     async function* watched(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -97,7 +97,10 @@ export class Disk implements DiskHealth {
     }
   }
 
-  /** Resolves with whether the file is gone. One that stays only takes space. */
+  /**
+   * Deletes a file and returns whether it succeeded. Failure is not fatal, since it only wastes
+   * space.
+   */
   async remove(file: string): Promise<boolean> {
     const remove = (): Promise<void> => this.#files.remove(file)
     try {
@@ -118,7 +121,7 @@ export class Disk implements DiskHealth {
     this.#onFault(fault)
   }
 
-  /** Takes the error of work that nobody awaits. Unless the disk has caused it, it is a defect. */
+  /** Reports a background task's error as a bug, unless it was already reported as a disk fault. */
   backgroundFailed(error: unknown): void {
     if (error instanceof Error && this.#reported.has(error)) return
     this.#fault(error, { kind: 'defect', file: null, isFatal: true })
@@ -144,7 +147,7 @@ export class Disk implements DiskHealth {
 
   #fault(cause: unknown, what: Omit<DiskFault, 'error'>): DiskFault {
     const fault = { ...what, error: cause instanceof Error ? cause : new Error(String(cause)) }
-    // A request may outlive the files at a shutdown.
+    // Do not report errors from requests that race with shutdown.
     const isClosed = cause instanceof RaftError && cause.code === 'STOPPED'
     if (!isClosed) this.report(fault)
     return fault

@@ -6,13 +6,13 @@ import { type FileInfo, StoredFile } from './stored-file.ts'
 export type FileKind = 'checkpoint' | 'index' | 'segments'
 
 /**
- * The files of one state machine. A name has a kind and a number higher than that of all files
- * before it. Files that are not used any more are removed.
+ * Creates, tracks and deletes a state machine's files. Names have the form `<kind>-<number>`, with
+ * monotonically increasing numbers.
  */
 export class StateDirectory {
   readonly #disk: Disk
   readonly #existing = new Map<string, StoredFile>()
-  /** Files that only readers may still need. */
+  /** Unreferenced files that will be deleted once no reader pins them. */
   readonly obsolete: Set<StoredFile> = new Set()
   readonly #removals = new Mutex()
   #isClosed = false
@@ -22,28 +22,27 @@ export class StateDirectory {
     this.#disk = disk
   }
 
-  /** Finds all files. Returns the newest checkpoint, whose size is not known, or null. */
+  /** Scans the directory. Returns the latest checkpoint file (with unknown size), or null. */
   async open(): Promise<StoredFile | null> {
     let newest: StoredFile | null = null
     for (const name of await this.#disk.names()) {
       const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
       const { number } = file
       if (name.startsWith('checkpoint-') && number > (newest?.number ?? 0)) newest = file
-      // Files that no checkpoint names count too, so that a new file never gets the name of one
-      // that is still there.
+      // Include unreferenced files, so that new file names never collide with them.
       this.#lastNumber = Math.max(this.#lastNumber, number)
     }
     return newest
   }
 
-  /** A file that a checkpoint names. */
+  /** Registers a file referenced by a checkpoint. Throws if it is missing. */
   named(info: FileInfo): StoredFile {
     if (!this.#existing.has(info.name))
       throw new StoredFile(this.#disk, info).corrupted('is missing')
     return this.#add(info)
   }
 
-  /** The size of the records in all files. */
+  /** Total size of the records in all files. */
   get recordBytes(): number {
     let bytes = 0
     for (const file of this.#existing.values()) bytes += countRecordBytes(file)
@@ -56,7 +55,10 @@ export class StateDirectory {
     return file
   }
 
-  /** Resolves when the file is durable. `chunks` may set the offset of the blocks until their end. */
+  /**
+   * Writes a file and resolves once it is durable. `layout.blocksAt` is read after `chunks` is
+   * consumed.
+   */
   async create(
     kind: FileKind,
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -70,12 +72,12 @@ export class StateDirectory {
     return this.#add({ name, bytes: size.bytes, blocksAt: layout.blocksAt })
   }
 
-  /** All other files become obsolete. */
+  /** Marks every file not in `used` as obsolete. */
   keepOnly(used: ReadonlySet<StoredFile>): void {
     for (const file of this.#existing.values()) if (!used.has(file)) this.obsolete.add(file)
   }
 
-  /** Removes the obsolete files: now, or each when its last pin is released. */
+  /** Deletes obsolete files. Pinned files are deleted when their last pin is released. */
   async removeObsolete(signal: AbortSignal): Promise<void> {
     for (const file of Array.from(this.obsolete)) {
       if (signal.aborted) return
@@ -86,25 +88,25 @@ export class StateDirectory {
     }
   }
 
-  /** Removes no more files, and resolves when a removal in progress has ended. */
+  /** Stops deleting files and waits for any in-flight deletion. */
   close(): Promise<void> {
     this.#isClosed = true
     return this.#removals.run(async () => {})
   }
 
-  /** One at a time: thousands at once would take the disk from the log. */
+  /** Deletions are serialized so that they do not starve the Raft log of disk I/O. */
   #remove(file: StoredFile): Promise<void> {
     return this.#removals.run(async () => {
-      // A reader may have pinned the file while this call was queued. The check and the removal
-      // from `obsolete` happen in one turn, so no pin can come between them.
+      // A reader may have pinned the file while this call was queued. The check and the update of
+      // `obsolete` are synchronous, so they cannot race with a new pin.
       if (this.#isClosed || file.isPinned || !this.obsolete.delete(file)) return
-      // A file whose removal fails stays known, and becomes obsolete again at the next checkpoint.
+      // If deletion fails, keep tracking the file so that the next checkpoint retries it.
       if (await file.remove()) this.#existing.delete(file.name)
     })
   }
 }
 
-/** The size of the records of all segments in a file. */
+/** Returns the total size of the records in a file. */
 export function countRecordBytes({ blocksAt }: FileInfo): number {
   return blocksAt - FILE_HEADER.byteLength
 }

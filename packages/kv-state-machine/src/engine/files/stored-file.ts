@@ -6,20 +6,20 @@ import type { Disk } from './disk.ts'
 export interface FileInfo {
   readonly name: string
   readonly bytes: number
-  /** The offset of the first block, of those that a start reads. */
+  /** Offset of the first block that is loaded at startup. */
   readonly blocksAt: number
 }
 
-/** A file of the state, which never changes. */
+/** An immutable state file. */
 export class StoredFile implements FileInfo {
   readonly name: string
   readonly bytes: number
   readonly blocksAt: number
-  /** The number in its name; 0 for a name of another form. */
+  /** The numeric suffix of the file name, or 0 if it has none. */
   readonly number: number
   readonly #disk: Disk
   #pins = 0
-  /** Removes an obsolete file that readers still pin. */
+  /** Deferred deletion, called when the last pin is released. */
   #onUnpinned: (() => void) | null = null
   #isRemoved = false
 
@@ -31,7 +31,7 @@ export class StoredFile implements FileInfo {
     this.blocksAt = blocksAt
   }
 
-  /** Returns a promise if the disk is slow. */
+  /** Reads synchronously, or asynchronously if the disk is slow. */
   read(offset: number, length: number, into?: Uint8Array): Uint8Array | Promise<Uint8Array> {
     return this.#disk.read(this.name, offset, length, into)
   }
@@ -44,14 +44,14 @@ export class StoredFile implements FileInfo {
     return this.corrupted(`cannot be read at byte ${offset}`)
   }
 
-  /** Reports a corrupted record. Dead records never stop a member. */
+  /** Reports a corrupt record. The fault is fatal unless the record is already compacted. */
   corruptedRecord(offset: number, sequence: Sequence): Pick<DiskFault, 'error' | 'isFatal'> {
     if (!this.#disk.isCompacted(sequence)) return { error: this.corruptedAt(offset), isFatal: true }
     const how = `cannot be read at byte ${offset}, in a record that is compacted`
     return { error: this.corrupted(how, false), isFatal: false }
   }
 
-  /** Reports the corruption, and returns the error for the reader that has found it. */
+  /** Reports corruption and returns an error for the caller to throw. */
   corrupted(how: string, isFatal: boolean = true): StorageError {
     const error = this.#error('CORRUPT', `is corrupted: the file ${this.name} ${how}`)
     this.#disk.report({ kind: 'corruption', file: this.name, error, isFatal })
@@ -79,7 +79,7 @@ export class StoredFile implements FileInfo {
     return this.#pins > 0
   }
 
-  /** Keeps the file until {@link unpin}. */
+  /** Prevents deletion until {@link unpin} is called. */
   pin(): void {
     this.#pins += 1
   }
@@ -94,7 +94,7 @@ export class StoredFile implements FileInfo {
     this.#onUnpinned = listener
   }
 
-  /** Resolves with whether the file is gone. */
+  /** Deletes the file and returns whether it succeeded. */
   remove(): Promise<boolean> {
     this.#isRemoved = true
     return this.#disk.remove(this.name)

@@ -1,4 +1,4 @@
-/** The index in a file: its pages in order of their keys. */
+/** The index file format: leaf pages in key order. */
 import { assert } from '@coracle/raft-core'
 import { type Reader, Writer } from '@coracle/raft-core/codec'
 import { nextTurn, type Run } from '../../tasks/run.ts'
@@ -36,7 +36,7 @@ export async function* indexFile(
   if (writer.length > 0) yield block(writer.finish())
 }
 
-/** The blocks of pages in a file, each verified. */
+/** Reads and verifies the blocks of an index file. */
 export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, void, undefined> {
   await checkHeader(file)
   for (let at = file.blocksAt; at < file.bytes;) {
@@ -46,7 +46,7 @@ export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, voi
   }
 }
 
-/** Builds the index from its blocks, and attaches the keys that have a lease. */
+/** Rebuilds the index from its blocks and reattaches keys to their leases. */
 export async function readIndex(
   blocks: AsyncIterable<Reader>,
   leases: Leases,

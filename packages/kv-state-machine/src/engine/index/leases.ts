@@ -4,27 +4,24 @@ import { sortedIndexes } from '../../tasks/sorting.ts'
 import { mapped, type Task } from '../../tasks/task.ts'
 import type { Key } from '../key.ts'
 
-/** Estimated memory of a lease, and of each attached key. */
+/** Estimated memory usage per lease and per attached key. */
 const LEASE_BYTES = 200
 const ATTACHMENT_BYTES = 40
 
 const NO_KEYS: ReadonlySet<Key> = new Set()
 
 /**
- * The replicated state of a lease. The state machine has no clock: each member measures the elapsed
- * time itself, from the moment it applies the grant or renewal counted by {@link Lease.renewal}.
+ * The replicated state of a lease. The state machine has no clock, so each member measures elapsed
+ * time locally, starting when it applies the grant or renewal identified by {@link Lease.renewal}.
  */
 export interface Lease {
-  /** Any signed 64-bit integer except 0. */
+  /** The lease id: any non-zero signed 64-bit integer. */
   readonly id: bigint
-  /** The granted time to live in seconds, at least 1. */
+  /** The granted TTL in seconds, at least 1. */
   readonly ttl: number
-  /**
-   * The remaining time in seconds at the leader's last checkpoint since the renewal; otherwise
-   * `ttl`.
-   */
+  /** Remaining TTL in seconds as of the last lease checkpoint. Reset to `ttl` on renewal. */
   readonly remainingTtl: number
-  /** The number of the last grant or renewal, from which the time to live runs. Unique. */
+  /** Unique sequence number of the most recent grant or renewal. */
   readonly renewal: number
 }
 
@@ -35,19 +32,19 @@ export interface LeasesView {
 }
 
 /**
- * All leases and their attached keys. The latest version of a key names its lease; this is the
- * reverse mapping, which the store keeps consistent.
+ * All leases, with a reverse index from each lease to its attached keys. The store keeps the index
+ * up to date.
  */
 export class Leases {
-  /** The records are immutable: a snapshot may refer to them. */
+  /** Lease objects are immutable, so that snapshots can share them. */
   readonly #leases = new Map<bigint, Lease>()
   readonly #keys = new Map<bigint, Set<Key>>()
   /** Counts grants and renewals, to give each a unique number. */
   #renewals = 0
   #attachments = 0
   /**
-   * Attachments before the current command, by lease, where they have changed; null without
-   * isolation.
+   * Per-lease undo log of attachment changes made by the current command. Null if the command is
+   * not isolated.
    */
   #before: Map<bigint, Map<Key, boolean>> | null = null
 
@@ -67,7 +64,7 @@ export class Leases {
     return this.#leases.values()
   }
 
-  /** Unordered. */
+  /** Returns the keys attached to a lease, in no particular order. */
   keysOf(id: bigint): ReadonlySet<Key> {
     const keys = this.#keys.get(id) ?? NO_KEYS
     const changed = this.#before?.get(id)
@@ -80,7 +77,7 @@ export class Leases {
     return before
   }
 
-  /** Ordered, because changes to the keys must have the same order on every member. */
+  /** Returns a lease's keys in sorted order, so that all members modify them deterministically. */
   *keysInOrder(id: bigint): Task<Key[]> {
     const keys: Key[] = []
     for (const key of this.keysOf(id)) if (keys.push(key) % BATCH_SIZE === 0) yield
@@ -90,7 +87,7 @@ export class Leases {
     return yield* mapped(order, (at) => keys[at] as Key)
   }
 
-  /** Isolation: until {@link show}, readers see the current attachments. */
+  /** Hides subsequent attachment changes from readers until {@link show} is called. */
   hide(): void {
     this.#before = new Map()
   }
@@ -99,7 +96,7 @@ export class Leases {
     this.#before = null
   }
 
-  /** A number above that of every grant and renewal so far. */
+  /** Allocates the next renewal number. */
   nextRenewal(): number {
     return ++this.#renewals
   }
@@ -108,7 +105,7 @@ export class Leases {
     return this.#set({ id, ttl, remainingTtl: ttl, renewal })
   }
 
-  /** Restarts the time to live. Returns null if the lease does not exist. */
+  /** Resets the TTL. Returns null if the lease does not exist. */
   renew(id: bigint): Lease | null {
     const lease = this.#leases.get(id)
     if (lease === undefined) return null
@@ -120,7 +117,7 @@ export class Leases {
     return remainingTtl < lease.remainingTtl ? this.#set({ ...lease, remainingTtl }) : lease
   }
 
-  /** Removes a lease without keys. */
+  /** Removes a lease. Its keys must already be detached. */
   remove(id: bigint): void {
     this.#leases.delete(id)
   }
@@ -152,7 +149,7 @@ export class Leases {
     return { renewals: this.#renewals, leases: [...this.#leases.values()] }
   }
 
-  /** Initializes leases from a snapshot. Their keys are attached by the changes of the store. */
+  /** Restores the renewal counter from a snapshot. Keys are reattached as the store loads them. */
   loadAt(renewals: number): void {
     this.#renewals = renewals
   }
@@ -171,7 +168,7 @@ export class Leases {
   }
 }
 
-/** Ordered by id: the same order on every node. */
+/** Sorts leases by id, for a deterministic order. */
 export function* inOrder(leases: readonly Lease[]): Task<Lease[]> {
   const order = yield* sortedIndexes(leases.length, (a, b) =>
     byId(leases[a] as Lease, leases[b] as Lease),
@@ -179,7 +176,7 @@ export function* inOrder(leases: readonly Lease[]): Task<Lease[]> {
   return yield* mapped(order, (at) => leases[at] as Lease)
 }
 
-/** Ascending lease ids: the same order on every node. */
+/** Compares leases by ascending id. */
 export function byId(a: Lease, b: Lease): number {
   return a.id < b.id ? -1 : 1
 }

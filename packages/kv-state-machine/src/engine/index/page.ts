@@ -10,21 +10,26 @@ import {
 import { toBytes, type Key, toKey } from '../key.ts'
 import { isLive, NO_REF, type Ref, toSequence } from '../ref.ts'
 
-/** The newest version of a key: all that the next version needs to know of it. */
+/**
+ * Metadata of a key's latest version, sufficient to create the next version without a disk read.
+ */
 export interface Newest {
   readonly ref: Ref
-  /** 0 for a tombstone, like the version. */
+  /** Both `createRevision` and `version` are 0 for a tombstone. */
   readonly createRevision: number
   readonly version: number
   readonly lease: bigint
 }
 
-/** Pages grow in small steps, so that little memory is unused. */
+/** Pages grow in small increments to limit wasted memory. */
 const STEP_BYTES = 512
 const STEP_SLOTS = 16
 
 const REF_BYTES = 6
-/** From here on, the six bytes have only the bit of a tombstone, and the sequence number follows. */
+/**
+ * Refs this large overflow the six-byte field, which then holds only the tombstone bit and is
+ * followed by a varint sequence number.
+ */
 const LONG_REF = 2 ** (8 * REF_BYTES)
 const HAS_LEASE = 1
 
@@ -34,25 +39,25 @@ const NO_BYTES = new Uint8Array(0)
 
 const pool = new BytePool()
 
-/** Shared by all reads, none of which is interrupted. */
+/** Safe to share, because all reads are synchronous. */
 const cursor = new VarintReader()
-/** The version being written: a ref, two numbers and a lease. */
+/** Scratch buffer for encoding a ref, create revision, version and lease. */
 const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 8 + 10)
 
 /**
- * A leaf of the index: the newest versions in order of their keys, packed in one buffer outside the
- * engine's heap. An entry is the length of its key without the prefix of the page, this rest of the
- * key, the ref, the create revision, the version with a flag for a lease, and the lease.
+ * A prefix-compressed index leaf that holds each key's latest version, in key order, in one
+ * off-heap buffer. Entry layout: suffix length, key suffix, ref, create revision, version (with a
+ * has-lease bit) and optional lease id.
  */
 export class Page {
   readonly owner: object
   readonly children: null = null
-  /** What all keys begin with. */
+  /** Common prefix of all keys in the page. */
   #prefix: Key = ''
   #count = 0
   #live = 0
   #stableSince: Ref = NO_REF
-  /** The offset of each entry, and the end of the last one. */
+  /** Start offset of each entry, followed by the end offset of the last entry. */
   #offsets: Uint32Array = NO_OFFSETS
   #bytes: Uint8Array = NO_BYTES
 
@@ -68,7 +73,7 @@ export class Page {
     page.#bytes = reader.bytes().slice()
     page.#offsets = new Uint32Array(page.#count + 1)
     const bytes = page.#bytes
-    // A start reads millions of entries, so numbers are skipped: the flags are their lowest bits.
+    // Startup loads millions of entries, so skip the varints and test only their low flag bits.
     for (let slot = 0; slot < page.#count; slot++) {
       const ref = page.ref(slot)
       const versionAt = skipVarint(bytes, cursor.at)
@@ -102,17 +107,17 @@ export class Page {
     return this.#count
   }
 
-  /** The number of live refs. */
+  /** Number of live (non-tombstone) entries. */
   get live(): number {
     return this.#live
   }
 
-  /** No key of the page was created or deleted after this change. */
+  /** The most recent change that created or deleted a key in this page. */
   get stableSince(): Ref {
     return this.#stableSince
   }
 
-  /** The number of live refs in [from, to). */
+  /** Counts live entries in slots [from, to). */
   liveBetween(from: number, to: number): number {
     if (this.#live === this.#count) return to - from
     if (to - from === this.#count) return this.#live
@@ -125,7 +130,7 @@ export class Page {
     return this.#offset(this.#count)
   }
 
-  /** The slot of a key; if it is missing, the complement (`~`) of the slot where it belongs. */
+  /** Binary search. Returns the key's slot, or the bitwise complement of its insertion point. */
   find(key: Key): number {
     const from = this.#prefix.length
     if (!key.startsWith(this.#prefix)) return key < this.#prefix ? ~0 : ~this.#count
@@ -134,7 +139,8 @@ export class Page {
     const length = key.length - from
     let low = 0
     let high = this.#count
-    // What the key shares with the entries before `low` and at `high`, it shares with all between.
+    // Track the key's common prefix length with both bounds, so that comparisons can skip those
+    // bytes.
     let lowShared = 0
     let highShared = 0
     while (low < high) {
@@ -175,12 +181,12 @@ export class Page {
     return this.#prefix.length + this.#enter(slot)
   }
 
-  /** An upper bound for the length of the keys in [from, to) together. */
+  /** Returns an upper bound on the total key length in slots [from, to). */
   maxKeyBytes(from: number, to: number): number {
     return (to - from) * this.#prefix.length + this.#offset(to) - this.#offset(from)
   }
 
-  /** Writes a key at `start`, and returns its end. */
+  /** Copies a key into `target` at `start` and returns the end offset. */
   copyKey(slot: number, target: Uint8Array, start: number): number {
     const prefix = this.#prefix
     const bytes = this.#bytes
@@ -191,7 +197,7 @@ export class Page {
     return at
   }
 
-  /** The first key, for inner nodes. */
+  /** Returns the first key, for use as a separator in the parent node. */
   separator(): Key {
     return flat(this.key(0))
   }
@@ -223,7 +229,7 @@ export class Page {
   }
 
   insert(slot: number, key: Key, newest: Newest): void {
-    // A key without the prefix belongs before or after all others.
+    // Only a key inserted at either end can fall outside the page's prefix.
     const isOuter = slot === 0 || slot === this.#count
     if (this.#count === 0) this.#prefix = key
     else if (isOuter && !key.startsWith(this.#prefix))
@@ -248,14 +254,14 @@ export class Page {
     this.#count -= 1
   }
 
-  /** Moves the entries from `slot` on to a new page. */
+  /** Splits the page, moving entries at or after `slot` into a new page. */
   splitAt(slot: number): Page {
     const right = Page.#of(this.owner, [{ page: this, from: slot, to: this.#count }])
     this.#become(Page.#of(this.owner, [{ page: this, from: 0, to: slot }]))
     return right
   }
 
-  /** Adds the entries of the next page. */
+  /** Merges the right sibling into this page. */
   absorb(next: Page): void {
     this.#become(Page.#of(this.owner, [this.#all, next.#all]))
   }
@@ -264,7 +270,7 @@ export class Page {
     return { page: this, from: 0, to: this.#count }
   }
 
-  /** A page of neighbouring entries, whose keys begin with `prefix`. */
+  /** Builds a page from adjacent entry ranges. All keys must start with `prefix`. */
   static #of(owner: object, parts: readonly Part[], prefix: Key = findCommonPrefix(parts)): Page {
     const page = new Page(owner)
     page.#prefix = prefix
@@ -309,7 +315,7 @@ export class Page {
     return this.#offsets[slot] as number
   }
 
-  /** Moves the cursor to the key of an entry, and returns the length of this rest of the key. */
+  /** Positions the cursor at an entry's key suffix and returns the suffix length. */
   #enter(slot: number): number {
     cursor.bytes = this.#bytes
     cursor.at = this.#offset(slot)
@@ -322,7 +328,7 @@ export class Page {
     this.#count += 1
   }
 
-  /** Lets an entry end at `end`, and moves all later ones. */
+  /** Resizes an entry to end at offset `end`, shifting later entries. */
   #resize(slot: number, end: number): void {
     const before = this.#offset(slot + 1)
     const change = end - before
@@ -346,7 +352,7 @@ export class Page {
     }
   }
 
-  /** Copies the encoded version. */
+  /** Copies the `encoded` scratch buffer into the page. */
   #write(start: number, length: number): void {
     for (let at = 0; at < length; at++) this.#bytes[start + at] = encoded[at] as number
   }
@@ -373,7 +379,7 @@ function commonPrefix(a: Key, b: Key): Key {
   return flat(a.slice(0, length))
 }
 
-/** A string that refers to no other is read with fewer cache misses. */
+/** Flattens a sliced or concatenated V8 string to reduce cache misses. */
 function flat(key: Key): Key {
   return toKey(toBytes(key, pool))
 }

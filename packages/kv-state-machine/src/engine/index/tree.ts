@@ -32,10 +32,9 @@ type Successor = (previous: Newest | null) => Newest
 export type Root = TreeNode
 
 /**
- * A B+tree from keys to their newest versions, with copy on write. Writes modify nodes in place
- * until {@link freeze}; afterwards, the first write to a node shared with the frozen tree copies
- * it. Every node counts the live keys below it, so that counting an interval takes logarithmic
- * time.
+ * A copy-on-write B+tree that maps keys to their latest versions. Nodes are modified in place
+ * unless they are shared with a view created by {@link freeze}. Each node stores its subtree's live
+ * key count, so range counts take logarithmic time.
  */
 export class Tree {
   #owner: Owner = {}
@@ -57,7 +56,7 @@ export class Tree {
     return this.#root.live
   }
 
-  /** Loads the next page in order, which must have keys, into a tree that was never frozen. */
+  /** Bulk-loads the next non-empty page in key order. The tree must never have been frozen. */
   append(read: (owner: Owner) => Page): void {
     const page = read(this.#owner)
     if (this.#entries === 0) this.#root = page
@@ -75,7 +74,9 @@ export class Tree {
     return findNewest(this.#root, key)
   }
 
-  /** Sets the newest version of `key` to the one that follows the previous version, if any. */
+  /**
+   * Inserts or updates `key`. `next` computes the new version from the previous version, if any.
+   */
   set(key: Key, next: Successor): void {
     const root = this.#own(this.#root)
     this.#replaceRoot(root, this.#setBelow(root, key, next))
@@ -94,7 +95,7 @@ export class Tree {
     this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
   }
 
-  /** Returns the new right sibling of the node, if it has one. */
+  /** Appends a page to a subtree. Returns the node's new right sibling, if one was created. */
   #appendBelow(node: TreeNode, page: Page): TreeNode | null {
     if (node.children === null) {
       this.#separator = page.separator()
@@ -117,7 +118,7 @@ export class Tree {
     return this.#addSibling(node, at, sibling)
   }
 
-  /** Adds the new sibling of a child, if there is one. Returns that of the node if it was split. */
+  /** Inserts a child's new sibling, if any. Returns this node's new sibling if it had to split. */
   #addSibling(node: Inner, at: number, sibling: TreeNode | null): Inner | null {
     if (sibling === null) return null
     node.keys.splice(at, 0, this.#separator)
@@ -125,7 +126,10 @@ export class Tree {
     return node.children.length > CAPACITY ? this.#splitInner(node, at + 1) : null
   }
 
-  /** Ascending keys leave full nodes behind, instead of half-full ones. */
+  /**
+   * Inserts or updates a key in a leaf. Appends split at the end, so sequential inserts produce
+   * full pages.
+   */
   #setInPage(page: Page, key: Key, next: Successor): Page | null {
     const slot = page.find(key)
     if (slot >= 0) {
@@ -161,7 +165,7 @@ export class Tree {
     if (fill(child) < 1 / 4 && node.children.length > 1) this.#merge(node, at)
   }
 
-  /** Merges a sparse child with a sibling if the result leaves room for more. */
+  /** Merges an underfull child with a sibling if the result is at most 75% full. */
   #merge(node: Inner, at: number): void {
     const left = at === 0 ? 0 : at - 1
     const a = this.#ownChild(node, left)
@@ -218,8 +222,8 @@ export function scan(
 }
 
 /**
- * As {@link scan}, a page at a time: its entries in the slots [from, to), at least one. If it descends,
- * the last page comes first.
+ * Like {@link scan}, but calls `visit` once per page with a non-empty slot range [from, to). Visits
+ * pages in reverse if `descends` is set.
  */
 export function scanPages(
   node: Root,
@@ -243,7 +247,7 @@ export function scanPages(
   return true
 }
 
-/** The pages with keys, in order. */
+/** Iterates over non-empty pages in key order. */
 export function* walkPages(node: Root): Generator<Page, void, undefined> {
   if (node.children !== null) for (const child of node.children) yield* walkPages(child)
   else if (node.count > 0) yield node
@@ -261,7 +265,7 @@ export function rank(root: Root, key: Key): number {
   return before + node.liveBetween(0, slotFrom(node, key))
 }
 
-/** The page that has a key, if any has. */
+/** Returns the leaf page that would contain `key`. */
 export function findPage(root: Root, key: Key): Page {
   let node = root
   while (node.children !== null) node = childAt(node, upperBound(node.keys, key))
@@ -280,7 +284,7 @@ function inner(owner: Owner, keys: Key[], children: TreeNode[]): Inner {
   return { owner, children, keys, live }
 }
 
-/** How full a node is, from 0 to 1. */
+/** Returns a node's fill factor, from 0 to 1. */
 function fill(node: TreeNode): number {
   return node.children === null ? node.usedBytes / PAGE_BYTES : node.children.length / CAPACITY
 }

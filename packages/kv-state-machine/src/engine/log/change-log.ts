@@ -7,7 +7,7 @@ import { Segment } from './segment.ts'
 /** Segments rewritten per call, to keep pauses short. */
 const SEGMENTS_AT_ONCE = 4
 
-/** An immutable view of the log; changes from `end` on are not part of it. */
+/** An immutable view of the log, containing changes with sequence numbers below `end`. */
 export interface LogView {
   readonly segments: readonly Segment[]
   /** The first sequence number of each segment, in one array for fast binary search. */
@@ -22,21 +22,21 @@ export interface Located {
 }
 
 /**
- * All changes that are not compacted, in order of revision. It stores all data of each version; the
- * tree only refers to it. Copied on write by segments.
+ * The log of all uncompacted changes, in revision order. It holds the data for every version, and
+ * the index points into it. Segments are copy-on-write.
  */
 export class ChangeLog implements LogView {
   #owner: object = {}
   #segments: Segment[] = []
   #firsts: Sequence[] = []
-  /** A frozen view shares the two arrays. */
+  /** True if `#segments` and `#firsts` are shared with a frozen view. */
   #shared = false
   #end: Sequence = 1
   #allocatedBytes = 0
   #freeBytes = 0
   #releasedBytes = 0
   #writtenBytes = 0
-  /** Mostly dead segments for {@link reclaim}, by their first sequence numbers. */
+  /** Candidates for {@link reclaim}: mostly dead segments, identified by first sequence number. */
   readonly #wasteful = new Set<Sequence>()
   readonly #segmentBytes: number
 
@@ -44,7 +44,7 @@ export class ChangeLog implements LogView {
     this.#segmentBytes = segmentBytes
   }
 
-  /** A log of segments in any order, up to `end`. */
+  /** Builds a log ending at `end` from unsorted segments. */
   static of(segments: readonly Segment[], end: Sequence, segmentBytes: number): ChangeLog {
     const log = new ChangeLog(segmentBytes)
     log.#segments = segments.toSorted((a, b) => a.first - b.first)
@@ -71,17 +71,17 @@ export class ChangeLog implements LogView {
     return this.#firsts
   }
 
-  /** Size of all buffers. */
+  /** Total size of all segment buffers. */
   get allocatedBytes(): number {
     return this.#allocatedBytes
   }
 
-  /** The part of {@link allocatedBytes} without readable data. */
+  /** The portion of {@link allocatedBytes} that is unused or dead. */
   get freeBytes(): number {
     return this.#freeBytes
   }
 
-  /** The part of {@link freeBytes} in the last segment, which is still growing and is never rewritten. */
+  /** The portion of {@link freeBytes} in the active segment, which cannot be reclaimed. */
   get reservedBytes(): number {
     const tail = this.#segments.at(-1)
     return tail === undefined ? 0 : tail.allocatedBytes - tail.liveBytes
@@ -92,7 +92,7 @@ export class ChangeLog implements LogView {
     return this.#releasedBytes
   }
 
-  /** Total size of all records ever written to memory: new ones, and those of rewritten segments. */
+  /** Total bytes written to the in-memory log, including rewritten records. */
   get writtenBytes(): number {
     return this.#writtenBytes
   }
@@ -116,12 +116,12 @@ export class ChangeLog implements LogView {
     this.#end += 1
   }
 
-  /** The record of a version; null if it was compacted. */
+  /** Finds a version's record. Returns null if it was compacted. */
   locate(ref: Ref): Located | null {
     return locate(this, ref)
   }
 
-  /** The oldest version of a key at or after `from`, searched from its latest version. */
+  /** Walks back from `newest` to find the key's oldest version at or after `from`. */
   oldestFrom(newest: Ref, from: Sequence): Located | null {
     let found: Located | null = null
     for (let ref = newest; ref !== NO_REF && toSequence(ref) >= from;) {
@@ -135,7 +135,7 @@ export class ChangeLog implements LogView {
     return found
   }
 
-  /** Marks a change as unreadable. Returns false if it already was. */
+  /** Marks a change as dead. Returns false if it was already dead or removed. */
   markDead(sequence: Sequence): boolean {
     const at = segmentIndex(this.#firsts, sequence)
     const slot = this.#segments[at]?.slotOf(sequence) ?? -1
@@ -146,7 +146,10 @@ export class ChangeLog implements LogView {
     return true
   }
 
-  /** Releases the links of the segments that end in (from, to]: all that they lead to is compacted. */
+  /**
+   * Frees the version links of segments ending in (from, to], since they point only to compacted
+   * records.
+   */
   dropLinks(from: Sequence, to: Sequence): void {
     const end = segmentIndex(this.#firsts, to)
     for (let at = Math.max(segmentIndex(this.#firsts, from), 0); at < end; at++) {
@@ -189,8 +192,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Rewrites a segment without its dead records, unless that has happened, or it is the last one.
-   * `bytes` are its records.
+   * Rewrites a segment from its record data `bytes`, dropping dead records. No-op for the active
+   * segment or an already replaced segment.
    */
   rewrite({ first, records }: Segment, bytes: Uint8Array): void {
     const at = segmentIndex(this.#firsts, first)
@@ -200,8 +203,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Defragmentation: rewrites the first segment from `from` on that has unused memory, merged with
-   * small neighbours. Returns where to continue, or 0 at the end.
+   * Defragments the first segment with unused space at or after `from`, merging small neighbours.
+   * Returns the next cursor position, or 0 when done.
    */
   tidy(from: Sequence): Sequence {
     const last = this.#segments.length - 1
@@ -215,7 +218,7 @@ export class ChangeLog implements LogView {
     return 0
   }
 
-  /** A segment together with small neighbours that fit into the same one. */
+  /** Returns the range of adjacent small segments that can be merged with the segment at `at`. */
   #rangeAround(at: number): [from: number, to: number] {
     const last = this.#segments.length - 1
     let from = at
@@ -241,7 +244,7 @@ export class ChangeLog implements LogView {
     return [from, to]
   }
 
-  /** Whether the columns of the segment at `first` can hold the rows up to the one at `last`. */
+  /** Whether segments `first` to `last` can be merged without overflowing the column deltas. */
   #isNarrow(first: number, last: number): boolean {
     const { columns } = this.#segments[first] as Segment
     const end = this.#segments[last] as Segment
@@ -253,7 +256,7 @@ export class ChangeLog implements LogView {
     const merged = Segment.merged(old, this.#owner)
     for (const segment of old) {
       this.#wasteful.delete(segment.first)
-      // Frozen views can read it from its file.
+      // Safe to evict, because frozen views can read the segment from disk.
       segment.records.evict()
       this.#allocatedBytes -= segment.allocatedBytes
       this.#releasedBytes += segment.allocatedBytes
@@ -313,7 +316,10 @@ export class ChangeLog implements LogView {
   }
 }
 
-/** Segments in files are left to the cleaner: only the removal of a whole file frees disk space. */
+/**
+ * Whether a segment can be reclaimed without disk I/O. Other segments are left to garbage
+ * collection, which frees entire files.
+ */
 function needsNoFile({ records, liveCount }: Segment): boolean {
   return records.findExtent() === null || liveCount === 0
 }
@@ -323,7 +329,7 @@ function isTidy(segment: Segment): boolean {
   return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }
 
-/** The record of a version; null if it was compacted. */
+/** Finds a version's record. Returns null if it was compacted. */
 export function locate(view: LogView, ref: Ref): Located | null {
   const sequence = toSequence(ref)
   const segment = view.segments[segmentIndex(view.firsts, sequence)]
@@ -332,7 +338,7 @@ export function locate(view: LogView, ref: Ref): Located | null {
   return slot < 0 ? null : { segment, slot }
 }
 
-/** The latest version of a key before `end`, searched from any later version. */
+/** Walks back from `newest` to find the key's latest version before `end`. */
 export function newestBefore(view: LogView, newest: Ref, end: Sequence): Ref {
   let ref = newest
   while (ref !== NO_REF && toSequence(ref) >= end) {

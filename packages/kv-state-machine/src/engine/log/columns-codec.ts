@@ -1,6 +1,6 @@
 /**
- * The columns of a segment in a file. Distances are small numbers, so a record takes 2 to 15 bytes
- * instead of 8 to 36 in memory.
+ * On-disk encoding of segment columns. Delta encoding takes 2 to 15 bytes per record, compared with
+ * 8 to 36 in memory.
  */
 import { VarintReader, writeVarint } from '../../bytes/varint.ts'
 import { NO_REF, type Sequence } from '../ref.ts'
@@ -12,7 +12,10 @@ const HAS_LINKS = 2
 /** Six varints of up to eight bytes. */
 const MAX_ROW_BYTES = 48
 
-/** Shared by all calls, none of which is interrupted: a transfer encodes all segments twice. */
+/**
+ * Scratch buffer, reused because a snapshot transfer encodes every segment twice. Safe to share,
+ * since encoding is synchronous.
+ */
 let scratch = new Uint8Array(0)
 
 /** Encodes the first `count` rows. */
@@ -34,7 +37,7 @@ export function encodeColumns(columns: Columns, count: number): Uint8Array {
     next = sequence + 1
     if (!hasLinks) continue
     const previous = columns.previous(slot)
-    // Both are refs of earlier changes, so the distance is at least 1.
+    // Links always point backwards, so deltas are positive and 0 can mean "no link".
     at = writeVarint(bytes, at, previous === NO_REF ? 0 : 2 * sequence - previous)
     if (previous === NO_REF) continue
     at = writeVarint(bytes, at, 2 * sequence - columns.jump(slot))
@@ -43,7 +46,7 @@ export function encodeColumns(columns: Columns, count: number): Uint8Array {
   return bytes.slice(0, at)
 }
 
-/** Decodes `count` rows, whose bytes a checksum protects. */
+/** Decodes `count` rows. The input is assumed to be protected by a checksum. */
 export function decodeColumns(
   bytes: Uint8Array,
   { first, firstRevision, count }: Pick<Columns, 'first' | 'firstRevision' | 'count'>,
@@ -66,7 +69,9 @@ export function decodeColumns(
   return columns
 }
 
-/** Reads what follows the revision in a row. `next` follows the sequence number of the row before. */
+/**
+ * Reads the fields after a row's revision. `next` is the previous row's sequence number plus one.
+ */
 export function readRestOfRow(
   reader: VarintReader,
   flags: number,

@@ -3,7 +3,7 @@ import { NO_REF, type Ref, type Sequence } from '../ref.ts'
 /** References to older versions of the same key. */
 export interface Ancestry {
   readonly previous: Ref
-  /** A version further back, so that a search through n versions takes O(log n) steps. */
+  /** Skip pointer to an older version, which makes searching n versions O(log n). */
   readonly jump: Ref
   /** The number of versions that the jump skips. */
   readonly span: number
@@ -11,7 +11,7 @@ export interface Ancestry {
 
 export const NO_ANCESTRY: Ancestry = { previous: NO_REF, jump: NO_REF, span: 0 }
 
-/** What the columns hold of one record. */
+/** The metadata of one record. */
 export interface Row {
   readonly sequence: Sequence
   readonly main: number
@@ -23,25 +23,24 @@ export interface Row {
 
 const FIRST_SLOTS = 64
 
-/** Sequence numbers and revisions take 32 bits each, as distances from those of the first record. */
+/** Sequence numbers and revisions are stored as 32-bit deltas from the segment's first record. */
 export const MAX_DISTANCE: number = 2 ** 31
 
 /**
- * What has to be known of the records of a segment without reading them. Rows are only appended, so
- * frozen views of the log can share them.
+ * In-memory columnar metadata for a segment's records. Append-only, so frozen views can share it.
  */
 export class Columns {
   readonly first: Sequence
   readonly firstRevision: number
   #count = 0
-  /** The offset of each record, and the end of the last one. */
+  /** Start offset of each record, followed by the end offset of the last record. */
   #offsets: Uint32Array
   /**
-   * Twice the distance from the first revision, plus one for a tombstone. Wide only for a segment
-   * that version 0.1 has merged beyond {@link reaches}.
+   * Revision deltas shifted left by one, with the tombstone flag in the low bit. A Float64Array is
+   * needed only for version 0.1 segments that exceed {@link MAX_DISTANCE}.
    */
   #revisions: Uint32Array | Float64Array
-  /** The distance from the first sequence number; null while they are consecutive. */
+  /** Sequence number deltas, or null if the numbers are consecutive. */
   #sequences: Uint32Array | null = null
   /** Previous version, jump and span of each record; null while no key has an earlier version. */
   #links: Float64Array | null = null
@@ -58,12 +57,12 @@ export class Columns {
     return this.#count
   }
 
-  /** Whether a record has an earlier version of its key. */
+  /** Whether any record links to an earlier version. */
   get hasLinks(): boolean {
     return this.#links !== null
   }
 
-  /** Whether a row can be added. */
+  /** Whether a sequence number and revision fit within the delta range. */
   reaches(sequence: Sequence, main: number): boolean {
     return sequence - this.first < MAX_DISTANCE && main - this.firstRevision < MAX_DISTANCE
   }
@@ -86,12 +85,12 @@ export class Columns {
     this.#count += 1
   }
 
-  /** Releases unused memory: no row follows. */
+  /** Releases spare capacity once the segment is complete. */
   trim(): void {
     this.#resize(this.#count)
   }
 
-  /** The same rows without links, which take most of the memory. No row may follow. */
+  /** Returns a read-only copy without version links, which account for most of the memory. */
   withoutLinks(): Columns {
     const columns = new Columns(this.first, this.firstRevision, 0)
     columns.#count = this.#count
@@ -101,7 +100,7 @@ export class Columns {
     return columns
   }
 
-  /** The offset of a record, or the end of the last one. */
+  /** Returns a record's start offset. Pass `count` for the end of the last record. */
   offset(slot: number): number {
     return this.#offsets[slot] as number
   }

@@ -1,28 +1,30 @@
-/** Fetches planned records: in the order of their files, neighbours in one read, several at a time. */
+/**
+ * Fetches records from disk. Reads are sorted by file and offset, coalesced and run concurrently.
+ */
 import { type IoTask, type MaybePromise, waitFor } from '../../tasks/task.ts'
 import type { StoredFile } from '../files/stored-file.ts'
 import { toSequence } from '../ref.ts'
 import type { RecordList } from './record-list.ts'
 import { isIntact, view } from './record.ts'
 
-/** Reading this much between two records costs less than another system call. */
+/** Reads separated by at most this gap are coalesced to save a system call. */
 const MAX_GAP_BYTES = 4096
-/** Reads between two pauses. Those that the disk answers at once occupy the event loop. */
+/** Maximum reads before yielding, because synchronous reads block the event loop. */
 const READS_PER_BATCH = 128
-/** Node has four threads for files, and the Raft log needs one. */
+/** Leaves one of libuv's four threads free for the Raft log. */
 const READS_IN_FLIGHT = 3
 
-/** A record in a file, and its index in the list. */
+/** A record's location on disk and its index in the list. */
 interface Stored {
   readonly at: number
   readonly file: StoredFile
   readonly offset: number
   readonly end: number
-  /** Its offset among all records of the list. */
+  /** The record's offset in the output buffer. */
   readonly position: number
 }
 
-/** One read. */
+/** A contiguous file range fetched with a single read. */
 interface Extent {
   readonly file: StoredFile
   readonly offset: number
@@ -34,8 +36,9 @@ interface Extent {
 const NOT_FETCHED = new Uint8Array(0)
 
 /**
- * The records of a list in its order, each verified. The caller bounds their size. `into` has room for
- * all, one after another: one that is read alone may be returned as a view of its place there.
+ * Fetches and verifies records in list order. The caller must bound their total size. If `into` is
+ * given, it must fit all records back to back, and uncoalesced records may be read directly into
+ * it.
  */
 export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8Array[]> {
   const records: Uint8Array[] = []
@@ -56,7 +59,10 @@ export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8
   }
 }
 
-/** Adds all records to `records`, and returns those that are only in files. */
+/**
+ * Fills `records` from memory, leaving placeholders for the rest. Returns the records that need a
+ * disk read.
+ */
 function takeFromMemory(list: RecordList, records: Uint8Array[]): Stored[] {
   const stored: Stored[] = []
   for (let at = 0, position = 0; at < list.length; at++) {
@@ -89,7 +95,10 @@ function mergeIntoExtents(stored: Stored[]): Extent[] {
   return extents
 }
 
-/** Returns a promise if the disk is slow. It settles when no read is in flight any more. */
+/**
+ * Reads all extents. If any read is asynchronous, returns a promise that settles after all
+ * in-flight reads.
+ */
 function readAll(extents: readonly Extent[], into?: Uint8Array): MaybePromise<void> {
   for (let at = 0; at < extents.length; at++) {
     const reading = read(extents[at] as Extent, into)

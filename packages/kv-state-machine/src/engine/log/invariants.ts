@@ -1,11 +1,11 @@
-/** Asserted before a file is written: a restart heals a wrong state in memory, but not one on disk. */
+/** Invariants checked before writing a file, so that in-memory corruption is never persisted. */
 import { assert } from '@coracle/raft-core'
 import { forEach, type Task } from '../../tasks/task.ts'
 import type { LogView } from './change-log.ts'
 import type { Columns } from './columns.ts'
 import { isDeletion, isIntact, pairOfChange, view } from './record.ts'
 
-/** The first `count` rows are in order, and their links lead to earlier changes. */
+/** Asserts that the first `count` rows are ordered and link only to earlier changes. */
 export function assertColumns(columns: Columns, count: number): void {
   let sequence = columns.first - 1
   let main = columns.firstRevision
@@ -21,7 +21,7 @@ export function assertColumns(columns: Columns, count: number): void {
   assert(Number.isSafeInteger(2 * sequence + 1) && Number.isSafeInteger(main), 'numbers are exact')
 }
 
-/** The last of `count` rows, the furthest from the first, says what its record does. */
+/** Asserts that the last row, which has the largest deltas, matches its record. */
 export function assertLastRecord(columns: Columns, count: number, records: Uint8Array): void {
   assert(records.length === columns.offset(count), 'the columns cover all records')
   const record = view(records, columns.offset(count - 1))
@@ -29,17 +29,17 @@ export function assertLastRecord(columns: Columns, count: number, records: Uint8
   const agrees = (): boolean =>
     isDeletion(record) === columns.isTombstone(count - 1) &&
     pairOfChange(record, main).modRevision === main
-  // A compacted record may be corrupted, and then says nothing.
+  // Skip records with a bad checksum, since corruption is tolerated in compacted records.
   assert(
     record.length > MAX_COMPARED_BYTES || !isIntact(record) || agrees(),
     'the columns agree with the records',
   )
 }
 
-/** The comparison needs the checksum, which would add to the cost of every large put. */
+/** Larger records are not checked, to avoid an extra checksum on every large put. */
 const MAX_COMPARED_BYTES = 32 * 1024
 
-/** The segments of a log are in order, and none is ahead of the store's revision. */
+/** Asserts that segments are ordered and do not exceed the store's revision. */
 export function* assertLog({ segments, end }: LogView, revision: number): Task<void> {
   let sequence = 0
   let main = 0

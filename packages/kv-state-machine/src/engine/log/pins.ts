@@ -7,13 +7,13 @@ export type Unpin = () => void
 
 interface Pin {
   segments: readonly Segment[]
-  /** Those of their files that would be removed without it. */
+  /** Files that this pin protects from deletion. */
   readonly files: Set<StoredFile>
 }
 
 /**
- * The segments that readers use. A pin names segments and not files, because a flush may still move
- * them. Their files are looked up only while some are obsolete, so most pins take constant time.
+ * Tracks segments in use by readers. Pins refer to segments because a flush can move a segment to
+ * another file. Files are resolved only when some are obsolete, so pinning is usually O(1).
  */
 export class Pins {
   readonly #pins = new Set<Pin>()
@@ -23,7 +23,7 @@ export class Pins {
     this.#obsolete = obsolete
   }
 
-  /** Keeps these segments readable, and these files. The array must not change. */
+  /** Pins segments and files to keep them readable. `segments` must not be modified. */
   pin(segments: readonly Segment[], files: readonly StoredFile[] = []): Unpin {
     const pin: Pin = { segments, files: new Set(files) }
     for (const file of files) file.pin()
@@ -32,12 +32,12 @@ export class Pins {
     return () => {
       if (!this.#pins.delete(pin)) return
       for (const file of pin.files) file.unpin()
-      // A call that is stalled keeps this function long after its result has expired.
+      // Drop the references, because a stalled request may retain this closure for a long time.
       pin.segments = []
     }
   }
 
-  /** Runs a task that reads these segments. */
+  /** Runs a task with `segments` pinned. */
   *during<Result>(segments: readonly Segment[], task: IoTask<Result>): IoTask<Result> {
     const unpin = this.pin(segments)
     try {
@@ -47,7 +47,7 @@ export class Pins {
     }
   }
 
-  /** Call when files have become obsolete, before they are removed. */
+  /** Extends existing pins to newly obsolete files. Must be called before deleting them. */
   *pinObsolete(): Task<void> {
     for (const pin of Array.from(this.#pins)) yield* this.#pinFiles(pin)
   }

@@ -2,33 +2,33 @@ import { assert } from '@coracle/raft-core'
 import type { StoredFile } from '../files/stored-file.ts'
 import { view } from './record.ts'
 
-/** Where the records of a segment are in a file. */
+/** The on-disk location of a segment's records. */
 export interface FileExtent {
   readonly file: StoredFile
   /** The index of the segment in the file. */
   readonly at: number
-  /** The offset of its first record. */
+  /** File offset of the segment's first record. */
   readonly offset: number
-  /** The size of its records. */
+  /** Total size of the segment's records. */
   readonly length: number
 }
 
 const NONE = new Uint8Array(0)
 
 /**
- * The records of a segment: in memory, in a file, or both. Copies of the segment share them. They
- * are only appended, so views of them stay valid.
+ * A segment's record data, held in memory, on disk or both, and shared between copies of the
+ * segment. Append-only, so views remain valid.
  */
 export class RecordBytes {
   /** The size of all records. */
   length = 0
-  /** The records up to this offset have their checksums. */
+  /** Offset up to which record checksums have been computed. */
   sealedBytes = 0
-  /** Null if the records are only in a file. */
+  /** The in-memory buffer, or null if the records are only on disk. */
   #memory: Uint8Array | null
   #extent: FileExtent | null = null
 
-  /** The size that counts for the store, the same wherever the records are. */
+  /** Size used for store accounting, whether or not the records are in memory. */
   allocatedBytes: number
 
   private constructor(memory: Uint8Array | null, allocatedBytes: number) {
@@ -40,7 +40,7 @@ export class RecordBytes {
     return new RecordBytes(new Uint8Array(bytes), bytes)
   }
 
-  /** Records with their checksums. */
+  /** Wraps records that already have checksums. */
   static of(bytes: Uint8Array): RecordBytes {
     const records = new RecordBytes(bytes, bytes.length)
     records.length = bytes.length
@@ -60,12 +60,12 @@ export class RecordBytes {
     return this.#memory !== null
   }
 
-  /** Where the records up to `end` are in a file, or null. */
+  /** Returns the on-disk extent if it covers the first `end` bytes, otherwise null. */
   findExtent(end: number = this.length): FileExtent | null {
     return this.#extent !== null && this.#extent.length >= end ? this.#extent : null
   }
 
-  /** The buffer, large enough for records up to `end`. Only records in memory can grow. */
+  /** Grows the buffer to at least `end` bytes and returns it. The records must be in memory. */
   reserve(end: number, mostBytes: number): Uint8Array {
     const memory = this.#memory ?? NONE
     if (end <= memory.byteLength) return memory
@@ -76,31 +76,29 @@ export class RecordBytes {
     return grown
   }
 
-  /** A part of records that are in memory. */
+  /** Returns a view of bytes [start, end). The records must be in memory. */
   view(start: number, end: number): Uint8Array {
     assert(this.#memory !== null, 'records are fetched before they are read')
     return view(this.#memory, start, end - start)
   }
 
-  /** Keeps a copy in memory that was read from the file. */
+  /** Caches record data that was read from disk. */
   load(bytes: Uint8Array): void {
     this.#memory ??= bytes
   }
 
-  /**
-   * Notes that the first `extent.length` bytes are durable in a file. An earlier file is forgotten.
-   */
+  /** Records that the first `extent.length` bytes are durable, replacing any previous extent. */
   storedAt(extent: FileExtent): void {
     assert(extent.length <= this.length, 'a file has no more records than its segment')
     this.#extent = extent
   }
 
-  /** Releases the memory if all records are in a file. */
+  /** Frees the buffer if all records are on disk. */
   evict(): void {
     if (this.findExtent() !== null) this.#memory = null
   }
 
-  /** The extent of records that are not in memory. */
+  /** The on-disk extent. Only valid after the records have been flushed. */
   get extent(): FileExtent {
     assert(this.#extent !== null, 'records are in memory or in a file')
     return this.#extent

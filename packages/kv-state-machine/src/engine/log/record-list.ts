@@ -2,9 +2,9 @@ import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Ref } from '../ref.ts'
 import type { Segment } from './segment.ts'
 
-/** The plan of a read: the records that it needs, found without reading any. */
+/** A read plan: the list of records to fetch, built without disk I/O. */
 export class RecordList {
-  /** Two arrays and no objects, because there may be millions. */
+  /** Parallel arrays avoid allocating an object for each of up to millions of records. */
   readonly segments: Segment[] = []
   readonly #slots: number[] = []
   /** The size of all records. */
@@ -40,7 +40,7 @@ export class RecordList {
     return this.segment(at).refAt(this.slot(at))
   }
 
-  /** The records from `from` on that are fetched together: at least one, and within the budget. */
+  /** Returns the batch starting at `from`: roughly `maxBytes` of records, and at least one. */
   batchFrom(from: number, maxBytes: number = FETCH_BYTES): RecordList {
     const batch = new RecordList()
     const end = Math.min(this.length, from + BATCH_SIZE)
@@ -50,5 +50,5 @@ export class RecordList {
   }
 }
 
-/** The budget of one fetch: what a reader has in memory at a time, besides one large record. */
+/** Target batch size, which bounds a reader's memory usage. A batch can exceed it by one record. */
 export const FETCH_BYTES: number = 256 * 1024

@@ -1,17 +1,16 @@
 /**
- * A record of the history: room for a checksum, the index of the change within its revision, and
- * the pair as etcd's `mvccpb.KeyValue`. So the bytes that etcd stores and hashes are in the record,
- * for a deletion those of the key alone.
+ * Record format: a checksum, the sub-revision, and an etcd `mvccpb.KeyValue` (key only for
+ * deletes). These are the same bytes that etcd stores and hashes.
  */
 import { crc32 } from '@coracle/raft-core/codec'
 import { skipVarint, VarintReader, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { Key } from '../key.ts'
 
-/** The data of one change. */
+/** A single put or delete. */
 export interface Change {
   readonly key: Key
-  /** The revision, and the index of the change within it (from 0). */
+  /** `main` is the revision, and `sub` is the change's zero-based index within it. */
   readonly main: number
   readonly sub: number
   readonly tombstone: boolean
@@ -21,12 +20,12 @@ export interface Change {
   readonly value: Uint8Array
 }
 
-/** For the CRC-32 of the rest of the record, which only files have. */
+/** Space reserved for the record's CRC-32, which is computed at flush time. */
 export const CHECKSUM_BYTES = 4
-/** The most that a record has besides its key and value. */
+/** Maximum record size excluding the key and value. */
 const OVERHEAD_BYTES = 64
 
-/** The tags of the fields. */
+/** Protobuf field tags. */
 export const KEY = 0x0a
 export const CREATE_REVISION = 0x10
 export const MOD_REVISION = 0x18
@@ -41,7 +40,7 @@ export function maxRecordBytes({ key, value }: Change): number {
   return OVERHEAD_BYTES + key.length + value.length
 }
 
-/** Writes a record at `start`, and returns its end. */
+/** Writes a record at `start` and returns the end offset. */
 export function writeRecord(target: Uint8Array, start: number, change: Change): number {
   const { key, value, lease } = change
   let at = writeVarint(target, start + CHECKSUM_BYTES, change.sub)
@@ -74,7 +73,7 @@ export function sealRecord(record: Uint8Array): void {
   for (let at = 0; at < CHECKSUM_BYTES; at++) record[at] = checksum >>> (8 * at)
 }
 
-/** Whether a sealed record has its checksum. */
+/** Verifies a record's checksum. */
 export function isIntact(record: Uint8Array): boolean {
   if (record.length <= CHECKSUM_BYTES) return false
   const checksum = crc32(view(record, CHECKSUM_BYTES))
@@ -83,10 +82,10 @@ export function isIntact(record: Uint8Array): boolean {
   return true
 }
 
-/** Shared by all reads, none of which is interrupted. */
+/** Safe to share, because all reads are synchronous. */
 const reader = new VarintReader()
 
-/** Reads the pair of a put. */
+/** Decodes the key-value pair from a put record. */
 export function readPair(record: Uint8Array): KeyValue {
   const key = readKey(record)
   reader.at += 1
@@ -107,7 +106,9 @@ export function readPair(record: Uint8Array): KeyValue {
   return { key, value, createRevision, modRevision, version, lease: isLast ? 0n : reader.next64() }
 }
 
-/** The pair of a put, or of a deletion at revision `main`, which has only the key and that. */
+/**
+ * Decodes a put or delete record. For a delete, only the key and `modRevision` (`main`) are set.
+ */
 export function pairOfChange(record: Uint8Array, main: number): KeyValue {
   if (!isDeletion(record)) return readPair(record)
   return {
@@ -120,7 +121,7 @@ export function pairOfChange(record: Uint8Array, main: number): KeyValue {
   }
 }
 
-/** Whether a record ends after its key. */
+/** Whether the record is a tombstone, which contains only a key. */
 export function isDeletion(record: Uint8Array): boolean {
   readSub(record)
   if (record[reader.at] !== KEY) return reader.at === record.length
@@ -128,7 +129,7 @@ export function isDeletion(record: Uint8Array): boolean {
   return reader.next() + reader.at === record.length
 }
 
-/** The key, as a view. */
+/** Returns the record's key without copying it. */
 export function readKey(record: Uint8Array): Uint8Array {
   readSub(record)
   if (record[reader.at] !== KEY) return EMPTY
@@ -146,17 +147,20 @@ export function readSub(record: Uint8Array): number {
   return reader.next()
 }
 
-/** The pair as etcd's `mvccpb.KeyValue`; for a deletion only the key. */
+/** Returns the encoded `mvccpb.KeyValue`, which contains only the key for a delete. */
 export function encodedPair(record: Uint8Array): Uint8Array {
   return view(record, pairOffset(record))
 }
 
-/** Where the pair of a record begins: after 5 bytes, and more in a revision of many changes. */
+/**
+ * Returns the offset of the encoded key-value pair: 5, unless the sub-revision is a multi-byte
+ * varint.
+ */
 export function pairOffset(record: Uint8Array): number {
   return skipVarint(record, CHECKSUM_BYTES)
 }
 
-/** Unlike `subarray`, the constructor does not look up the species: a third of the time. */
+/** Like `subarray`, but three times faster because it skips the `Symbol.species` lookup. */
 export function view(
   bytes: Uint8Array,
   at: number,

@@ -1,6 +1,6 @@
 /**
- * A file of segments: their records one after another, then a block with the columns of all, so
- * that a start reads only these.
+ * Segment file format: all records, followed by one block of metadata columns. Only that block is
+ * loaded at startup.
  */
 import { Writer } from '@coracle/raft-core/codec'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
@@ -12,17 +12,17 @@ import type { Columns } from './columns.ts'
 import { assertColumns, assertLastRecord } from './invariants.ts'
 import type { Segment } from './segment.ts'
 
-/** The first records of a segment: those of a frozen view. */
+/** The first `count` records of a segment, as visible in a frozen view. */
 export interface Part {
   readonly segment: Segment
   readonly count: number
 }
 
-/** Where the parts of a file are. */
+/** Offsets within a segment file. */
 export interface Layout {
-  /** The offset of the records of each part, in order. */
+  /** Start offset of each segment's records. */
   readonly offsets: number[]
-  /** The offset of the columns. */
+  /** Offset of the columns block. */
   blocksAt: number
 }
 
@@ -51,17 +51,17 @@ export async function* segmentFile(
 
 /** A segment in a file. */
 export interface StoredSegment {
-  /** The offset of its records. */
+  /** File offset of the first record. */
   readonly offset: number
-  /** Where its records end. */
+  /** File offset just past the last record. */
   readonly end: number
-  /** Its columns as in the file. */
+  /** The encoded columns. */
   readonly encoded: Uint8Array
-  /** The columns of its first `count` records. */
+  /** Decodes the columns for the first `count` records. */
   columns(count: number): Columns
 }
 
-/** Reads what a start needs of all segments in a file. */
+/** Reads the metadata of every segment in a file. */
 export async function readSegments(file: StoredFile): Promise<StoredSegment[]> {
   await checkHeader(file)
   const { content } = await readBlock(file, file.blocksAt)

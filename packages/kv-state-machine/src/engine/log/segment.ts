@@ -8,15 +8,14 @@ import { type Change, isIntact, maxRecordBytes, sealRecord, view, writeRecord } 
 const FIRST_BYTES = 4096
 
 /**
- * Consecutive changes, packed in one buffer: as a separate object, a small value would take twice
- * its size. Records are only appended, so views of keys and values stay valid, and so do frozen
- * views of the log.
+ * A run of consecutive changes packed into one buffer. Separate objects would double the memory
+ * used by small values. Append-only, so key and value views and frozen logs remain valid.
  */
 export class Segment {
   readonly owner: object
   readonly columns: Columns
   readonly records: RecordBytes
-  /** One bit for each compacted record; null if there is none. */
+  /** Bitmap of compacted records, or null if there are none. */
   #dead: Uint8Array | null = null
   #deadCount = 0
   #deadBytes = 0
@@ -33,7 +32,7 @@ export class Segment {
     return new Segment(owner, new Columns(first, change.main), RecordBytes.ofSize(bytes))
   }
 
-  /** A segment whose records are in a file. */
+  /** Creates a segment from stored columns and records. */
   static stored(columns: Columns, records: RecordBytes, dead: Uint8Array | null): Segment {
     const segment = new Segment({}, columns, records)
     if (dead === null) return segment
@@ -62,12 +61,15 @@ export class Segment {
     return merged
   }
 
-  /** A copy that shares the records but not the marks. The original must not grow any more. */
+  /**
+   * Returns a copy with shared records and its own dead bitmap. The original must not be appended
+   * to afterwards.
+   */
   copyFor(owner: object): Segment {
     return this.#copyWith(owner)
   }
 
-  /** A copy for records whose earlier versions are all compacted. */
+  /** Returns a copy without version links, for use once all earlier versions are compacted. */
   withoutLinks(owner: object): Segment {
     return this.#copyWith(owner, this.columns.withoutLinks())
   }
@@ -100,12 +102,12 @@ export class Segment {
     return this.usedBytes - this.#deadBytes
   }
 
-  /** One bit for each compacted record; null if there is none. */
+  /** Bitmap of compacted records, or null if there are none. */
   get dead(): Uint8Array | null {
     return this.#dead
   }
 
-  /** Whether a change fits. One that is larger than a segment gets a segment of its own. */
+  /** Whether a change fits in this segment. An oversized change gets its own segment. */
   hasRoomFor(sequence: Sequence, change: Change, maxBytes: number): boolean {
     if (!this.records.isInMemory) return false
     if (this.count === 0) return true
@@ -165,7 +167,7 @@ export class Segment {
     return this.columns.span(slot)
   }
 
-  /** A record that is in memory, as a view that stays valid. */
+  /** Returns a view of an in-memory record. The view remains valid indefinitely. */
   record(slot: number): Uint8Array {
     return this.records.view(this.columns.offset(slot), this.columns.offset(slot + 1))
   }
@@ -190,8 +192,8 @@ export class Segment {
   }
 
   /**
-   * The first `count` records with their checksums, for a file or another member. Compacted ones are
-   * passed on as they are, intact or not.
+   * Returns the first `count` records with checksums, for a flush or snapshot transfer. Corruption
+   * in compacted records is tolerated.
    */
   async sealed(count: number): Promise<Uint8Array> {
     const { columns, records } = this
@@ -225,7 +227,7 @@ export class Segment {
     return bytes
   }
 
-  /** Copies a live record of a loaded segment. */
+  /** Appends a live record from another in-memory segment. */
   #copy(source: Segment, slot: number): void {
     const start = this.usedBytes
     const end = start + source.recordBytes(slot)

@@ -1,24 +1,23 @@
 /**
- * Operation counters of one state machine since its creation, with the rules of etcd's storage
- * metrics. They are not part of the replicated state: members with equal data may have different
- * counters.
+ * Operation counters since the state machine was created, defined like etcd's storage metrics. They
+ * are not replicated and may differ between members.
  */
 export interface KvCounts {
-  /** Includes puts in transactions. */
+  /** Number of puts, including those in transactions. */
   readonly puts: number
-  /** Delete requests, and keys deleted by lease expiry. */
+  /** Number of delete requests, plus keys deleted by lease expiry. */
   readonly deletes: number
-  /** All ranges read, including those for comparisons and for puts that need the previous pair. */
+  /** Number of range reads, including internal reads for comparisons and previous values. */
   readonly ranges: number
-  /** Requests with more than one of these operations. */
+  /** Number of requests that performed more than one put, delete or range read. */
   readonly txns: number
   /** Total size of keys and values in puts. */
   readonly putBytes: number
   /** Changes removed by compaction. */
   readonly compactedChanges: number
-  /** Snapshots being read. */
+  /** Number of snapshots currently being read. */
   readonly openSnapshots: number
-  /** The state is being replaced from a snapshot. */
+  /** True while a snapshot is being restored. */
   readonly isRestoring: boolean
 }
 
@@ -35,7 +34,7 @@ export class Counts implements KvCounts {
   #counted = 0
 
   /**
-   * Ends a storage transaction in etcd's sense: it comprises everything counted since the last
+   * Marks the end of an etcd-style storage transaction, covering all operations since the last
    * call.
    */
   endTxn(): void {

@@ -16,21 +16,21 @@ interface Run {
   readonly page: Page
   readonly from: number
   to: number
-  /** The version to list in place of the newest, for a run of one entry. */
+  /** For a single-entry run, a historical version to return instead of the latest. */
   readonly older: Newest | null
 }
 
-/** Runs that are encoded together, and upper bounds for their entries and the size of their keys. */
+/** A group of runs encoded together, with upper bounds on entry count and total key size. */
 interface Batch {
   readonly runs: Run[]
   entries: number
   keyBytes: number
 }
 
-/** The store itself, or a view of it, which is frozen already. */
+/** The live store or a frozen view of it. */
 export interface KeySource {
   readonly log: LogView
-  /** The revision of reads that specify none. */
+  /** The default revision for reads. */
   readonly readRevision: number
   freezeKeys?(): unknown
 }
@@ -39,19 +39,22 @@ const NO_VALUE = new Uint8Array(0)
 const pool = new BytePool()
 
 /**
- * The plan of a read without values: runs of entries in the index, so that a whole page costs as much as
- * one key.
+ * The plan for a keys-only read. It stores runs of index entries, so a full page costs the same as
+ * a single key.
  *
- * The store changes its pages in place until it is frozen, and copies them afterwards. A list that is
- * read at once spares it that copying; one that lives longer takes its view with {@link freeze}.
+ * A list that is consumed synchronously can reference the live pages and avoid copy-on-write.
+ * Otherwise, call {@link freeze} before the store changes.
  */
 export class KeyList {
   length = 0
   readonly #log: LogView
-  /** The size of the highest revision. Every revision is padded to it, so that measuring looks none up. */
+  /**
+   * Varint size of the highest revision. Revisions are padded to this width, so the encoded size
+   * can be computed without looking them up.
+   */
   readonly #revisionBytes: number
   readonly #batches: Batch[] = []
-  /** Null once the list is frozen, so that it retains only the pages that it lists. */
+  /** Cleared on freeze, so that unrelated pages can be garbage-collected. */
   #source: KeySource | null
 
   constructor(source: KeySource) {
@@ -61,7 +64,7 @@ export class KeyList {
     this.#revisionBytes = varintBytes(source.readRevision)
   }
 
-  /** From now on, changes of the store do not show in the list. Idempotent. */
+  /** Isolates the list from later writes to the store. Idempotent. */
   freeze(): void {
     if (this.#source === null) return
     assert(this.#source.log.end === this.#log.end, 'keys are frozen before the store changes')
@@ -69,23 +72,25 @@ export class KeyList {
     this.#source = null
   }
 
-  /** Adds the keys that exist in the slots [from, to). */
+  /** Adds the live keys in slots [from, to). */
   addNewest(page: Page, from: number, to: number): void {
     this.length += page.liveBetween(from, to)
-    // A page holds its prefix once, however long that is.
+    // Split the run by key size, because prefix-compressed keys can expand far beyond the page
+    // size.
     const step = Math.min(BATCH_SIZE, Math.ceil(FETCH_BYTES / (page.keyLength(from) + 1)))
     for (let at = from; at < to; at += step)
       this.#add({ page, from: at, to: Math.min(at + step, to), older: null })
   }
 
-  /** Adds a key as it was before its newest version. */
+  /** Adds a historical version of a key. */
   addOlder(page: Page, slot: number, older: Newest): void {
     this.length += 1
     this.#add({ page, from: slot, to: slot + 1, older })
   }
 
   *pairs(): Task<KeyValue[]> {
-    // Among many deleted keys, even a few take several batches, between which the index changes.
+    // Freeze before yielding, since the index may change. Tombstones can spread even a short list
+    // over several batches.
     if (this.batchCount > 1) this.freeze()
     const pairs: KeyValue[] = []
     for (let at = 0; at < this.batchCount; at++) {
@@ -95,7 +100,7 @@ export class KeyList {
     return pairs
   }
 
-  /** The size of all batches when they are encoded. */
+  /** Computes the total encoded size. */
   *measure(): Task<number> {
     let bytes = 0
     for (const batch of this.#batches) {
@@ -125,7 +130,7 @@ export class KeyList {
     return pairs
   }
 
-  /** A batch as the repeated protobuf field with this number. */
+  /** Encodes a batch as repeated protobuf field number `field`. */
   encode(batch: number, field: number): Uint8Array {
     const { runs, entries, keyBytes } = this.#batches[batch] as Batch
     const bytes = new Uint8Array(keyBytes + entries * MAX_KEY_OVERHEAD_BYTES)
@@ -163,7 +168,10 @@ export class KeyList {
     }
   }
 
-  /** The index has no such column, and a lookup in the log misses the processor's cache several times. */
+  /**
+   * Returns the mod revision, which the index does not store. Skips the cache-unfriendly log lookup
+   * for a key's first version.
+   */
   #revisionOf({ ref, version, createRevision }: Newest): number {
     if (version === 1) return createRevision
     const found = locate(this.#log, ref)

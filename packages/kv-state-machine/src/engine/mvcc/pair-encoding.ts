@@ -1,16 +1,16 @@
-/** Pairs as elements of a repeated protobuf field, without an object for each. */
+/** Encodes key-value pairs as a repeated protobuf field without allocating intermediate objects. */
 import { varintBytes, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
 import type { Newest, Page } from '../index/page.ts'
 import { CREATE_REVISION, KEY, LEASE, MOD_REVISION, pairOffset, VERSION } from '../log/record.ts'
 
 const DELIMITED = 2
-/** Parsers read a length of at most this many bytes. */
+/** Maximum size of a length varint that protobuf parsers accept. */
 const MAX_LENGTH_BYTES = 5
 
 /**
- * A record is an encoded pair after a header. Tag and length take the place of that header, as varints
- * padded to its size, which protobuf allows. So the size of an answer is known from the columns.
- * `target` has the size of all records, and may hold some at their places already.
+ * Converts records to protobuf by overwriting each header with a tag and length, padded to the same
+ * size. The response size therefore equals the total record size. `target` must have that size, and
+ * may already contain some records in position.
  */
 export function encodeRecords(
   records: readonly Uint8Array[],
@@ -40,7 +40,7 @@ function writePadded(target: Uint8Array, start: number, end: number, value: numb
   }
 }
 
-/** The most that an element without a value has besides its key. */
+/** Maximum size of a keys-only element, excluding the key. */
 export const MAX_KEY_OVERHEAD_BYTES = 50
 
 /** The size of an element that a {@link KeyEncoder} writes. */
@@ -49,14 +49,14 @@ export function keyElementBytes(keyLength: number, version: Newest, revisionByte
   return 1 + varintBytes(bytes) + bytes
 }
 
-/** Encodes pairs without their values, from the index. */
+/** Encodes keys-only results directly from the index. */
 export class KeyEncoder {
   end = 0
   readonly #target: Uint8Array
   readonly #tag: number
   readonly #revisionBytes: number
 
-  /** The revision of the last change is padded to `revisionBytes`. */
+  /** Mod revisions are padded to `revisionBytes` bytes. */
   constructor(target: Uint8Array, field: number, revisionBytes: number) {
     this.#target = target
     this.#tag = (field << 3) | DELIMITED

@@ -13,18 +13,18 @@ import { encodeRecords } from './pair-encoding.ts'
 import type { Selection } from './selection.ts'
 import type { Store } from './store.ts'
 
-/** What results that are read later need of their state machine. */
+/** The state machine dependencies of a lazily read result. */
 export interface ReadSource {
-  /** The store in use, to whose log records may have moved. */
+  /** The current store, used to find records that have been relocated. */
   readonly store: Store
   readonly scheduler: IoScheduler
 }
 
-/** Up to these sizes, an object for each pair costs less than the machinery of batches. */
+/** Results within these limits are cheaper to materialize than to stream in batches. */
 const MAX_SHORT_PAIRS = 128
 const MAX_SHORT_BYTES = 64 * 1024
 
-/** A window of HTTP/2, so that a server can fetch one batch while its client handles the one before. */
+/** Batch size. Matches the default HTTP/2 window, so fetching overlaps with client processing. */
 const PIECE_BYTES = 64 * 1024
 
 export function isShort(plan: Selection | KeyList): boolean {
@@ -35,7 +35,9 @@ export function isShort(plan: Selection | KeyList): boolean {
   )
 }
 
-/** The pairs of a result, as of its revision. They can be read repeatedly, until the view expires. */
+/**
+ * A point-in-time view of a result's key-value pairs. It can be read repeatedly until it expires.
+ */
 export interface ReadView extends PlannedPairs {
   expire(): void
 }
@@ -79,7 +81,7 @@ abstract class View<Plan extends Selection | KeyList> implements ReadView {
     return this.#plan === null
   }
 
-  /** Keep it in no variable while a reader may pause: expiry has to free what it retains. */
+  /** Do not hold the plan across a yield, or expiry could not free its memory. */
   protected get plan(): Plan {
     if (this.#plan === null) throw expired()
     return this.#plan
@@ -96,7 +98,7 @@ abstract class View<Plan extends Selection | KeyList> implements ReadView {
   }
 }
 
-/** Keys need no file. */
+/** A keys-only view, served entirely from memory. */
 class ViewOfKeys extends View<KeyList> {
   constructor(keys: KeyList, source: ReadSource) {
     keys.freeze()
@@ -168,13 +170,13 @@ class ViewOfRecords extends View<Selection> {
       pairs: () => (fetched ?? finish(fetch())).map((record) => readPair(record)),
       encode: (field) =>
         fetched === null
-          ? // A fetch that nobody has waited for may still write to `target`.
+          ? // Use a new buffer, because an in-flight fetch may still write to `target`.
             encodeRecords(finish(fetch()), new Uint8Array(list.bytes), field)
           : encodeRecords(fetched, target, field),
     }
   }
 
-  /** Without a pin, cleaning may have moved records and removed their file. */
+  /** Finds the new locations of unpinned records that garbage collection has moved. */
   #relocated(list: RecordList): RecordList {
     const isGone = ({ records }: Segment): boolean =>
       !records.isInMemory && records.extent.file.isRemoved
@@ -184,7 +186,7 @@ class ViewOfRecords extends View<Selection> {
       const found = isGone(segment)
         ? this.source.store.locate(list.ref(at))
         : { segment, slot: list.slot(at) }
-      // A dead record may have been copied unverified.
+      // Do not read relocated dead records, which may have been copied without verification.
       const isDead =
         found === null || (found.segment !== segment && found.segment.isDead(found.slot))
       if (isDead || this.isExpired) throw expired()

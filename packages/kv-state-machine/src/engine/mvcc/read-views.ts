@@ -4,15 +4,13 @@ import { type ReadSource, type ReadView, readView } from './read-view.ts'
 import type { Selection } from './selection.ts'
 
 /**
- * The read views of results that are still being read. A view retains data that the store has
- * compacted since. All views together retain at most what was released since the oldest was taken,
- * so the oldest expire when that exceeds the limit, however slow their readers are.
+ * Tracks open read views and bounds the compacted data they retain. A view expires once the store
+ * has released more than the limit since the view was opened, so slow readers cannot exhaust
+ * memory.
  */
 export class ReadViews {
   readonly #maxBytes: number
-  /**
-   * The oldest first. Weak references: a result need not be closed, garbage collection removes it.
-   */
+  /** Open views, oldest first. Held weakly so that callers do not need to close results. */
   #views: { readonly view: WeakRef<ReadView>; readonly releasedBytes: number }[] = []
   #pruneAt = 16
 

@@ -1,6 +1,6 @@
 /**
- * Plans reads of a consistent state, the store between changes or a frozen view, from the index and
- * the columns alone. Intervals may contain millions of keys, so they are visited in batches.
+ * Plans reads against the store or a frozen view, using only in-memory metadata. Ranges can contain
+ * millions of keys, so they are scanned in batches.
  */
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
@@ -20,16 +20,16 @@ export interface Readable extends KeySource {
 }
 
 interface Wanted {
-  /** Null: the latest. */
+  /** Revision to read at, or null for the latest. */
   readonly revision: number | null
   readonly limit: number
-  /** Keys or heads will be read from the selection. */
+  /** Whether to retain index entries, which are needed to read keys or version metadata. */
   readonly hasEntries?: boolean
-  /** The greatest key comes first. */
+  /** Whether to scan in descending key order. */
   readonly descends?: boolean
 }
 
-/** The live keys of an interval at a revision, in order, at most `limit`. */
+/** Selects up to `limit` live keys from a range at the given revision, in key order. */
 export function* select(
   { root, log, pins }: Readable,
   bounds: Bounds,
@@ -48,7 +48,9 @@ export function* select(
   return selection
 }
 
-/** Those of a few keys that are live at a revision, in the given order. */
+/**
+ * Looks up a small list of keys at a revision, preserving their order and skipping missing keys.
+ */
 export function selectKeys(of: Readable, keys: readonly Key[], revision: number): Selection {
   const end = revision === of.readRevision ? Infinity : endOfRevision(of.log, revision)
   const selection = new Selection(of.pins, false)
@@ -67,7 +69,7 @@ function addKey(
   if (slot >= 0) selection.addVersion(log, page, slot, end)
 }
 
-/** The keys that exist in an interval, in order. */
+/** Returns the live keys in a range, in order. */
 export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
   const keys: Key[] = []
   yield* scanned(root, bounds, { end: Infinity, descends: false }, (page, slot) => {
@@ -77,7 +79,7 @@ export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
   return keys
 }
 
-/** The keys that exist in an interval now, in order, at most `limit`. */
+/** Lists up to `limit` live keys in a range at the latest revision, in order. */
 export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<KeyList> {
   const keys = new KeyList(of)
   yield* scannedPages(of.root, bounds, (page, from, to) => {
@@ -92,13 +94,13 @@ export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<Key
   return keys
 }
 
-/** The number of live keys in an interval at a revision (null: the latest). */
+/** Counts the live keys in a range at `revision`, or at the latest revision if it is null. */
 export function* count(of: Readable, bounds: Bounds, revision: number | null): Task<number> {
   const { root, log } = of
   if (revision === null || revision >= of.readRevision) return countNewest(root, bounds)
   const end = endOfRevision(log, revision)
   let total = 0
-  // Only the pages in which a key was created or deleted since are visited key by key.
+  // Use a page's stored count unless it had keys created or deleted after the revision.
   yield* scannedPages(root, bounds, (page, from, to) => {
     if (isStable(page, end) && to - from === page.count) {
       total += page.live
@@ -118,15 +120,14 @@ export function countNewest(root: Root, { from, to, single }: Bounds): number {
   return Math.max(below - rank(root, from), 0)
 }
 
-/** Whether the keys of a page that exist now are those that existed before the change `end`. */
+/** Whether no key in the page was created or deleted at or after sequence number `end`. */
 function isStable(page: Page, end: Sequence): boolean {
   return toSequence(page.stableSince) < end
 }
 
 /**
- * Visits the entries of an interval, in order, until `visit` returns false. Of a page in which no key
- * existed before the change `end`, it visits only the entry that comes last: so the page still counts
- * towards a batch, and the next batch can begin after it.
+ * Scans a range in batches until `visit` returns false. If a page has no live keys as of `end`,
+ * only its last entry is visited, which advances the cursor and counts towards the batch size.
  */
 function* scanned(
   root: Root,
@@ -148,13 +149,16 @@ function* scanned(
       return left > 0
     }
     scanPages(root, rest, visitPage, descends)
-    // The scan ended before the batch was full: the interval is complete.
+    // A partial batch means that the scan is complete.
     if (left > 0) return
     yield
   }
 }
 
-/** The same, ascending and a page at a time. `visit` returns its cost, in keys, or null to end the scan. */
+/**
+ * Scans a range page by page in ascending order. `visit` returns the number of keys it examined, or
+ * null to stop.
+ */
 function* scannedPages(
   root: Root,
   bounds: Bounds,
@@ -169,7 +173,7 @@ function* scannedPages(
       if (left <= 0) next = `${page.key(to - 1)}\0`
       return left > 0
     })
-    // The scan ended before the batch was full: the interval is complete.
+    // A partial batch means that the scan is complete.
     if (left > 0) return
     yield
   }

@@ -12,15 +12,15 @@ import { isLive, type Ref, type Sequence } from '../ref.ts'
 import type { KeyList } from './key-list.ts'
 
 /**
- * Versions of keys: their records and, if asked for, their entries in the index. Those answer all but
- * the value without a read, and are valid while the index does not change, or if it is frozen.
+ * A list of key versions, optionally with their index entries. The entries provide everything but
+ * the value without disk I/O, and are valid only while the index is unchanged or frozen.
  */
 export class Selection extends RecordList {
   readonly pins: Pins
   readonly #hasEntries: boolean
   readonly #pages: Page[] = []
   readonly #entries: number[] = []
-  /** The heads of versions that are not the newest of their keys; null if there is no such version. */
+  /** Metadata cache for historical versions. Null if only latest versions are selected. */
   #olderHeads: Map<Ref, Newest> | null = null
 
   constructor(pins: Pins, hasEntries: boolean) {
@@ -29,7 +29,7 @@ export class Selection extends RecordList {
     this.#hasEntries = hasEntries
   }
 
-  /** Adds the last version before the change `end` of an entry of the index, if it is live. */
+  /** Adds a key's latest version before sequence number `end`, unless it is a tombstone. */
   addVersion(log: LogView, page: Page, entry: number, end: Sequence): void {
     const newest = page.ref(entry)
     const ref = newestBefore(log, newest, end)
@@ -41,7 +41,7 @@ export class Selection extends RecordList {
     if (ref !== newest) this.#olderHeads ??= new Map()
   }
 
-  /** The versions at these indexes, in their order. */
+  /** Returns a new selection containing the versions at `indexes`, in that order. */
   *pick(indexes: ArrayLike<number>): Task<Selection> {
     const picked = new Selection(this.pins, this.#hasEntries)
     picked.#olderHeads = this.#olderHeads
@@ -60,7 +60,7 @@ export class Selection extends RecordList {
     return yield* this.pick(indexes)
   }
 
-  /** Call before {@link head}. Reads only the records of keys that have changed since. */
+  /** Loads metadata for historical versions. Must be called before {@link head}. */
   *fetchHeads(): IoTask<void> {
     const heads = this.#olderHeads
     if (heads === null) return
@@ -73,7 +73,7 @@ export class Selection extends RecordList {
     })
   }
 
-  /** All that a pair has besides its key, its revision and its value. */
+  /** Returns the create revision, version and lease of the entry at `at`. */
   head(at: number): Newest {
     return this.#olderHeads?.get(this.ref(at)) ?? this.#page(at).newest(this.#entry(at))
   }
@@ -90,7 +90,7 @@ export class Selection extends RecordList {
     return keys
   }
 
-  /** All pairs, if that takes one batch and no disk; otherwise null. */
+  /** Returns all key-value pairs if they are in memory and fit in one batch, otherwise null. */
   pairsAtHand(): KeyValue[] | null {
     if (this.length >= BATCH_SIZE || !this.isInMemory) return null
     return this.segments.map((segment, at) => readPair(segment.record(this.slot(at))))
@@ -106,7 +106,10 @@ export class Selection extends RecordList {
     return pairs
   }
 
-  /** Fetches the pairs batch by batch until `visit` returns false. Returns whether it never did. */
+  /**
+   * Fetches key-value pairs in batches until `visit` returns false. Returns false if it stopped
+   * early.
+   */
   forEachPair(visit: Visit): IoTask<boolean> {
     return this.pins.during(this.segments, this.#visitPairs(visit))
   }

@@ -20,16 +20,22 @@ import { Counts } from './counts.ts'
 import type { Readable } from './reading.ts'
 import { removedBy, type Sweep } from './superseded.ts'
 
-/** The pace of compaction, in changes: before it responds, and with each later command. */
+/**
+ * Number of changes a compaction sweeps up front (`atOnce`) and after each later command
+ * (`perCommand`).
+ */
 export interface SweepPace {
   readonly atOnce: number
   readonly perCommand: number
 }
 
-/** Estimated memory of a key besides its bytes, in the tree and in the columns of the log. */
+/** Estimated per-key memory overhead in the index and log columns. */
 const KEY_OVERHEAD_BYTES = 40
 
-/** With large values, each swept change copies the marks of another segment. */
+/**
+ * Sweeps use smaller batches, because with large values every change may copy a segment's dead
+ * bitmap.
+ */
 const SWEEP_BATCH = Math.ceil(BATCH_SIZE / 4)
 
 const DELETION = {
@@ -40,53 +46,52 @@ const DELETION = {
   value: new Uint8Array(0),
 } as const
 
-/** The data of a put. */
 export interface Put {
   readonly key: Key
   readonly value: Uint8Array
   readonly lease: bigint
 }
 
-/** What a store knows of its keys besides the index and the log. */
+/** Store metadata persisted alongside the index and the log. */
 export interface KeysInfo {
   /**
-   * Stores of one cluster with the same numbering give a change the same sequence number. It is 0, or
-   * identifies the snapshot whose changes were numbered anew when they were loaded.
+   * Identifies the sequence numbering. Members with the same value assign the same sequence number
+   * to each change. Initially 0; changes when loading a snapshot renumbers the log.
    */
   readonly numbering: number
   /** The sequence number of the next change. */
   readonly end: Sequence
   readonly sweep: Sweep
-  /** Estimated memory of the keys. */
+  /** Estimated memory used by keys. */
   readonly keyBytes: number
 }
 
-/** A frozen view of the changes alone, for which no page of the index has to be copied. */
+/** A frozen view of the log only, which avoids copy-on-write of index pages. */
 export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
   readonly revision: number
   readonly keyCount: number
 }
 
-/** A frozen view of all versions of all keys, copied on write. */
+/** A frozen, copy-on-write view of the index and the log. */
 export interface KeysView extends HistoryView, Readable {}
 
-/** A frozen history with leases: all that a snapshot contains of the store. */
+/** A frozen view of the log and leases, used to write snapshots. */
 export interface StoreView extends HistoryView {
   readonly leases: LeasesView
 }
 
 /**
- * The multi-version store: a tree from keys to their latest versions, and a log of all changes, in
- * which each version refers to the previous one. As in etcd, revision 1 is the empty store, every
- * request that changes something creates the next revision, and its changes are numbered from 0.
+ * The MVCC store: an index of each key's latest version, plus a change log in which each version
+ * links to its predecessor. As in etcd, an empty store is at revision 1, each modifying request
+ * increments the revision, and sub-revisions start at 0.
  */
 export class Store implements Readable {
   readonly leases: Leases = new Leases()
-  /** How much of {@link writtenBytes} is in files. */
+  /** The portion of {@link writtenBytes} that has been flushed to disk. */
   flushedBytes = 0
   /** See {@link KeysInfo.numbering}. */
   numbering = 0
-  /** Passed on to the next store when a snapshot is restored. */
+  /** Counters carry over to the new store when a snapshot is restored. */
   readonly counts: Counts
   readonly pins: Pins
   #tree = new Tree()
@@ -94,12 +99,12 @@ export class Store implements Readable {
   #revision = 1
   #compactRevision = -1
   #sweep: Sweep = { next: 1, end: 1, revision: -1 }
-  /** From this key on, the index may still have tombstones that are compacted; null if it has none. */
+  /** Cursor for purging compacted tombstones from the index, or null if none remain. */
   #purgeFrom: Key | null = null
-  /** Number of changes of the current request. */
+  /** Number of changes made by the current request. */
   #changes = 0
   #keyBytes = 0
-  /** Progress of {@link tidySome} through the log; 0 to start again. */
+  /** Defragmentation cursor for {@link tidySome}. 0 is the start of the log. */
   #tidied: Sequence = 0
 
   readonly #pace: SweepPace
@@ -118,13 +123,16 @@ export class Store implements Readable {
     this.counts = counts
   }
 
-  /** Initializes a store whose changes follow with {@link load}. */
+  /** Sets the initial revisions, before changes are added with {@link load}. */
   loadAt(state: { readonly revision: number; readonly compactRevision: number }): void {
     this.#revision = state.revision
     this.#compactRevision = state.compactRevision
   }
 
-  /** Initializes the keys from files. Their leases are attached already. */
+  /**
+   * Installs the index and segments from a checkpoint. Keys must already be attached to their
+   * leases.
+   */
   loadKeys(keys: KeysInfo, tree: Tree, segments: readonly Segment[]): void {
     this.#tree = tree
     this.#log = ChangeLog.of(segments, keys.end, this.#segmentBytes)
@@ -140,7 +148,7 @@ export class Store implements Readable {
     return this.#revision
   }
 
-  /** The revision that the current request reads: one higher after its first change. */
+  /** The revision visible to the current request, including its own uncommitted writes. */
   get readRevision(): number {
     return this.#revision + (this.#changes > 0 ? 1 : 0)
   }
@@ -153,12 +161,12 @@ export class Store implements Readable {
     return this.#tree.root
   }
 
-  /** Read-only. */
+  /** A read-only view of the live log. */
   get log(): LogView {
     return this.#log
   }
 
-  /** Total size of all records that were written to memory, also again. */
+  /** Total bytes written to the in-memory log, including rewritten records. */
   get writtenBytes(): number {
     return this.#log.writtenBytes
   }
@@ -186,7 +194,7 @@ export class Store implements Readable {
     return this.#tree.live
   }
 
-  /** Exceeds {@link sizeInUse} by what a defragmentation frees: operators decide by that. */
+  /** Total size: {@link sizeInUse} plus the space that defragmentation would reclaim. */
   get size(): number {
     return this.sizeInUse + this.#log.freeBytes - this.#log.reservedBytes
   }
@@ -224,15 +232,15 @@ export class Store implements Readable {
     this.#changes += 1
   }
 
-  /** Ends the current request: its changes become one revision. */
+  /** Commits the current request's changes as one revision. */
   commit(): void {
     if (this.#changes > 0) this.#revision += 1
     this.#changes = 0
   }
 
   /**
-   * Makes revisions below `revision` unreadable. Of each key the latest version up to `revision`
-   * remains, unless it is a tombstone of an earlier revision.
+   * Discards history before `revision`. Keeps each key's latest version at or below `revision`,
+   * unless it is a tombstone from an earlier revision.
    */
   *compact(revision: number): Task<void> {
     yield* this.finishSweep()
@@ -240,16 +248,16 @@ export class Store implements Readable {
     yield* this.sweepAtOnce()
   }
 
-  /** The step of {@link compact} that readers notice. The sweep before must have ended. */
+  /** Advances the compacted revision and starts a sweep. The previous sweep must be complete. */
   beginCompaction(revision: number): void {
-    // A tombstone exactly at the last compacted revision was kept; it is removed now.
+    // Start at the previous compacted revision, whose tombstones the last sweep kept.
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
     if (this.entries > this.keyCount) this.#purgeFrom = ''
   }
 
-  /** The part of a sweep that precedes the response. */
+  /** Runs the initial part of the sweep, before the compaction returns. */
   *sweepAtOnce(): Task<void> {
     for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
       this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
@@ -258,7 +266,7 @@ export class Store implements Readable {
     }
   }
 
-  /** Sweeps a few more changes of the last compaction. Called after each command. */
+  /** Advances the compaction sweep incrementally. Called after each command. */
   sweepSome(commands: number = 1): void {
     if (this.isSweeping) this.#sweepUpTo(commands * this.#pace.perCommand)
   }
@@ -292,7 +300,7 @@ export class Store implements Readable {
     return { ...this.freezeHistory(), leases: this.leases.freeze() }
   }
 
-  /** Takes constant time. */
+  /** Returns a frozen view of the index and log in constant time. */
   freezeKeys(): KeysView {
     return { ...this.freezeHistory(), root: this.#tree.freeze() }
   }
@@ -317,12 +325,12 @@ export class Store implements Readable {
     return endOfRevision(this.#log, revision)
   }
 
-  /** The record of a version; null if it was compacted. */
+  /** Finds a version's record. Returns null if it was compacted. */
   locate(ref: Ref): Located | null {
     return this.#log.locate(ref)
   }
 
-  /** Whether a compaction has made a change unreadable, swept or not. May take long. */
+  /** Whether a change is compacted, even if the sweep has not reached it yet. Can be slow. */
   isCompacted(sequence: Sequence): boolean {
     const found = this.locate(2 * sequence)
     if (found === null) return sequence < this.#log.end
@@ -336,8 +344,8 @@ export class Store implements Readable {
   }
 
   /**
-   * Loads a change from a snapshot, in the order of the log. Snapshots of other programs may contain
-   * changes that the compaction has superseded.
+   * Loads the next change from a snapshot, in log order. Drops already compacted versions, which
+   * externally produced snapshots may contain.
    */
   load(change: Change): void {
     const { key, main, tombstone } = change
@@ -350,7 +358,7 @@ export class Store implements Readable {
     this.#removeKey(key)
   }
 
-  /** Appends a change, and returns the version before it. */
+  /** Appends a change and returns a ref to the key's previous version. */
   #set(change: Change): Ref {
     let previous = NO_REF
     this.#tree.set(change.key, (before) => {
@@ -360,7 +368,7 @@ export class Store implements Readable {
     return previous
   }
 
-  /** Appends a change after `before`. Returns it as the newest version of its key. */
+  /** Appends a change that supersedes `before`, and returns the key's new index entry. */
   #append(change: Change, before: Newest | null): Newest {
     const { key, tombstone, createRevision, version, lease } = change
     const ref = this.#log.end * 2 + (tombstone ? 1 : 0)
@@ -370,7 +378,7 @@ export class Store implements Readable {
     return { ref, createRevision, version, lease }
   }
 
-  /** Attaches a key to the lease of its newest version, and to no other. */
+  /** Moves a key from its previous lease to its new lease. */
   #reattach(key: Key, before: bigint, lease: bigint): void {
     if (before === lease) return
     if (before !== 0n) this.leases.detach(before, key)
@@ -393,8 +401,8 @@ export class Store implements Readable {
   }
 
   /**
-   * Removes about `limit` keys whose newest version is a compacted tombstone. They are searched in the
-   * index, because their records may be on disk, or corrupted.
+   * Removes up to about `limit` compacted tombstones from the index. Scans the index rather than
+   * the log, whose records may be on disk or corrupt.
    */
   #purge(from: Key, limit: number): void {
     const firstKept = 2 * this.endOfRevision(this.#compactRevision - 1)
@@ -416,7 +424,7 @@ export class Store implements Readable {
     for (const key of keys) this.#removeKey(key)
   }
 
-  /** Watchers can start at the compacted revision, and follow the links of its changes. */
+  /** Frees version links, except at the compacted revision, where watchers can still start. */
   #dropLinks(from: Sequence, to: Sequence): void {
     this.#log.dropLinks(from, Math.min(to, this.endOfRevision(this.#compactRevision - 1)))
   }

@@ -1,4 +1,7 @@
-/** Finds superseded versions by the links of later changes, in time proportional to these. */
+/**
+ * Finds superseded versions by following back-links, in time proportional to the number of changes
+ * scanned.
+ */
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
 import { forEachChange, locate, type LogView } from '../log/change-log.ts'
@@ -6,8 +9,8 @@ import type { Segment } from '../log/segment.ts'
 import { NO_REF, type Sequence } from '../ref.ts'
 
 /**
- * Compaction responds immediately and sweeps in the background, a few changes with each command,
- * because the pause would grow with the number of changes. The remaining changes are [next, end).
+ * Progress of a compaction sweep, with changes [next, end) remaining. Sweeping is spread over later
+ * commands to avoid a long pause.
  */
 export interface Sweep {
   readonly next: Sequence
@@ -15,7 +18,7 @@ export interface Sweep {
   readonly revision: number
 }
 
-/** A set of records of one frozen log, which may have millions. */
+/** A bitmap-backed set of records in a frozen log. Scales to millions of records. */
 export class RecordSet {
   readonly #bits = new Map<Segment, Uint8Array>()
 

@@ -1,11 +1,11 @@
-/** Finds the history that the receiver of a checkpoint has already. */
+/** Determines how much history an incremental snapshot transfer can skip. */
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { segmentIndex } from '../log/change-log.ts'
 import type { Sequence } from '../ref.ts'
 import type { HistoryView } from '../mvcc/store.ts'
 import { TRANSFER_VERSION } from './frames.ts'
 
-/** The newest checkpoint of the receiver. */
+/** The receiver's latest checkpoint. */
 export type Base = Pick<HistoryView, 'numbering' | 'end' | 'compactRevision'>
 
 export const NO_BASE: Base = { numbering: 0, end: 0, compactRevision: -1 }
@@ -19,7 +19,7 @@ export function encodeBase({ numbering, end, compactRevision }: Base): Uint8Arra
   return writer.finish()
 }
 
-/** Null if the receiver uses another format. */
+/** Returns null if the receiver uses a different transfer format. */
 export function decodeBase(bytes: Uint8Array): Base | null {
   try {
     const reader = new Reader(bytes)
@@ -31,13 +31,16 @@ export function decodeBase(bytes: Uint8Array): Base | null {
   }
 }
 
-/** The start of the first segment that has to be sent: the receiver has what is readable before it. */
+/**
+ * Returns the first sequence number to send. The receiver already has all live changes before it.
+ */
 export function sharedEnd(
   { numbering, log, sweep, compactRevision }: HistoryView,
   base: Base,
 ): Sequence {
   if (base.numbering !== numbering || base.compactRevision > compactRevision) return 0
-  // The receiver continues this sweep, and needs the changes for it that its own may have removed.
+  // Resend unswept changes. The receiver needs them to resume this sweep, but may have already
+  // removed its own copies.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
   const end = sweepsAgain ? Math.min(base.end, sweep.next) : base.end
   return log.firsts[segmentIndex(log.firsts, end)] ?? 0

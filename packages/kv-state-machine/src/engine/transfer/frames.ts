@@ -1,31 +1,34 @@
 /**
- * The stream in which a checkpoint goes to another member: a header, then frames of a kind, a length
- * and the content. It has no checksums, because the node verifies the whole stream.
+ * Wire format for checkpoint transfers: a header followed by type-length-value frames. Frames have
+ * no checksums, because the Raft node verifies the entire stream.
  */
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { ByteQueue } from '../../bytes/byte-queue.ts'
 
 export const TRANSFER_VERSION = 1
-/** `CKVT`, and the version of the format. */
+/** The magic `CKVT` followed by the format version. */
 export const TRANSFER_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x54, TRANSFER_VERSION)
 
-/** The kinds of frames, in the order of the stream. */
+/** Frame types, in stream order. */
 export const FRAME = {
-  /** Everything but index and history, and the end of the history that both members have. */
+  /** Non-key state, and the end position of the shared history. */
   state: 1,
-  /** The sequence numbers of changes in that shared history that are not compacted. */
+  /** Sequence numbers of the live changes in the shared history. */
   survivors: 2,
-  /** A later segment: its columns, then its records as in a file. */
+  /** A segment that the receiver lacks: columns, then records in on-disk format. */
   segment: 3,
-  /** Pages of the index. */
+  /** Index pages. */
   pages: 4,
   end: 5,
 } as const
 
-/** As much as the header of a block, so that the pages take as many bytes as in their file. */
+/** Equal to the block header size, so the index is the same size on the wire as on disk. */
 export const FRAME_HEADER_BYTES = 8
 
-/** A frame with what `write` writes, of which `moreBytes` follow separately. */
+/**
+ * Builds a frame. `moreBytes` is the size of any additional payload that the caller sends
+ * separately.
+ */
 export function frame(
   kind: number,
   write: (writer: Writer) => void,
@@ -39,7 +42,7 @@ export function frame(
   return writer.finish()
 }
 
-/** Reads a stream in frames. */
+/** Parses a byte stream into frames. */
 export class FrameReader {
   readonly #chunks: AsyncIterator<Uint8Array>
   readonly #queue = new ByteQueue()
@@ -48,7 +51,10 @@ export class FrameReader {
     this.#chunks = chunks[Symbol.asyncIterator]()
   }
 
-  /** Reads the header. If the stream has another format, returns all of its chunks. */
+  /**
+   * Consumes the header and returns null. If the header does not match, returns the entire stream
+   * instead.
+   */
   async open(): Promise<AsyncIterable<Uint8Array> | null> {
     const header = await this.#take(TRANSFER_HEADER.length)
     return TRANSFER_HEADER.every((byte, at) => header[at] === byte) ? null : this.#rest(header)
@@ -59,7 +65,7 @@ export class FrameReader {
     return { kind: header.u32(), content: new Reader(await this.#take(header.u32())) }
   }
 
-  /** Reads to the end of the stream, where the node verifies its checksum. */
+  /** Drains the stream, which triggers the Raft node's checksum verification. */
   async end(): Promise<void> {
     for await (const chunk of this.#rest())
       if (chunk.length > 0) throw new CodecError('unexpected bytes after the end of the snapshot')

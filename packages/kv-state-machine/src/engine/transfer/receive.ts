@@ -1,4 +1,4 @@
-/** Reads the snapshot of another member into an empty store, and stores its segments meanwhile. */
+/** Loads a snapshot from another member into an empty store, flushing segments as they arrive. */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
 import { nextTurn, type Run } from '../../tasks/run.ts'
 import { readDead, readKeysInfo } from '../checkpoint/checkpoint-file.ts'
@@ -18,7 +18,7 @@ interface Receiver<State extends HasStore = HasStore> {
   readonly run: Run
 }
 
-/** Takes a checkpoint, or the snapshot of a store in memory. */
+/** Accepts either a checkpoint transfer or an in-memory store's snapshot. */
 export async function receiveSnapshot<State extends HasStore>(
   chunks: AsyncIterable<Uint8Array>,
   to: Receiver<State>,
@@ -33,7 +33,7 @@ export async function receiveSnapshot<State extends HasStore>(
   }
 }
 
-/** Passes the chunks on, and stores the segments that they have filled. */
+/** Forwards chunks, flushing completed segments in between. */
 async function* flushingBetween(
   chunks: AsyncIterable<Uint8Array>,
   { store, checkpoints, run }: Receiver,
@@ -50,7 +50,7 @@ async function receiveCheckpoint<State extends HasStore>(
   { store, checkpoints, run }: Receiver<State>,
 ): Promise<State> {
   let next = await frames.next()
-  /** The contents of the next frames, as long as they are of this kind. */
+  /** Yields the payloads of consecutive frames of the given kind. */
   async function* all(kind: number): AsyncGenerator<Reader, void, undefined> {
     for (; next.kind === kind; next = await frames.next()) {
       yield next.content
@@ -66,7 +66,8 @@ async function receiveCheckpoint<State extends HasStore>(
   next = await frames.next()
 
   for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
-  // Until its sweep has ended, the sender also names changes that are compacted.
+  // Missing changes are expected if the sender is mid-sweep, because it still lists compacted
+  // changes.
   if (!shared.isComplete && keys.sweep.next >= keys.sweep.end)
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())
@@ -79,7 +80,7 @@ async function receiveCheckpoint<State extends HasStore>(
   return state
 }
 
-/** Receives the segments of one file while those of the previous one are written. */
+/** Receives segments, overlapping network reads with the previous file's write. */
 async function receiveSegments(
   frames: AsyncIterable<Reader>,
   checkpoints: Checkpoints,
@@ -95,7 +96,7 @@ async function receiveSegments(
     if (bytes < checkpoints.sizes.fileBytes) continue
     await flushing
     flushing = checkpoints.flushReceived(segments.slice(stored), run)
-    // It is awaited later, unless the stream fails first.
+    // Avoid an unhandled rejection if the stream fails before this promise is awaited.
     flushing.catch(() => {})
     stored = segments.length
     bytes = 0

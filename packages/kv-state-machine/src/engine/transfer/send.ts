@@ -1,4 +1,4 @@
-/** Streams a checkpoint as it is on disk, without the records that the receiver has. */
+/** Streams a checkpoint in its on-disk format, skipping records that the receiver already has. */
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { writeVarint } from '../../bytes/varint.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
@@ -12,7 +12,9 @@ import type { Part } from '../log/segment-file.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
-/** The same checkpoint and base give the same bytes, so an interrupted transfer can resume. */
+/**
+ * The output is deterministic for a given checkpoint and base, so interrupted transfers can resume.
+ */
 export async function sendCheckpoint(
   { meta, state: { view }, index, rest }: StoredCheckpoint,
   base: Base,
@@ -59,7 +61,7 @@ export async function sendCheckpoint(
   return { meta, bytes: await scheduler.run(size()), chunks: chunks() }
 }
 
-/** Reads each segment while the one before it is sent. */
+/** Streams segments, prefetching one ahead. */
 async function* segmentChunks(
   parts: readonly Part[],
   scheduler: IoScheduler,
@@ -70,21 +72,21 @@ async function* segmentChunks(
       const records = await (ahead ?? part.segment.sealed(part.count))
       const next = parts[at + 1]
       ahead = next?.segment.sealed(next.count)
-      // It is awaited later, unless the transfer ends first.
+      // Avoid an unhandled rejection if the transfer stops before this promise is awaited.
       ahead?.catch(() => {})
       yield* [segmentFrame(part), records]
       await scheduler.run(pause())
     }
   } finally {
-    // The files are pinned only until this generator ends.
+    // Wait for the prefetch, because the files are unpinned when this generator returns.
     await Promise.allSettled([ahead])
   }
 }
 
-/** These frames are small, and need no disk. */
+/** Number of `survivors` frames sent between yields. They are small and need no disk I/O. */
 const SURVIVORS_PER_TURN = 16
 
-/** Each sequence number is the distance from the one before, the first from 0. */
+/** Encodes a segment's live sequence numbers as deltas, starting from 0. */
 function survivorsFrame({ segment, count }: Part): Uint8Array {
   const distances = new Uint8Array(8 * count)
   let length = 0
@@ -96,7 +98,7 @@ function survivorsFrame({ segment, count }: Part): Uint8Array {
   return frame(FRAME.survivors, (writer) => writer.raw(distances.subarray(0, length)))
 }
 
-/** The frame up to the records. */
+/** Encodes a segment frame except for its records, which are sent separately. */
 function segmentFrame(part: Part): Uint8Array {
   const { columns, dead } = part.segment
   return frame(

@@ -9,19 +9,19 @@ import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
 import { RecordSet } from '../mvcc/superseded.ts'
 
-/** The part of a received checkpoint that stays in the receiver's own files. */
+/** The part of an incoming checkpoint that is reused from the receiver's existing files. */
 export class SharedHistory {
   readonly #log: LogView
   readonly #survivors = new RecordSet()
-  /** Whether the receiver has every change that the sender has named. */
+  /** Whether the receiver has every change listed by the sender. */
   isComplete = true
 
-  /** `log` is that of the receiver's checkpoint, up to the first segment that is sent. */
+  /** `log` is the receiver's checkpointed log, truncated at the first transferred segment. */
   constructor(log: LogView) {
     this.#log = log
   }
 
-  /** Takes the content of a frame of survivors. */
+  /** Marks the changes listed in a `survivors` frame as live. */
   keep(distances: Uint8Array): void {
     const reader = new VarintReader()
     reader.bytes = distances
@@ -33,7 +33,7 @@ export class SharedHistory {
     }
   }
 
-  /** New segments over the same files, in which all other changes are compacted. */
+  /** Builds segments backed by the existing files, with all unlisted changes marked dead. */
   *segments(): Task<Segment[]> {
     const parts = yield* listParts(this.#log)
     const segments: Segment[] = []
