@@ -43,7 +43,7 @@ import type { WatchHub } from '../watch/watch-hub.ts'
 import type { Reads } from './reads.ts'
 import type { WorkObservers } from './work-observers.ts'
 
-/** Files hold the successor of the compacted revision, which must be a safe integer, too. */
+/** Files store the compacted revision plus one, which must also be a safe integer. */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
 const LONG_COMMAND_BYTES = 1 << 20
 const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
@@ -53,7 +53,7 @@ const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
   'lease-revoke',
 ])
 
-/** What commands change. A snapshot replaces it between two of them. */
+/** The state that commands modify. A snapshot restore can replace it between commands. */
 interface State {
   readonly store: Store
   readonly auth: AuthStore
@@ -61,7 +61,7 @@ interface State {
   cluster: ClusterState
 }
 
-/** Who learns of a command. */
+/** Components that are updated or notified when a command is applied. */
 interface Parts {
   readonly watches: WatchHub
   readonly reads: Reads
@@ -71,9 +71,12 @@ interface Parts {
   readonly workObservers: WorkObservers
 }
 
-/** Applies one command at a time: authorizes it, executes it, and makes it visible as a whole. */
+/** Applies commands one at a time. Each is authorized, executed and made visible atomically. */
 export class Applier {
-  /** While a command is partly applied, nothing else may change the store. Resolves at its end. */
+  /**
+   * Resolves when the partially applied command completes. Nothing else may modify the store until
+   * then.
+   */
   commandInProgress: Promise<void> | null = null
   readonly #state: State
   readonly #parts: Parts
@@ -87,7 +90,7 @@ export class Applier {
     this.#stopAtUnknownCommand = options.stopAtUnknownCommand
   }
 
-  /** Applies the command, or returns the task that does. */
+  /** Applies a command synchronously, or returns a task that applies it in batches. */
   apply(command: Command): KvResult | IoTask<KvResult> {
     if (!this.#stopAtUnknownCommand) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
@@ -109,7 +112,7 @@ export class Applier {
       : this.#applyLong(command, onUnknown)
   }
 
-  /** Decoding is a batch of its own. */
+  /** Applies a large command, yielding before and after decoding it. */
   *#applyLong(command: Command, onUnknown?: OnUnknownCode): IoTask<KvResult> {
     yield
     const decoded = tryDecode(decodeCommand, command.data, onUnknown)
@@ -121,8 +124,7 @@ export class Applier {
   #applyDecoded(command: Command, decoded: KvCommand | null): KvResult | IoTask<KvResult> {
     if (decoded === null) return failure('UNKNOWN_COMMAND')
     this.#notifyApplied = this.#parts.workObservers.begin(decoded)
-    // Without authentication there is no permission check: this is the fast path of every plain
-    // put.
+    // Fast path: skip the permission check when authentication is disabled.
     const error =
       (this.#state.auth.enabled ? this.#authorize(decoded, command.data) : null) ??
       errorByAlarm(this.#state.cluster, decoded) ??
@@ -147,7 +149,8 @@ export class Applier {
       setCluster: (cluster) => {
         this.#state.cluster = cluster
       },
-      // These bytes may be joined from the parts of several requests, so they must stop nobody.
+      // Unknown codes are not fatal here, because the data may have been reassembled from different
+      // requests.
       apply: (data) => this.#apply({ ...command, data }),
     }
   }
@@ -159,8 +162,8 @@ export class Applier {
   }
 
   /**
-   * Isolation: readers see the state before the command until it is complete, and for good if it
-   * fails, which stops the node.
+   * Runs a command in isolation, so readers see the previous state until it completes. If it
+   * throws, its partial writes stay hidden and the node stops.
    */
   *#isolate(task: IoTask<KvResult>): IoTask<KvResult> {
     const endIsolation = this.#parts.reads.isolate()
@@ -183,7 +186,7 @@ export class Applier {
     }
   }
 
-  /** Makes the changes of a command visible, and notifies watchers and observers. */
+  /** Commits a command's changes and notifies watchers and observers. */
   #complete(result: KvResult): KvResult {
     this.#state.counts.endTxn()
     this.#state.store.commit()
@@ -268,7 +271,7 @@ export class Applier {
     yield* store.finishSweep()
     this.#parts.reads.beginCompaction(revision)
     yield* store.sweepAtOnce()
-    // etcd counts a range here: it reads a key to get the revision of its response.
+    // Match etcd's metrics, which count one range read per compaction.
     this.#state.counts.ranges += 1
     return { type: 'compact', revision: store.revision }
   }

@@ -22,44 +22,47 @@ import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import type { WorkObserver } from './work-observers.ts'
 
 /**
- * The replicated key-value store, with reads that do not go through the log. They see the last
- * applied command; the caller must make sure that this is recent enough (read index).
+ * The replicated key-value state machine. Its read methods bypass the Raft log and reflect the last
+ * applied command. For linearizable reads, use ReadIndex first.
  */
 export interface KvStateMachine extends StateMachine<KvResult> {
-  /** The revision of the last change; 1 for a new store. */
+  /** The current revision. A new store starts at 1. */
   readonly revision: number
-  /** The last compacted revision, the lowest that can be read; -1 before the first compaction. */
+  /** The compacted revision, which is the oldest readable revision. -1 if never compacted. */
   readonly compactRevision: number
   /** The number of live keys. */
   readonly keyCount: number
-  /** Estimated size of the store in memory and in files, in bytes. */
+  /** Estimated store size in bytes, in memory and on disk. */
   readonly size: number
-  /** The estimated part of {@link size} that holds readable data. */
+  /** Estimated portion of {@link size} occupied by live data. */
   readonly sizeInUse: number
-  /** Operation counters of this member since it started. */
+  /** This member's operation counters since startup. */
   readonly counts: KvCounts
-  /** The faults of its disk. A store in memory has none. */
+  /** Disk health information. Undefined for an in-memory store. */
   readonly disk?: DiskHealth | undefined
 
   apply(commands: readonly Command[]): readonly KvResult[]
 
   /**
-   * Reads an interval; all fields but `key` may be left out. Fails with FUTURE_REVISION or COMPACTED.
-   * Values are views of the store: do not modify them.
+   * Reads a key range. Only `key` is required. May fail with FUTURE_REVISION or COMPACTED. Returned
+   * values share memory with the store and must not be modified.
    */
   range(request: RangeInit): RangeResult | KvFailure
   /**
    * Executes a read-only transaction. Throws a TypeError if a branch contains anything but ranges.
    */
   readTxn(request: TxnInit): TxnResult | KvFailure
-  /** A frozen view of the whole state, for conversion to other formats. */
+  /** Returns a point-in-time view of the entire state, for export to other formats. */
   contents(): KvContents
   /**
    * A checksum of the whole state: keys, history, members, leases, users. Equal on members that
    * have applied the same commands.
    */
   hash(): number
-  /** etcd's HashKV: a checksum of the history up to `revision`, 0 or less for all of it. */
+  /**
+   * Computes etcd's HashKV checksum of the history up to `revision`. Pass 0 for the latest
+   * revision.
+   */
   hashKv(revision: number): KvHash | KvFailure
   /** The published attributes of all members, ordered by id. */
   members(): readonly MemberAttributes[]
@@ -67,11 +70,11 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   member(id: string): MemberAttributes | null
   /** The active alarms, ordered by member. They cause some commands to be rejected. */
   alarms(): readonly Alarm[]
-  /** The target version of a downgrade in progress; empty if there is none. */
+  /** The target version of the current downgrade, or an empty string if there is none. */
   readonly downgradeTarget: string
   /**
-   * Defragments a small part of the memory after compactions. Returns whether more remains.
-   * Readable data does not change.
+   * Performs one step of memory defragmentation and returns whether more work remains. Does not
+   * affect read results.
    */
   tidySome(): boolean
   /** All leases, ordered by id. */
@@ -80,71 +83,81 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   lease(id: bigint): Lease | null
   /** The keys attached to a lease, in order; empty if the lease does not exist. */
   keysOfLease(id: bigint): readonly Uint8Array[]
-  /** Subscribes to changes of leases. Returns the function to unsubscribe. */
+  /** Subscribes to lease changes. Returns an unsubscribe function. */
   followLeases(observer: LeaseObserver): () => void
-  /** The numbers of watch streams and watchers, and of watchers that read the history. */
+  /** Returns the number of watch streams, watchers and unsynced watchers. */
   watchCounts(): WatchCounts
   /** Users and roles. */
   readonly auth: Auth
   /**
-   * The permissions of a user (null: not authenticated), evaluated against the state at each call.
+   * Returns the authorization checks for a user. Pass null for an unauthenticated client. Each
+   * check uses the current state.
    */
   accessOf(identity: Identity | null): Access
-  /** Subscribes to changes of authentication tokens. Returns the function to unsubscribe. */
+  /** Subscribes to auth token changes. Returns an unsubscribe function. */
   followAuth(observer: AuthObserver): () => void
-  /** Subscribes to the execution of commands and ranges. Returns the function to unsubscribe. */
+  /**
+   * Subscribes to the start and end of each command and range read. Returns an unsubscribe
+   * function.
+   */
   followWork(observer: WorkObserver): () => void
-  /** Opens a watch stream. Its watchers survive a restore, and end with the stream. */
+  /**
+   * Opens a watch stream. Its watchers survive snapshot restores and are cancelled when the stream
+   * closes.
+   */
   watchStream(options: WatchStreamOptions): WatchStream
   /**
-   * The same state machine with cooperative scheduling, for a process that shares its event loop:
-   * no operation blocks for more than a few milliseconds. `loop` is raft-core's environment, or the
-   * part of it that is needed.
+   * Returns a cooperatively scheduled interface to this state machine, in which no operation blocks
+   * the event loop for more than a few milliseconds. `loop` is typically raft-core's `Environment`.
    */
   cooperative(loop: EventLoop): CooperativeKvStateMachine
 }
 
 /**
- * Compaction responds immediately and frees memory in the background. These options set the pace.
- * They have no other visible effect, so members may use different values.
+ * Tuning options for compaction, watches and reads. They do not affect the replicated state, so
+ * members may use different values.
  */
 export interface KvStateMachineOptions {
-  /** Changes that a compaction sweeps before it responds. Default 10,000. */
+  /**
+   * Number of changes a compaction sweeps before returning. The rest are swept incrementally.
+   * Default 10,000.
+   */
   readonly sweepAtOnce?: number
-  /** Changes swept with each later command, at least 1. Default 16. */
+  /** Number of compacted changes swept after each command. At least 1. Default 16. */
   readonly sweepPerCommand?: number
   /**
-   * Changes that watchers read from the history in one turn of the event loop, all together.
-   * Default 1,000.
+   * Maximum historical changes replayed per event-loop iteration, across all watchers. Default
+   * 1,000.
    */
   readonly replayPerTurn?: number
   /**
-   * Approximate size of a batch of past events, in bytes; a revision is never split. Default 256
-   * KiB.
+   * Target size in bytes of a batch of historical watch events. A revision is never split across
+   * batches. Default 256 KiB.
    */
   readonly replayBatchBytes?: number
   /**
-   * Results that are still being read retain compacted data. Beyond this many bytes, the oldest of
-   * them expire. Default 256 MiB.
+   * Maximum bytes of compacted data that open results may retain. Above this limit, the oldest
+   * results expire. Default 256 MiB.
    */
   readonly maxHeldBytes?: number
-  /** The unit in which the history is allocated and rewritten, in bytes. Default 256 KiB. */
+  /** Size of a history segment in bytes, the unit of allocation and rewriting. Default 256 KiB. */
   readonly segmentBytes?: number
   /**
-   * The event loop of all reads and background work, which then share one queue. Default: that of each
-   * call of `cooperative`.
+   * Event loop on which all reads and background work share one task queue. Defaults to the loop
+   * passed to `cooperative`.
    */
   readonly eventLoop?: EventLoop
   /**
-   * Commands do not fetch the pairs that they only return, such as `prevKv`: a result has them in
-   * `deferred`, and only the member that answers reads them. It must pin or fetch them as soon as it
-   * has the result. Default false: `apply` waits for them.
+   * Loads response-only data such as `prevKv` lazily, so that only the responding member reads it.
+   * The data is exposed as the result's `deferred` property, which must be pinned or fetched
+   * immediately. Default false (`apply` loads it eagerly).
    */
   readonly deferValues?: boolean
   /**
-   * `apply` throws, which stops the node, at a command with a format, a kind or a flag that only a later
-   * release has. Set it if members may run different releases, and the log has only commands of this
-   * package. Default false: like a malformed command, it fails with `UNKNOWN_COMMAND`, and has no effect.
+   * Makes `apply` throw, stopping the node, if a command uses a format, type or flag from a newer
+   * release. Enable it if members may run different releases and the log contains only this
+   * package's commands. Default false: such commands fail with `UNKNOWN_COMMAND` and have no
+   * effect.
    */
   readonly stopAtUnknownCommand?: boolean
 }

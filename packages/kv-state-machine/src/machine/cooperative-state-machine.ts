@@ -17,9 +17,9 @@ import {
   untilCancelled,
 } from '../tasks/task.ts'
 
-/** The result of a range whose pairs are read lazily, as of its revision. */
+/** A point-in-time range result whose key-value pairs may be loaded lazily. */
 export interface RangeReading extends Omit<RangeResult, 'kvs'> {
-  /** An array if they are few and small, otherwise {@link PlannedPairs}. */
+  /** The matching pairs: an array for small results, otherwise {@link PlannedPairs}. */
   readonly kvs: Pairs
 }
 
@@ -39,26 +39,29 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   hash(cancellable?: Cancellable): MaybePromise<number>
   hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /**
-   * Like {@link hashKv}; but for one of the last ten compacted revisions, returns the hash stored
-   * before the compaction, as etcd does. So members can be compared whether or not they have
-   * compacted. A store of more than 64 MiB has it only for the last compaction.
+   * Like {@link hashKv}, but returns the hash saved at compaction time for the last ten compacted
+   * revisions, as etcd does. This allows comparing members whether or not they have compacted yet.
+   * Stores over 64 MiB keep only the most recent hash.
    */
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
-  /** A frozen view of the whole state, for conversion to other formats. */
+  /** Returns a point-in-time view of the entire state, for export to other formats. */
   contents(): KvContents
-  /** Sizes, versions and deletions of the keys as they are now. */
+  /** Returns a point-in-time view for inspecting space usage, versions and deletions. */
   readonly inspect?: () => KvInspection
-  /** Resolves when this member has swept and hashed all that is compacted (etcd: `physical`). */
+  /**
+   * Resolves when this member has finished sweeping and hashing compacted data, like etcd's
+   * `physical` option.
+   */
   finishCompaction?(): Promise<void>
   /**
-   * The pairs of a short read; null if it takes a `range`.
+   * Fast path for small reads. Returns null if the caller must fall back to `range`.
    *
    * @internal
    */
   readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
 }
 
-/** The operations of the state machine as tasks. */
+/** State machine operations, expressed as schedulable tasks. */
 export interface StateMachineTasks {
   /** The total number of changes so far. */
   changes(): number
@@ -68,7 +71,10 @@ export interface StateMachineTasks {
   lookUp(lookup: Lookup): IoTask<KeyValue[] | null>
   hash(): IoTask<number>
   hashKv(revision: number): IoTask<KvHash | KvFailure>
-  /** Null if the revision was not compacted since this member started. */
+  /**
+   * Returns the hash saved when `revision` was compacted, or null if there is none (for example,
+   * after a restart).
+   */
   compactionHash(revision: number): Promise<KvHash | null>
   snapshot(): AsyncIterable<Uint8Array>
   contents(): KvContents
@@ -106,7 +112,7 @@ export function cooperative(
   ): MaybePromise<readonly KvResult[]> {
     const changes = work.changes()
     for (let at = first; at < commands.length; at++) {
-      // Many small commands also take long: yield after a batch of changes.
+      // Yield periodically, because many small commands can also block the event loop.
       if (work.changes() - changes >= BATCH_SIZE)
         return Promise.resolve(scheduler.run(pause())).then(() => applyFrom(at, commands, results))
       const outcome = work.apply(commands[at] as Command)

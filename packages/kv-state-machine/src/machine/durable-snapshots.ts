@@ -15,15 +15,15 @@ import type { IoScheduler } from '../tasks/scheduler.ts'
 import { pinnedUntilRead } from './pinned.ts'
 import type { KvMachine } from './state-machine.ts'
 
-/** A durable state machine but for its commands. */
+/** The snapshot methods of a durable state machine. */
 export type Snapshots = Required<Omit<DurableStateMachine, 'apply'>>
 
-/** The checkpoints of a store as the snapshots of its node. */
+/** Implements Raft snapshots on top of store checkpoints. */
 export class DurableSnapshots {
   readonly #machine: KvMachine
   readonly #checkpoints: Checkpoints<KvState>
   readonly #throttle: Throttle
-  /** The state of a received snapshot, until it is adopted. */
+  /** A received snapshot that has not been installed yet. */
   #received: KvState | null = null
 
   constructor(machine: KvMachine, checkpoints: Checkpoints<KvState>, throttle: Throttle) {
@@ -32,7 +32,7 @@ export class DurableSnapshots {
     this.#checkpoints = checkpoints
   }
 
-  /** The methods of the contract, at the pace of a scheduler. */
+  /** Returns the snapshot methods, bound to the given scheduler. */
   on(run: Run): Snapshots {
     const { scheduler } = run
     return {
@@ -66,7 +66,7 @@ export class DurableSnapshots {
     const { newest } = this.#checkpoints
     if (newest === null) return null
     const base = encoded === undefined ? null : decodeBase(encoded)
-    // A transfer can outlast several checkpoints, each of which would remove files that it reads.
+    // Pin the checkpoint so that newer checkpoints cannot delete its files mid-transfer.
     const unpin = this.#checkpoints.pin(newest)
     try {
       const snapshot = await (base === null
@@ -85,11 +85,11 @@ export class DurableSnapshots {
     const received = await this.#machine
       .readState((store) => receiveSnapshot(chunks, { store, checkpoints, run }))
       .catch(async (error: unknown) => {
-        // Repeated attempts must not fill the disk.
+        // Delete partial files so that retries do not fill the disk.
         await this.#removeUnused(run)
         throw error
       })
-    // If this fails, the checkpoint may be durable nevertheless, so its files must stay.
+    // Do not clean up if this fails, because the checkpoint may already be durable.
     await checkpoints.write(meta, received, run)
     this.#received = received
   }
@@ -106,7 +106,7 @@ export class DurableSnapshots {
   }
 }
 
-/** In the format of a store in memory, which all released versions read. */
+/** Encodes a full snapshot in the in-memory store's format, which every release can read. */
 async function encodeWhole(
   { meta, state }: StoredCheckpoint,
   scheduler: IoScheduler,

@@ -23,50 +23,50 @@ import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
 import { checkInteger, KvMachine } from './state-machine.ts'
 
-/** What a key-value store on disk has besides the operations of one in memory. */
+/** Additional operations provided by the on-disk key-value store. */
 export interface KvOnDisk extends Required<DurableStateMachine<KvResult>> {
   /**
-   * Copies the live records out of all files that contain compacted ones. The next snapshot removes
-   * these files. Commands and reads continue meanwhile.
+   * Rewrites every file that contains compacted records, without blocking reads or writes. The old
+   * files are deleted at the next snapshot.
    */
   defragment(): Promise<void>
 }
 
-/** The key-value store with its state on disk. */
+/** A key-value state machine that persists its state on disk. */
 export interface DurableKvStateMachine extends KvStateMachine, KvOnDisk {
   apply(commands: readonly Command[]): readonly KvResult[]
   cooperative(loop: EventLoop): CooperativeKvStateMachine & KvOnDisk
-  /** Ends the work in the background. Call it after the node has stopped and before `files` end. */
+  /** Stops background work. Call it after stopping the node and before closing `files`. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
 export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
   /**
-   * How many bytes of the newest data on disk are also kept in memory. Default 8 MiB: the page cache
-   * of the system has the rest.
+   * Size in bytes of the cache for recently flushed data. Older data relies on the OS page cache.
+   * Default 8 MiB.
    */
   readonly cacheBytes?: number
-  /** The usual size of a file of the history, in bytes. Default 8 MiB. */
+  /** Target size of a segment file in bytes. Default 8 MiB. */
   readonly fileBytes?: number
   /**
-   * Called for every fault of the disk, also for those of work in the background. A read that meets one
-   * throws its error. After a failed write, `apply` and `persist` throw it, which stops the node.
+   * Called for every disk fault, including those in background work. A failed read also throws to
+   * its caller. After a failed write, `apply` and `persist` throw, which stops the node.
    */
   readonly onFault?: (fault: DiskFault) => void
-  /** As `onFault`, for fatal corruption only. */
+  /** Like `onFault`, but called only for fatal corruption. */
   readonly onCorruption?: (error: StorageError) => void
   /**
-   * Called between the steps of a snapshot transfer and of cleaning, if clients use the store. If it
-   * returns a promise, the work rests until that resolves. Work that is not twice as fast as the puts,
-   * in bytes, does not rest. Default: no rests.
+   * Throttles snapshot transfers and garbage collection while clients are active. Called between
+   * steps; return a promise to delay the next step. Not called unless the job's throughput is at
+   * least twice the write throughput (16 times for transfers). Default: no throttling.
    */
   readonly throttle?: () => Promise<void> | undefined
 }
 
 /**
- * Creates a key-value store with etcd's semantics that keeps its state in `files`. Use it with one
- * node: `loadSnapshot` is called before anything else. The caller disposes the state machine after
- * the node, and then the files.
+ * Creates a key-value state machine with etcd semantics that persists its state in `files`. It
+ * belongs to a single node, which calls `loadSnapshot` first. To shut down, dispose the node, the
+ * state machine and the files, in that order.
  */
 export function durableKvStateMachine(
   files: StateFiles,

@@ -1,10 +1,10 @@
-/** Pins whose end the caller of a released interface does not announce. */
+/** Releases pins automatically for public APIs that do not require an explicit close. */
 import type { Unpin } from '../engine/log/pins.ts'
 
-/** A net for callers that drop what they were given. The server never relies on it. */
+/** Fallback for callers that abandon a reader. The server always releases its pins explicitly. */
 const dropped = new FinalizationRegistry<Unpin>((unpin) => unpin())
 
-/** Returns `unpin`, which is also called if `reader` becomes garbage first. */
+/** Wraps `unpin` so that it also runs if `reader` is garbage-collected. */
 export function unpinIfDropped(reader: object, unpin: Unpin): Unpin {
   dropped.register(reader, unpin, unpin)
   return () => {
@@ -13,7 +13,9 @@ export function unpinIfDropped(reader: object, unpin: Unpin): Unpin {
   }
 }
 
-/** The same items, to be read once. Unpins at their end, at an error, and when the reader gives up. */
+/**
+ * Wraps a single-use iterable to release its pin when iteration completes, fails or is abandoned.
+ */
 export function pinnedUntilRead<Item>(
   items: AsyncIterable<Item>,
   unpinItems: Unpin,
@@ -30,7 +32,7 @@ export function pinnedUntilRead<Item>(
   return {
     [Symbol.asyncIterator]: () => ({
       next: () => reading.next(),
-      // A generator that has not started skips its `finally`.
+      // Unpin here too, because `finally` does not run in a generator that never started.
       return: () => reading.return().finally(unpin),
     }),
   }

@@ -47,22 +47,22 @@ import type { KvWork, WorkObservers } from './work-observers.ts'
 
 const RANGE: KvWork = { type: 'range' }
 
-/** The state that commands change. */
+/** The state machine fields that reads depend on. */
 interface Machine extends ReadSource {
   readonly state: KvState
   readonly counts: Counts
   readonly auth: AuthStore
-  /** As in `state`, but without the tokens. */
+  /** Like `state.cluster`, but without the token records. */
   readonly cluster: ClusterState
 }
 
-/** All that reads the state without a command: ranges, hashes and snapshots, each of one revision. */
+/** Read-only operations: ranges, hashes and snapshots. Each sees a single consistent revision. */
 export class Reads {
   readonly #machine: Machine
   readonly #workObservers: WorkObservers
   readonly views: ReadViews
   readonly compactionHashes: CompactionHashes
-  /** The state before the current command, while a large one is executed in batches. */
+  /** The pre-command state that readers see while a large command runs in batches. */
   #isolatedView: (StoreView & KeysView) | null = null
 
   constructor(
@@ -79,12 +79,12 @@ export class Reads {
     this.views = new ReadViews(parts.maxHeldBytes, machine)
   }
 
-  /** What readers see. */
+  /** The state currently visible to readers. */
   get visible(): Readable & { readonly revision: number } {
     return this.#isolatedView ?? this.#machine.store
   }
 
-  /** Readers see the current state until the returned function is called. */
+  /** Hides subsequent writes from readers until the returned function is called. */
   isolate(): () => void {
     this.#isolatedView = { ...this.#machine.store.freeze(), ...this.#machine.store.freezeKeys() }
     const unpin = pin(this.#isolatedView)
@@ -94,12 +94,12 @@ export class Reads {
     }
   }
 
-  /** Ends the results that retain too much compacted data. */
+  /** Expires results that retain too much compacted data. */
   expireOldest(): void {
     this.views.expireOldest(this.#machine.store.releasedBytes)
   }
 
-  /** Call when the state is replaced. */
+  /** Expires all results and compaction hashes. Called when the state is replaced. */
   expireAll(): void {
     this.views.expireOldest(Infinity)
     this.compactionHashes.clear()
@@ -124,8 +124,8 @@ export class Reads {
   }
 
   /**
-   * Most ranges are planned in one batch, on the store itself. The others start again on a frozen
-   * view, because the store changes between the batches.
+   * Executes a range read. Tries the live store first, and restarts on a frozen view if planning
+   * takes more than one batch.
    */
   *range<Kvs>(init: RangeInit, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
     const request = completeRange(init)
@@ -150,7 +150,7 @@ export class Reads {
     }
   }
 
-  /** As {@link range}. */
+  /** Executes a read-only transaction, using the same strategy as {@link range}. */
   *readTxn<Kvs>(
     init: TxnInit,
     answer: Answer<Kvs>,
@@ -169,7 +169,7 @@ export class Reads {
       this.#machine.counts.ranges += counted.ranges
       this.#machine.counts.endTxn()
       if (plan.type === 'failure') return plan
-      // The store may change while another range waits for the disk.
+      // Freeze or pin every result first, because the store may change during a disk read.
       for (const { found } of plan.results.length > 1 ? plan.results : []) {
         if (found instanceof KeyList) found.freeze()
         else unpins.push(found.pins.pin(found.segments))
@@ -184,7 +184,7 @@ export class Reads {
     }
   }
 
-  /** A few pairs are fetched now. Many are fetched while they are sent. */
+  /** Fetches small results eagerly and streams large results. */
   *#answer({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
     if (isShort(found)) return yield* found.pairs()
     const pairs = this.views.open(found)
@@ -220,17 +220,17 @@ export class Reads {
   }
 
   /**
-   * Begins a compaction, then hashes its revision in the background, as it was before. In this order, a
-   * corrupted record that the compaction removes is known to be dead when the hash meets it.
+   * Starts a compaction, then hashes the pre-compaction state in the background. This order ensures
+   * that corruption in a record being compacted is not treated as fatal.
    */
   beginCompaction(revision: number): void {
     const { store, scheduler } = this.#machine
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
-    // The hashes of recent changes cannot be completed after this compaction.
+    // This compaction removes the data needed to complete earlier partial hashes.
     if (isLarge) this.compactionHashes.clear()
     const view = store.freezeHistory()
     store.beginCompaction(revision)
-    // A request for the hash of revision 0 means the latest revision, so none is stored.
+    // Do not store a hash for revision 0, which means "latest" in hash requests.
     if (revision <= 0 || scheduler === synchronous) return
     const hash = (isLarge ? hashRecentChanges : hashChanges)(view, revision)
     this.compactionHashes.add(revision, view.pins.during(view.log.segments, hash), scheduler)
@@ -256,19 +256,22 @@ export class Reads {
     return view === null ? freezeState(state) : { ...state, view, auth: state.auth.freeze() }
   }
 
-  /** Runs a task that reads a view that was frozen just now. */
+  /** Runs a task with the currently visible segments pinned. */
   #pinned<Result>(task: IoTask<Result>): IoTask<Result> {
     const { pins, log } = this.#freezeHistory()
     return pins.during(log.segments, task)
   }
 }
 
-/** Gives a planned range its pairs. */
+/** Produces the key-value pairs for a range plan. */
 export type Answer<Kvs> = (plan: RangePlan) => IoTask<Kvs>
 
 export const allPairs: Answer<KeyValue[]> = ({ found }) => found.pairs()
 
-/** Fetches the ranges of one pair together, or a `txn` of gets would wait for the disk once for each. */
+/**
+ * Fetches all single-key results in one batch, to avoid a separate disk wait for each get in a
+ * transaction.
+ */
 function* fetchSinglePairs(plans: readonly RangePlan[]): IoTask<Map<RangePlan, KeyValue[]>> {
   const list = new RecordList()
   const listed: RangePlan[] = []

@@ -56,12 +56,12 @@ export function checkInteger(options: Readonly<Record<string, number>>, least: n
   }
 }
 
-/** A batch in the background sweeps as much as this many commands. */
+/** Size of a background sweep batch, as a multiple of `sweepPerCommand`. */
 const SWEEPS_PER_BATCH = 32
 
 const pool = new BytePool()
 
-/** The key-value store, in memory or over files. */
+/** The key-value state machine, shared by the in-memory and on-disk variants. */
 export class KvMachine implements KvStateMachine {
   readonly durableIndex = 0
   readonly counts: Counts = new Counts()
@@ -79,7 +79,7 @@ export class KvMachine implements KvStateMachine {
   readonly #applier: Applier
   readonly #pins: Pins
   readonly disk: Disk | undefined
-  /** Runs the work that no call waits for. */
+  /** Scheduler for background work. */
   scheduler: IoScheduler
   readonly #hasEventLoop: boolean
 
@@ -123,7 +123,7 @@ export class KvMachine implements KvStateMachine {
     this.#applier = new Applier(this, parts, { stopAtUnknownCommand })
   }
 
-  /** The current state, between two commands. */
+  /** The current state. Only consistent between commands. */
   get state(): KvState {
     return { store: this.#store, cluster: withTokens(this.cluster, this.#auth), auth: this.#auth }
   }
@@ -175,7 +175,10 @@ export class KvMachine implements KvStateMachine {
     this.takeResultPins()()
   }
 
-  /** Deferred pairs stay pinned until the next commands, or the end of the next checkpoint. */
+  /**
+   * Takes ownership of the pins on deferred results. They are released at the next `apply` or after
+   * the next checkpoint.
+   */
   takeResultPins(): Unpin {
     return this.#returned.takePins()
   }
@@ -224,7 +227,7 @@ export class KvMachine implements KvStateMachine {
     await this.#reads.compactionHashes.computed()
   }
 
-  /** Sweeps between commands until all that is compacted is marked as dead. */
+  /** Runs the compaction sweep to completion, interleaved with commands. */
   async finishSweep({ scheduler = this.scheduler, signal }: Partial<Run> = {}): Promise<void> {
     while (this.#store.isSweeping) {
       await (this.commandInProgress ?? scheduler.run(pause()))
@@ -294,25 +297,25 @@ export class KvMachine implements KvStateMachine {
     this.replaceState(await this.readState((store) => readSnapshot(chunks, store, scheduler)))
   }
 
-  /** Expires all results, and cancels the hashes in the background. */
+  /** Expires all open results and cancels background hashing. */
   endReads(): void {
     this.takeResultPins()()
     this.#reads.expireAll()
   }
 
-  /** Switches to another state, such as that of a snapshot. */
+  /** Replaces the entire state, for example after loading a snapshot. */
   replaceState({ store, cluster, auth }: KvState): void {
     this.endReads()
     this.#store = store
     this.cluster = takeTokens(cluster, auth)
     this.#auth = auth
     this.#leaseObservers.restored()
-    // The snapshot contains the valid tokens.
+    // Discard cached tokens. The snapshot determines which tokens are valid.
     this.#authObservers.reset()
     this.#watches.replaceStore(store)
   }
 
-  /** Reads a snapshot into an empty store. The current state stays in use. */
+  /** Loads a snapshot into a new store, leaving the current state in service. */
   async readState(read: (store: Store) => Promise<KvState>): Promise<KvState> {
     this.counts.isRestoring = true
     try {

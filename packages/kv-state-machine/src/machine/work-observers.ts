@@ -1,15 +1,15 @@
 import type { KvCommand } from '../commands/types.ts'
 
-/** An applied command, or a range. */
+/** An observable operation: a command or a range read. */
 export type KvWork = KvCommand | { readonly type: 'range' }
 
 /**
- * Called when an operation starts; the returned function is called when it ends, with its success.
- * Neither may throw. The state machine has no clock, so observers measure the duration.
+ * Called when an operation starts. Returns a callback that is invoked on completion with a success
+ * flag. Neither may throw. The state machine has no clock, so observers do their own timing.
  */
 export type WorkObserver = (work: KvWork) => (succeeded: boolean) => void
 
-/** The current subscribers. */
+/** Notifies all registered work observers. */
 export class WorkObservers {
   #observers: readonly WorkObserver[] = []
 

@@ -1,8 +1,8 @@
 /**
- * Auto-compaction of the key-value history, as with etcd's `--auto-compaction-mode`: the leader
- * proposes compactions through the log, like any client. Every member keeps track of the target
- * revision, so that a new leader continues where the last one stopped. A leader whose uptime is shorter
- * than the retention cannot know that revision, and uses the replicated compaction note instead.
+ * Automatic history compaction, like etcd's `--auto-compaction-mode`. The leader proposes
+ * compactions through the Raft log. Every member tracks the target revision, so compaction
+ * continues after a leader change. A leader whose uptime is shorter than the retention period falls
+ * back to a replicated timestamp (`CompactionNote`).
  */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { encodeCommand } from '../commands/command-codec.ts'
@@ -16,20 +16,22 @@ export interface CompactorOptions {
   readonly node: Pick<RaftNode, 'read' | 'status' | 'watch'>
   readonly stateMachine: KvStateMachine
   readonly environment: Pick<Environment, 'now' | 'every'>
-  /** Wall-clock time, in milliseconds since 1970. */
+  /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly timeOfDay: () => number
-  /** Replicates a command, with the permission to compact. */
+  /** Proposes a command with sufficient privileges to compact. */
   readonly propose: (command: Uint8Array) => Promise<unknown>
 }
 
-/** The interval of etcd's revision mode. */
+/** Check interval in revision mode, as in etcd. */
 const REVISION_INTERVAL_MS = 300_000
-/** One day. A timer of more than 24.8 days overflows, and fires every millisecond. */
+/** Capped at one day, because timer delays over 24.8 days overflow and fire every millisecond. */
 const MAX_INTERVAL_MS = 86_400_000
-/** The age of a note rests on wall clocks, which may thus be wrong by a whole retention. */
+/**
+ * Wait two retention periods before acting on a timestamp, to tolerate one period of clock skew.
+ */
 const RETENTIONS_PER_NOTE = 2
 
-/** Compacts periodically, and when this member becomes the leader, until disposal. */
+/** Runs compaction periodically and on becoming leader, until disposed. */
 export function autoCompactor(options: CompactorOptions, policy: AutoCompaction): Disposable {
   const { environment, stateMachine, node, timeOfDay, propose } = options
   const target = policy.mode === 'periodic' ? byAge(policy.retentionMs) : byCount(policy.retention)
@@ -43,23 +45,23 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
       ? planByNote(stateMachine, timeOfDay(), policy.retentionMs)
       : planCompaction(stateMachine, revision)
     isRunning = true
-    // If it fails, the next check retries.
+    // Failed proposals are retried at the next check.
     await Promise.allSettled(commands.map(async (command) => propose(command)))
     isRunning = false
   }
   const ended = new AbortController()
-  // A member may lose leadership or exit before the next interval.
+  // Also check on election, because the term may end before the next interval.
   const checkInEachTerm = async (): Promise<void> => {
     let checkedTerm = 0
     for await (const { role, term } of node.watch({ signal: ended.signal })) {
       if (role !== 'leader' || term === checkedTerm) continue
       checkedTerm = term
-      // It must see the note of the last leader (§8).
+      // Use a read barrier so that the previous leader's timestamp has been applied (§8).
       const [barrier] = await Promise.allSettled([node.read()])
       if (barrier.status === 'fulfilled') await check({ isNewLeader: true })
     }
   }
-  // The watch fails at disposal, or with the node, whose requests report that.
+  // This rejects only on disposal or node failure, which is reported elsewhere.
   checkInEachTerm().catch(() => {})
   const stop = environment.every(target.intervalMs, () => {
     check({ isNewLeader: false }).catch(() => {})
@@ -72,7 +74,7 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
   }
 }
 
-/** Whether a migration requires the history to stay equal to that of the source cluster. */
+/** Whether a migration requires the history to match the source cluster's. */
 function isCopy(stateMachine: KvStateMachine): boolean {
   const { phase } = migrationOf(stateMachine)
   return phase === 'copied' || phase === 'following'
@@ -86,7 +88,10 @@ function planCompaction(
   return isDue ? [encodeCommand({ type: 'compact', request: { revision } })] : []
 }
 
-/** For a leader that is younger than the retention: compacts up to a note that is old, and writes a new note. */
+/**
+ * Fallback for a recently started leader: compacts up to the recorded revision if its timestamp is
+ * old enough, then records a new timestamp.
+ */
 function planByNote(
   state: KvStateMachine,
   now: number,
@@ -97,7 +102,7 @@ function planByNote(
   if (revision <= Math.max(compactRevision, 1)) return []
   const next = encodeNote({ revision, at: now })
   const note = readNote(state)
-  // A note from the future was written by a wrong clock, or before a repair that lost writes.
+  // A future timestamp or revision indicates clock skew, or a repair that lost writes.
   const isFromFuture = note !== null && (note.at > now + retentionMs || note.revision > revision)
   if (note === null || note.revision <= compactRevision || isFromFuture) return [next]
   const isOld = now - note.at >= RETENTIONS_PER_NOTE * retentionMs
@@ -106,11 +111,11 @@ function planByNote(
 
 interface Target {
   readonly intervalMs: number
-  /** The revision to compact up to; below 1 for none. Called at every check. */
+  /** Returns the revision to compact to, or less than 1 to skip. Called on every check. */
   next(now: number, revision: number): number
 }
 
-/** Keeps a period: compacts up to the revision at its start. */
+/** Time-based retention: targets the revision that was current `retentionMs` ago. */
 function byAge(retentionMs: number): Target {
   const seen: { readonly at: number; readonly revision: number }[] = []
   return {

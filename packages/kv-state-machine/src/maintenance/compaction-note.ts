@@ -1,14 +1,14 @@
 /**
- * A replicated note of when the store had a revision, which outlives restarts and leaders. It has the
- * form of the attributes of a member that does not exist, so every release applies it alike. A leader
- * of release 0.3.0 removes it, which only delays a compaction.
+ * A replicated (revision, timestamp) pair that survives restarts and leader changes. It is stored
+ * as the attributes of a pseudo-member, so every release applies it identically. A 0.3.0 leader
+ * deletes it, which only delays compaction.
  */
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 
 export interface CompactionNote {
   readonly revision: number
-  /** In milliseconds since 1970, by the clock of the member that wrote it. */
+  /** The writer's wall-clock time, in milliseconds since the Unix epoch. */
   readonly at: number
 }
 

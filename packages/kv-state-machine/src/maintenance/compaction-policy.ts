@@ -1,16 +1,19 @@
 /** Auto-compaction options. */
 
-/** The history to retain: a period, or a number of revisions. */
+/** History retention policy, by time or by number of revisions. */
 export type AutoCompaction =
   | {
       readonly mode: 'periodic'
       readonly retentionMs: number
-      /** Whether a cluster that was restored from etcd data keeps all history, as etcd does. Default: false. */
+      /**
+       * Disables compaction if the cluster was restored from etcd data, matching etcd's default.
+       * Default: false.
+       */
       readonly unlessFromEtcd?: boolean
     }
   | { readonly mode: 'revision'; readonly retention: number }
 
-/** Frequent small compactions disturb other requests less than rare large ones. */
+/** Frequent small compactions affect request latency less than occasional large ones. */
 export const CHECKS_PER_RETENTION = 10
 
 /** Throws a TypeError for an unknown mode, and a RangeError for an invalid retention. */

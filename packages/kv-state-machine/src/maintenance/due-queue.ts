@@ -1,4 +1,4 @@
-/** A priority queue of ids by time: a binary min-heap in which times can be changed and removed. */
+/** A priority queue of ids ordered by due time, with support for updates and removal. */
 
 export interface DueQueue {
   readonly size: number
@@ -20,8 +20,7 @@ interface Item {
 }
 
 /**
- * A changed item stays in the heap at its old time, too, and is skipped there. The heap is rebuilt
- * when such stale items outnumber the others.
+ * A binary min-heap with lazy deletion. It is rebuilt when stale entries outnumber live entries.
  */
 class Heap implements DueQueue {
   #items: Item[] = []
@@ -62,7 +61,7 @@ class Heap implements DueQueue {
 
   #removeStale(): void {
     if (this.#items.length <= 2 * this.#current.size + 64) return
-    // An array in ascending order is a heap.
+    // A sorted array is a valid min-heap.
     this.#items = [...this.#current.values()].sort((a, b) => a.due - b.due)
   }
 

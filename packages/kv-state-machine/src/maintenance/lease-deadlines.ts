@@ -1,11 +1,10 @@
 /**
- * The lease deadlines, by this member's monotonic clock. Every member tracks them, since any member
- * may become the leader. Grants and renewals are replicated, and a member sees them when it applies
- * them, which is never before they were requested. A new leader therefore knows the remaining time of
- * each lease to within the replication delay, and never expires a lease early.
+ * Tracks lease deadlines on the local monotonic clock. Every member does this, since any member may
+ * become leader. Each TTL starts when its grant or renewal is applied, so a new leader's deadlines
+ * are accurate to within the replication lag and are never early.
  *
- * For renewals before this member started, only an upper bound is known: the last checkpoint, or the
- * full TTL.
+ * For leases renewed before this member started, the last checkpoint or the full TTL is used as an
+ * upper bound.
  */
 import type { Environment } from '@coracle/raft-core'
 import type { Lease } from '../commands/types.ts'
@@ -14,7 +13,7 @@ import type { KvStateMachine } from '../machine/contract.ts'
 
 export interface TimedLease {
   readonly lease: Lease
-  /** When the lease expires, in the environment's monotonic milliseconds. */
+  /** Expiry time in milliseconds, on the environment's monotonic clock. */
   readonly deadline: number
 }
 
@@ -24,8 +23,8 @@ export interface LeaseDeadlines extends Disposable {
   all(): Iterable<TimedLease>
   readonly size: number
   /**
-   * Extends every lease after a time in which clients could not renew; expired leases get the grace
-   * period from now on.
+   * Extends every lease by `graceMs` after an outage that prevented renewals. Overdue leases expire
+   * `graceMs` from now.
    */
   extendAll(graceMs: number): void
 }
@@ -87,7 +86,10 @@ class DeadlineTracker implements LeaseDeadlines, LeaseObserver {
     this.#leases = new Map(timed.map((each) => [each.lease.id, each]))
   }
 
-  /** The local measurement and the leader's checkpoint are both upper bounds: the earlier one applies. */
+  /**
+   * Uses the earlier of the local deadline and the checkpointed deadline, since both are upper
+   * bounds.
+   */
   #timed(lease: Lease): TimedLease {
     const known = this.#leases.get(lease.id)
     const deadline = this.#after(lease.remainingTtl)

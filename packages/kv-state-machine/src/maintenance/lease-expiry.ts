@@ -1,11 +1,9 @@
 /**
- * Lease expiry: the leader revokes leases that have expired and writes checkpoints of the remaining
- * time of the others (the lessor in etcd).
+ * Lease expiry, equivalent to etcd's lessor. Several times per second, the leader revokes expired
+ * leases and checkpoints the remaining TTL of the others.
  *
- * It checks the deadlines several times a second by its monotonic clock and proposes revocations and
- * checkpoints. Each names the renewal that it is based on, so that the log decides: a lease that was
- * renewed before its revocation is applied stays. A client whose renewal was acknowledged therefore
- * never loses the lease early.
+ * Each proposal is conditional on the lease's renewal number, so a revocation that races with a
+ * renewal is a no-op. An acknowledged renewal is therefore never lost.
  */
 import type { Environment, RaftNode, Term } from '@coracle/raft-core'
 import { encodeCommand } from '../commands/command-codec.ts'
@@ -22,15 +20,18 @@ export interface LeaseExpiryOptions {
   readonly electionTimeoutMs: number
 }
 
-/** In seconds. etcd's limit, with which the nanoseconds of a lease fit into 63 bits. */
+/** Maximum TTL in seconds. Matches etcd, where the TTL in nanoseconds must fit in an int64. */
 export const MAX_LEASE_TTL = 9_000_000_000
 
-/** In seconds. As in etcd, a lease must outlive a leader election, or its client could not renew it. */
+/**
+ * Returns the minimum TTL in seconds. As in etcd, a lease must outlast a leader election, during
+ * which it cannot be renewed.
+ */
 export function minLeaseTtl(electionTimeoutMs: number): number {
   return Math.ceil((1.5 * electionTimeoutMs) / 1_000)
 }
 
-/** The interval between checks. TTLs are in seconds. */
+/** Interval between expiry checks, well below the one-second TTL granularity. */
 const CHECK_INTERVAL_MS = 200
 /** etcd's rate limit for revocations, so that many simultaneous expiries do not delay other requests. */
 const REVOKES_PER_SECOND = 1_000
@@ -38,8 +39,8 @@ const REVOKES_IN_FLIGHT = 16
 const REVOKES_PER_CHECK = (REVOKES_PER_SECOND * CHECK_INTERVAL_MS) / 1_000
 const CHECKPOINTS_PER_CHECK = 1_000
 /**
- * A checkpoint is written when half of the remaining time has passed, but not more often than every 5
- * s, and at least every 5 minutes. Clients renew earlier, so most leases never need one.
+ * Bounds on the checkpoint interval, which is otherwise half the remaining TTL. Most leases are
+ * renewed before they need a checkpoint.
  */
 const MIN_CHECKPOINT_MS = 5_000
 const MAX_CHECKPOINT_MS = 300_000
@@ -49,12 +50,12 @@ export interface LeaseExpiry extends Disposable {
   readonly expired: number
 }
 
-/** Expires leases whenever the node leads, until disposal. */
+/** Expires leases while the node is the leader, until disposed. */
 export function leaseExpiry(options: LeaseExpiryOptions, deadlines: LeaseDeadlines): LeaseExpiry {
   return new LeaderExpiry(options, deadlines)
 }
 
-/** The next checkpoint of a lease, and the renewal that it is based on. */
+/** A lease's next checkpoint time, and the renewal it was computed from. */
 interface Schedule {
   readonly renewal: number
   readonly checkpointAt: number
@@ -72,7 +73,7 @@ class LeaderExpiry implements LeaseExpiry {
   readonly #queue: DueQueue = dueQueue()
   readonly #schedules = new Map<bigint, Schedule>()
   readonly #undo: readonly (() => void)[]
-  /** The term in which this member leads and for which the queue is filled; null if it does not lead. */
+  /** The term for which the queue was built, or null if this member is not the leader. */
   #term: Term | null = null
   #lastCheck: number
   #wasMigrating = false
@@ -87,7 +88,7 @@ class LeaderExpiry implements LeaseExpiry {
     this.#undo = [
       environment.every(CHECK_INTERVAL_MS, () => this.#check()),
       stateMachine.followLeases({
-        // If the lease is in the queue already, its renewal is noticed when it is due.
+        // Leases that are already queued are rescheduled lazily when they come due.
         renewed: ({ id }) => {
           if (this.#term !== null && !this.#schedules.has(id)) this.#schedule(id)
         },
@@ -102,14 +103,14 @@ class LeaderExpiry implements LeaseExpiry {
 
   #check(): void {
     const now = this.#options.environment.now()
-    // A check that is slightly late does not count as a pause, however short the election timeout.
+    // Set a lower bound so that timer jitter is not mistaken for a process pause.
     const pauseMs = Math.max(this.#options.electionTimeoutMs, 2 * CHECK_INTERVAL_MS)
     const wasPaused = now - this.#lastCheck > pauseMs
     this.#lastCheck = now
     const { node, stateMachine } = this.#options
     const { role, term } = node.status()
     if (role !== 'leader') return this.#stopLeading()
-    // A migration that finishes renews the leases that it held. One that is dropped does not.
+    // An abandoned migration does not renew its held leases, so they need a grace period.
     const isMigrating = migrationOf(stateMachine).phase !== 'none'
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
@@ -123,8 +124,8 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   /**
-   * Clients could not renew while there was no leader, or while this one was paused. Every lease is
-   * therefore extended by an election timeout.
+   * Extends all leases by one election timeout, because clients could not renew during the election
+   * or process pause.
    */
   #startLeading(term: Term): void {
     this.#term = term
@@ -165,7 +166,7 @@ class LeaderExpiry implements LeaseExpiry {
     this.#queue.delete(id)
   }
 
-  /** Removes the due leases from the queue. Executing the work schedules them again or removes them. */
+  /** Dequeues due leases and returns the revocations and checkpoints to propose. */
   #takeDue(now: number): Work {
     const expired: TimedLease[] = []
     const checkpoints: LeaseCheckpoint[] = []
@@ -193,14 +194,13 @@ class LeaderExpiry implements LeaseExpiry {
       await this.#propose({ type: 'lease-checkpoint', request: { checkpoints } }, term)
     if (expired.length === 0) return
     if (await this.#confirmLeadership()) await this.#revokeAll(expired, term)
-    // The remaining leases were renewed, or their revocation must be retried.
+    // Reschedule leases that were renewed or whose revocation failed.
     for (const { lease } of expired) if (this.#leads(term)) this.#schedule(lease.id)
   }
 
   /**
-   * Leader isolation: a leader that was paused may have been replaced without noticing, while its
-   * clock went on. A read barrier confirms that a quorum still follows it, and that it has applied
-   * all earlier renewals.
+   * Guards against a stale leader, such as one deposed during a process pause. The read barrier
+   * confirms leadership with a quorum and ensures that all earlier renewals are applied.
    */
   async #confirmLeadership(): Promise<boolean> {
     try {
@@ -236,8 +236,8 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   /**
-   * Null if the proposal failed. A later check retries it if necessary. It is not forwarded to the
-   * next leader, which has extended all leases.
+   * Proposes a command, returning null on failure so that a later check can retry. The proposal is
+   * never forwarded, because a new leader extends all leases.
    */
   async #propose(command: KvCommand, term: Term): Promise<KvResult | null> {
     const isWanted = (): boolean => this.#leads(term)
@@ -249,7 +249,7 @@ class LeaderExpiry implements LeaseExpiry {
     }
   }
 
-  /** Pending proposals may still be applied; there are no new ones. */
+  /** Stops expiring leases. In-flight proposals may still be applied. */
   [Symbol.dispose](): void {
     this.#isClosed = true
     for (const undo of this.#undo) undo()

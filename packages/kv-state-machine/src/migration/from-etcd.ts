@@ -1,6 +1,6 @@
 /**
- * Whether a cluster began with data of etcd. It is replicated, so that members which join later know it,
- * and has the form of the attributes of a member that does not exist, like the state of a migration.
+ * A replicated flag that marks a cluster as restored from etcd data. Like the migration state, it
+ * is stored as the attributes of a pseudo-member.
  */
 import type { MemberAttributes } from '../commands/types.ts'
 

@@ -1,4 +1,4 @@
-/** The commands of a migration, and their encoding in the log. */
+/** Migration commands and their log encoding. */
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { crc32c } from '../bytes/crc32c.ts'
 import { pick } from '../commands/codes.ts'
@@ -18,7 +18,7 @@ import type { OperationInit } from '../commands/inits.ts'
 import type { LeaseGrantRequest } from '../commands/types.ts'
 
 /**
- * Enters a phase, unless the migration has another epoch or the store another revision.
+ * Changes the migration phase, provided that the epoch and revision match.
  *
  * @internal
  */
@@ -26,38 +26,38 @@ export interface MigrationTransition {
   readonly type: 'transition'
   readonly phase: 'following' | 'switched' | 'finished'
   readonly epoch: number
-  /** 0: any. */
+  /** Expected store revision, or 0 to skip the check. */
   readonly revision: number
   readonly source: string
   readonly sourceUrls: readonly string[]
 }
 
 /**
- * Changes of the source. They take effect in the order of the fields.
+ * A batch of changes replicated from the source cluster, applied in field order.
  *
  * @internal
  */
 export interface MigrationReplay {
   readonly type: 'replay'
-  /** Leases to create, or whose time to live is corrected. */
+  /** Leases to create, or to update with a new TTL. */
   readonly granted: readonly LeaseGrantRequest[]
-  /** The revision that the store must have if there are `revisions`. */
+  /** Expected store revision. Checked only if `revisions` is not empty. */
   readonly after: number
-  /** The puts and deletions of each of the next revisions. */
+  /** The puts and deletes for each consecutive revision. */
   readonly revisions: readonly (readonly OperationInit[])[]
-  /** Leases to remove. One with keys stays. */
+  /** Leases to remove. Leases that still have keys are skipped. */
   readonly ended: readonly bigint[]
 }
 
-/** A replay whose revisions are encoded transactions. */
+/** The log form of a replay command, with each revision encoded as a transaction. */
 export interface LoggedReplay extends Omit<MigrationReplay, 'revisions'> {
   readonly revisions: readonly Uint8Array[]
 }
 
-/** A piece of an encoded command. */
+/** One chunk of a command that is too large for a single log entry. */
 export interface Part {
   readonly type: 'part'
-  /** Of the whole command: tells its parts from those of another. */
+  /** Checksum of the complete command, which identifies the chunks that belong together. */
   readonly checksum: number
   readonly index: number
   readonly count: number
@@ -71,9 +71,10 @@ const PHASES = ['following', 'switched', 'finished'] as const
 const PART_HEADER_BYTES = 18
 
 /**
- * Encodes a command as log entries of at most `maxBytes`, to be proposed one after the other. It takes
- * effect with the last one, without a permission check. The result of each is a failure, or that of a
- * transaction that tells whether the conditions held. Throws a RangeError if `maxBytes` is below 19.
+ * Encodes a command as one or more log entries of at most `maxBytes`, to be proposed in order. The
+ * command takes effect with the last entry and bypasses authorization. Each entry returns a
+ * failure, or a transaction result indicating whether its preconditions held. Throws a RangeError
+ * if `maxBytes` is less than 19.
  *
  * @internal
  */
@@ -98,7 +99,7 @@ export function encodeMigrationCommand(
   })
 }
 
-/** Throws a CodecError unless the bytes are exactly one command of a migration. */
+/** Throws a CodecError unless the input is exactly one migration command. */
 export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand {
   const reader = new Reader(bytes)
   if (reader.u8() !== MIGRATION) throw new CodecError('not a command of a migration')

@@ -1,4 +1,4 @@
-/** Applies the commands of a migration. Each has conditions, so a repeated one changes no key. */
+/** Applies migration commands. Each has preconditions, so retries never apply a write twice. */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
 import { tryDecode } from '../commands/codes.ts'
 import { failure } from '../commands/failure.ts'
@@ -23,13 +23,13 @@ import {
   withMigration,
 } from './migration-state.ts'
 
-/** The state machine, as a migration uses it. */
+/** The state machine interface used by migration commands. */
 export interface MigratingMachine {
   readonly store: Store
   readonly leaseObserver: LeaseObserver
   cluster(): ClusterState
   setCluster(cluster: ClusterState): void
-  /** Applies an encoded command as if it were an entry of its own. */
+  /** Applies an encoded command as if it were a separate log entry. */
   apply(command: Uint8Array): KvResult | IoTask<KvResult>
 }
 
@@ -70,7 +70,7 @@ function* transition(
     copiedRenewal,
   }
   machine.setCluster(withMigration(machine.cluster(), after))
-  // The source may have renewed a lease in its last moment.
+  // Renew all held leases, since the source may have renewed them just before it stopped.
   if (phase === 'finished') {
     const held = [...store.leases.all()].filter((lease) => isLeaseHeld(before, lease))
     yield* forEach(yield* inOrder(held), ({ id }) => {
@@ -80,7 +80,10 @@ function* transition(
   return toTxnResult(store, true)
 }
 
-/** Leases without keys are in no revision, so the last of them arrive after the switch. */
+/**
+ * Applies changes from the source. Lease-only batches are also accepted after cutover, because
+ * leases without keys do not appear in any revision.
+ */
 function* replay(
   machine: MigratingMachine,
   migration: Migration,
@@ -97,7 +100,7 @@ function* replay(
     const outcome = machine.apply(revision)
     const result = 'type' in outcome ? outcome : yield* outcome
     if (result.type === 'failure') return result
-    // A deletion of keys that this store lacks makes no revision.
+    // Detect divergence, such as a delete that matched no keys and did not advance the revision.
     if (store.revision !== after + at + 1) return toTxnResult(store, false)
     yield
   }
@@ -128,7 +131,10 @@ function removeLease(
   leaseObserver.ended(id)
 }
 
-/** Parts wait in the replicated state, one character per byte, since a snapshot may fall between two. */
+/**
+ * Reassembles a chunked command. Chunks are buffered in the replicated state as latin1 strings, so
+ * they survive a snapshot.
+ */
 function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
   const id = MIGRATION_RECORDS.parts
   const name = `${part.checksum} ${part.count}`

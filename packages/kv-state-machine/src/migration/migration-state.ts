@@ -1,15 +1,16 @@
 /**
- * The replicated state of a migration into this cluster. It has the form of attributes of members
- * that do not exist, so snapshots keep the format that earlier releases read.
+ * Replicated state of an inbound migration. It is stored as pseudo-member attributes to keep
+ * snapshots backward compatible.
  */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
 import type { Lease, MemberAttributes } from '../commands/types.ts'
 
 /**
- * - `none`: an ordinary cluster.
- * - `copied`: a copy of a running cluster that can still follow it. Its first write makes it `none`.
- * - `following`: only revisions of the source change the keys.
- * - `switched`: clients write here, and the source may still renew leases.
+ * - `none`: no migration.
+ * - `copied`: restored from a running cluster and able to replicate from it. The first write resets
+ *   the phase to `none`.
+ * - `following`: keys are modified only by replication from the source.
+ * - `switched`: clients write to this cluster, but may still renew leases on the source.
  * - `finished`: the source is stopped.
  *
  * @internal
@@ -17,34 +18,40 @@ import type { Lease, MemberAttributes } from '../commands/types.ts'
 export type MigrationPhase = 'none' | 'copied' | 'following' | 'switched' | 'finished'
 
 /**
- * Where a migration into this cluster stands.
+ * The status of a migration into this cluster.
  *
  * @internal
  */
 export interface Migration {
   readonly phase: MigrationPhase
-  /** The number of transitions. Each names the epoch it expects, so a delayed one has no effect. */
+  /** Fencing token, incremented on each transition so that stale transitions are ignored. */
   readonly epoch: number
   /** The revision at the last transition. */
   readonly revision: number
-  /** The cluster id of the source in hexadecimal; empty if it is not known yet. */
+  /** The source cluster's id in hexadecimal, or empty if not yet known. */
   readonly source: string
   /** The client URLs of the source's members. */
   readonly sourceUrls: readonly string[]
-  /** Leases up to this {@link Lease.renewal} are copies that no client has renewed here. */
+  /**
+   * Leases with a {@link Lease.renewal} up to this value were copied from the source and have not
+   * been renewed locally.
+   */
   readonly copiedRenewal: number
 }
 
 /**
- * The ids of the attributes that hold a migration. Ids of members consist of hexadecimal digits.
+ * Pseudo-member ids that store the migration state. They cannot collide with real member ids, which
+ * are hexadecimal.
  *
  * @internal
  */
 export const MIGRATION_RECORDS = {
-  /** Present while the cluster follows. Earlier releases know only this one. */
+  /**
+   * Present during the `following` phase. This is the only record that older releases recognize.
+   */
   following: 'following',
   state: 'migration',
-  /** The received parts of a command that exceeds one log entry. */
+  /** Buffered chunks of a command that spans multiple log entries. */
   parts: 'migration parts',
 } as const
 
@@ -58,7 +65,7 @@ export const NO_MIGRATION: Migration = {
 }
 
 /**
- * The migration as of the last command that this state machine has applied.
+ * Returns the migration status as of the last applied command.
  *
  * @internal
  */
@@ -75,7 +82,7 @@ export function migrationOf(state: {
 }
 
 /**
- * Whether a lease must not expire, because its holder may be renewing it at the source.
+ * Whether a lease is exempt from expiry because its owner may be renewing it on the source cluster.
  *
  * @internal
  */
@@ -84,7 +91,7 @@ export function isLeaseHeld({ phase, copiedRenewal }: Migration, { renewal }: Le
   return (phase === 'copied' || phase === 'switched') && renewal <= copiedRenewal
 }
 
-/** Replaces all records of a migration. */
+/** Returns the cluster state with its migration records replaced. */
 export function withMigration(cluster: ClusterState, migration: Migration): ClusterState {
   const others = forgetMembers(cluster, { ids: Object.values(MIGRATION_RECORDS) })
   const recorded = publishMember(others, encode(migration))

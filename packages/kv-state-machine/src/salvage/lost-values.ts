@@ -1,6 +1,7 @@
 /**
- * A key whose value is lost stays while the log is applied, so that deletions, versions and revisions come
- * out as they were acknowledged. Only then is it removed, unless it was overwritten.
+ * Handles unrecoverable values. Their keys keep a placeholder during log replay, so that deletes,
+ * versions and revisions match the acknowledged results. Keys that were not overwritten are removed
+ * afterwards.
  */
 import { CodecError } from '@coracle/raft-core/codec'
 import { compareBytes } from '../bytes/compare.ts'
@@ -10,7 +11,7 @@ import { type Key, toKey } from '../engine/key.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { KvChange, KvContents } from '../snapshot/contents.ts'
 
-/** A value, because a put with `ignoreValue` passes it on to later versions. */
+/** Placeholder for a lost value. A sentinel is used so that `ignoreValue` puts propagate it. */
 export const LOST_VALUE: Uint8Array = new TextEncoder().encode(
   '\0lost value 5f0c1d7e9ab3486f8e21c4d07b6a93e5',
 )
@@ -24,7 +25,7 @@ export function toDeletion(
   return { kv: { ...NO_PAIR, key, modRevision }, sub, isDeletion: true }
 }
 
-/** Whether the next command compares a lost value, or the revision of one of the `undated` keys. */
+/** Whether a command compares a lost value, or a mod revision that is unknown (`undated`). */
 export function comparesLost(
   command: Uint8Array,
   store: KvStateMachine,
@@ -38,7 +39,10 @@ export function comparesLost(
   })
 }
 
-/** Turns lost values into deletions, and compacts the revisions in which an overwritten one could be read. */
+/**
+ * Replaces lost values with tombstones. Also compacts any history in which an overwritten lost
+ * value was visible.
+ */
 export async function withoutLostValues(
   contents: KvContents,
 ): Promise<{ readonly contents: KvContents; readonly lostKeys: readonly Uint8Array[] }> {

@@ -1,4 +1,7 @@
-/** The history of a damaged checkpoint: its intact records, and a stand-in for each newest one that is not. */
+/**
+ * Rebuilds the history of a corrupt checkpoint from its intact records, with placeholders for keys
+ * whose latest record is unreadable.
+ */
 import { BytePool } from '../bytes/byte-pool.ts'
 import type { Newest } from '../engine/index/page.ts'
 import { toBytes, type Key, toKey } from '../engine/key.ts'
@@ -10,13 +13,15 @@ import { toDeletion, LOST_VALUE } from './lost-values.ts'
 import { putsIn } from './scan.ts'
 import { isDead, readSegmentRecords, type Survey, unlessDamaged } from './survey.ts'
 
-/** The newest version of a key, as far as it is known without the record that the index leads to. */
+/**
+ * A key's latest version, reconstructed from the index because its record is missing or corrupt.
+ */
 export interface StandIn {
   readonly key: Key
   readonly newest: Newest
-  /** Null if it is unknown. */
+  /** The mod revision, or null if unknown. */
   readonly revision: number | null
-  /** The record, if it was found after all. */
+  /** The record, if a raw file scan recovered it. */
   readonly record: Uint8Array | null
 }
 
@@ -34,7 +39,7 @@ export async function findStandIns({
       const { key, createRevision, version } = readPair(record)
       const newest = orphans.get(toKey(key))
       if (newest?.createRevision === createRevision && newest.version === version)
-        // A copy, or it would keep its whole file in memory.
+        // Copy the record, because a view would retain the entire file in memory.
         found.set(toKey(key), new Uint8Array(record))
     }
   }
@@ -47,7 +52,7 @@ export async function findStandIns({
   }))
 }
 
-/** The changes in order, one segment at a time. */
+/** Yields the recovered changes in order, one segment at a time. */
 export async function* mendedHistory(
   { segments, damaged }: Pick<Survey, 'segments' | 'damaged'>,
   standIns: readonly StandIn[],
@@ -70,7 +75,7 @@ export async function* mendedHistory(
     const { columns } = segment
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (isDead(segment, slot) || damaged.has(columns.sequence(slot))) continue
-      // It has no stand-in, so an older version would take its place.
+      // This record has no placeholder, so skipping it would resurrect an older version.
       if (record === null) throw segment.file.corrupted('could be read once, but not again')
       addStandInsBefore(columns.sequence(slot))
       add(
@@ -89,7 +94,10 @@ function decodePut(record: Uint8Array): KvChange {
   return { kv: readPair(record), sub: readSub(record), isDeletion: false }
 }
 
-/** What is unknown of its position is the earliest that is possible, so the next change is later. */
+/**
+ * Converts a placeholder to a change. An unknown revision gets the lowest possible value, which
+ * preserves ordering.
+ */
 function toChange({ key, newest, revision, record }: StandIn, last: KvChange | null): KvChange {
   if (record !== null) return decodePut(record)
   const { ref, ...numbers } = newest

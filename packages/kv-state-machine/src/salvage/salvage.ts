@@ -1,4 +1,4 @@
-/** Reads what is intact of a stopped store and of the Raft log after it. */
+/** Offline recovery of the intact data in a store and its Raft log. */
 import {
   bootstrapMembership,
   type Entry,
@@ -21,34 +21,45 @@ import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
 import { type Report, type Survey, surveyState } from './survey.ts'
 import { contentsByIndex } from './without-checkpoint.ts'
 
-/** What can be read of a Raft log. */
+/** The readable portion of a Raft log. */
 export interface SalvagedLog {
-  /** The snapshot in its storage, if any. */
+  /** The snapshot in the Raft storage, if any. */
   readonly snapshot: StoredSnapshot | null
-  /** Its extent. Null if it is damaged. */
+  /** The log's index range, or null if the log is corrupt. */
   readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
-  /** The entries that continue a state at this position, in batches; none if the log does not. */
+  /**
+   * Yields batches of entries after `position`. Yields nothing if the log does not continue from
+   * there.
+   */
   entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
 }
 
 export interface KvSalvageOptions {
   readonly log: SalvagedLog
-  /** A new store on empty files, which receives the state. Dispose it when the result has been read. */
+  /** A new, empty store used as working space. Dispose it after consuming the result. */
   readonly scratch: DurableKvStateMachine
 }
 
 export interface KvSalvage {
-  /** Revisions in which a damaged record could be read are compacted. Null if nothing can be read. */
+  /**
+   * The recovered state, or null if nothing is recoverable. History affected by corruption is
+   * compacted.
+   */
   readonly contents: KvContents | null
-  /** Sentences about each damaged file, and what follows from it. Empty if all are intact. */
+  /**
+   * Human-readable descriptions of each corrupt file and its impact. Empty if all files are intact.
+   */
   readonly damage: readonly string[]
-  /** The keys whose current value is damaged, in order. They are deleted in `contents`. */
+  /**
+   * Sorted list of keys whose current value is unrecoverable. They appear as deleted in `contents`.
+   */
   readonly lostKeys: readonly Uint8Array[]
 }
 
 /**
- * Verifies the files of a `durableKvStateMachine`, which it does not change, and applies the log to what is
- * intact of them. Rejects with a StorageError if they have a newer format, or if `scratch` cannot be written.
+ * Recovers the intact data from a `durableKvStateMachine`'s files and replays the Raft log on top
+ * of it. The files are not modified. Rejects with a StorageError if they use a newer format or
+ * `scratch` is not writable.
  */
 export async function salvageKvState(
   files: StateFiles,
@@ -77,7 +88,9 @@ export async function salvageKvState(
   return { ...(await fromIndex(files, scratch, report)), damage }
 }
 
-/** The log is of no use here: nothing tells which of its entries the state has. */
+/**
+ * Recovers from the index file. The log cannot be replayed, because the applied index is unknown.
+ */
 async function fromIndex(
   files: StateFiles,
   scratch: DurableKvStateMachine,
@@ -109,7 +122,8 @@ async function fromCheckpoint(
         `a transaction after revision ${scratch.revision} compares a damaged key, and may have had another outcome`,
       )
   })
-  // Not earlier: a transaction in the log fails if it reads a compacted revision.
+  // Compact only after replay, because logged transactions would fail if they read a compacted
+  // revision.
   const contents = {
     ...scratch.contents(),
     compactRevision: Math.max(scratch.compactRevision, wholeFrom),
@@ -147,7 +161,7 @@ async function load(
   await store.adopt(new AbortController())
 }
 
-/** Resolves with the last index that the store has. */
+/** Replays the log into the scratch store and returns the last applied index. */
 async function replay(
   from: Position,
   { log, scratch }: KvSalvageOptions,

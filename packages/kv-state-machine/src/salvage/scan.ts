@@ -1,8 +1,8 @@
-/** Finds records by their form and their checksum, in a file that has lost the columns which lead to them. */
+/** Scans a segment file whose metadata is lost, identifying records by structure and checksum. */
 import { skipVarint, VarintReader } from '../bytes/varint.ts'
 import { CHECKSUM_BYTES, isIntact } from '../engine/log/record.ts'
 
-/** The tags of `mvccpb.KeyValue`, in the order of a record, and whether a put may lack each. */
+/** The `mvccpb.KeyValue` fields of a put record, in order. */
 const FIELDS = [
   { tag: 0x0a, isOptional: true },
   { tag: 0x10, isOptional: false },
@@ -11,12 +11,12 @@ const FIELDS = [
   { tag: 0x2a, isOptional: true },
   { tag: 0x30, isOptional: true },
 ]
-/** The wire type of a field whose varint is a length. */
+/** The protobuf wire type for length-delimited fields. */
 const DELIMITED = 2
 const VERSION_TAG = 0x20
 const MAX_VARINT_BYTES = 10
 
-/** The intact records of puts. */
+/** Yields every intact put record in `bytes`. */
 export function* putsIn(bytes: Uint8Array): Generator<Uint8Array, void, undefined> {
   for (let at = 0; at < bytes.length;) {
     const record = putAt(bytes, at)
@@ -29,7 +29,7 @@ function putAt(bytes: Uint8Array, start: number): Uint8Array | null {
   const sub = start + CHECKSUM_BYTES
   const reader = new VarintReader()
   reader.bytes = bytes
-  // Unbounded, a long run of 0xff would be read once for each of its bytes.
+  // Limit the varint length to avoid quadratic time on a long run of 0xff bytes.
   reader.at = sub + skipVarint(bytes.subarray(sub, sub + MAX_VARINT_BYTES), 0)
   for (const { tag, isOptional } of FIELDS) {
     if (bytes[reader.at] !== tag) {
@@ -39,7 +39,8 @@ function putAt(bytes: Uint8Array, start: number): Uint8Array | null {
     reader.at += 1
     const number = reader.next()
     if (tag % 8 === DELIMITED) reader.at += number
-    // The next record may begin with the byte of a tag, so each possible end is tried.
+    // Try the checksum at every possible end, because the next record's first byte may look like a
+    // tag.
     const record = bytes.subarray(start, reader.at)
     if (tag >= VERSION_TAG && isIntact(record)) return record
   }

@@ -1,4 +1,7 @@
-/** Verifies the newest checkpoint and all that it names, and goes on where a start would give up. */
+/**
+ * Verifies the latest checkpoint and the files it references. Unlike normal startup, it continues
+ * past errors.
+ */
 import { type StateFiles, StorageError } from '@coracle/raft-core'
 import { type Checkpoint, decodeCheckpoint } from '../engine/checkpoint/checkpoint-file.ts'
 import { checkHeader, FILE_HEADER, readBlock } from '../engine/files/blocks.ts'
@@ -23,22 +26,25 @@ interface SurveyedSegment {
 
 export interface Survey {
   readonly checkpoint: Checkpoint
-  /** In order. */
+  /** Segments with intact metadata, in log order. */
   readonly segments: readonly SurveyedSegment[]
-  /** The files of the other segments. */
+  /** Segment files whose metadata is unreadable. */
   readonly withoutColumns: readonly StoredFile[]
-  /** The revision of each record in `segments` that is damaged, and not compacted. */
+  /** Revisions of the corrupt, uncompacted records in `segments`, keyed by sequence number. */
   readonly damaged: ReadonlyMap<Sequence, number>
-  /** The entries of the index that lead to no intact record. */
+  /** Index entries that point to a missing or corrupt record. */
   readonly orphans: ReadonlyMap<Key, Newest>
-  /** The history before this revision has gaps; -1 if it has none, Infinity if they may be anywhere. */
+  /**
+   * First revision from which the history is complete: -1 if there are no gaps, Infinity if
+   * unknown.
+   */
   readonly wholeFrom: number
 }
 
-/** Receives a sentence about each damage. */
+/** Called with a description of each problem found. */
 export type Report = (damage: string) => void
 
-/** Null if there is no readable checkpoint. */
+/** Verifies the stored state. Returns null if there is no readable checkpoint. */
 export async function surveyState(files: StateFiles, report: Report): Promise<Survey | null> {
   const disk = new Disk(files)
   const checkpoint = await readCheckpoint(await new StateDirectory(disk).open(), report)
@@ -84,7 +90,7 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
   }
 }
 
-/** The record of each slot; null if it is damaged. */
+/** Reads all records in a segment, with null in place of corrupt records. */
 export async function readSegmentRecords({
   file,
   offset,
@@ -101,7 +107,7 @@ export function isDead({ dead }: SurveyedSegment, slot: number): boolean {
   return ((dead?.[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
 }
 
-/** Null if a file is corrupted, or the disk cannot read it. */
+/** Runs `read`, returning null on corruption or an I/O error. */
 export async function unlessDamaged<Result>(
   read: () => Result | Promise<Result>,
 ): Promise<Result | null> {

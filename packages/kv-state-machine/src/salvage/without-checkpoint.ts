@@ -1,6 +1,6 @@
 /**
- * The keys of a state that has lost its checkpoint. The index still tells which keys exist, and in which
- * version: records alone would bring deleted keys back.
+ * Recovers keys when the checkpoint is lost. The index determines which versions are live, because
+ * scanning records alone would resurrect deleted keys.
  */
 import type { StateFiles } from '@coracle/raft-core'
 import { AuthStore } from '../auth/auth-store.ts'
@@ -15,16 +15,19 @@ import type { KvContents } from '../snapshot/contents.ts'
 import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
 import { orphansIn, type Report, type Survey, unlessDamaged } from './survey.ts'
 
-/** Long enough for an operator to rescue keys whose lease would have lasted longer. */
+/** TTL for recreated leases. It gives an operator time to save keys that had longer leases. */
 const LEASE_TTL_SECONDS = 3_600
 
-/** The newest version of each key, some with a lost value. Null if there is no readable index. */
+/**
+ * Recovers the latest version of each key, with placeholders for lost values. Returns null if there
+ * is no readable index.
+ */
 export async function contentsByIndex(
   files: StateFiles,
   report: Report,
 ): Promise<KvContents | null> {
   const disk = new Disk(files)
-  // Only the checkpoint knows the sizes, and where the records of a file end.
+  // File sizes and block offsets are unknown without the checkpoint.
   const all = (await files.names()).map(
     (name) => new StoredFile(disk, { name, bytes: Infinity, blocksAt: Infinity }),
   )

@@ -10,7 +10,9 @@ import type { KvChange } from './contents.ts'
 
 const BATCH_BYTES = 128 * 1024
 
-/** The changes of a frozen view in order, without compacted ones. Yields between the batches. */
+/**
+ * Streams a frozen view's uncompacted changes in order, yielding to the event loop between batches.
+ */
 export async function* streamChanges(
   view: HistoryView,
   scheduler: IoScheduler,

@@ -2,26 +2,26 @@ import type { IoScheduler } from '../tasks/scheduler.ts'
 import { type Cancellable, type IoTask, type MaybePromise, untilCancelled } from '../tasks/task.ts'
 import type { KvHash, RecentHash } from './hash.ts'
 
-/** The same number as in etcd. */
+/** Number of compaction hashes retained, as in etcd. */
 const MAX_HASHES = 10
 
 interface CompactionHash {
   readonly revision: number
   readonly hash: MaybePromise<KvHash | RecentHash | null>
-  /** Evicted: cancels the computation. */
+  /** Set on eviction to cancel the computation. */
   cancelled: boolean
 }
 
 /**
- * Hashes of compacted revisions, computed before their compaction. They allow comparing members at
- * a revision (corruption check) that some have already compacted.
+ * Hashes saved at compaction time. They let the corruption check compare members at a revision that
+ * some have already compacted.
  */
 export class CompactionHashes {
   readonly #onError: (error: unknown) => void
-  /** The oldest first. */
+  /** Saved hashes, oldest first. */
   #hashes: CompactionHash[] = []
 
-  /** A hash that fails is missing, as after a restart; `onError` gets the reason. */
+  /** If a hash computation fails, `onError` is called and the hash is treated as missing. */
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError
   }
@@ -38,7 +38,7 @@ export class CompactionHashes {
     return this.#hashes.find((entry) => entry.revision === revision)?.hash ?? null
   }
 
-  /** Resolves when the hashes are computed, and no longer pin compacted records. */
+  /** Resolves when all hash computations have finished and released their pins. */
   async computed(): Promise<void> {
     for (const { hash } of this.#hashes.slice()) await hash
   }

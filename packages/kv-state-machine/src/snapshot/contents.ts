@@ -1,41 +1,41 @@
-/** The state as plain records, for conversion from and to the formats of other programs. */
+/** A plain representation of the state, used for import and export. */
 import type { AuthState } from '../commands/auth-types.ts'
 import type { MaybePromise } from '../tasks/task.ts'
 import type { Alarm, KeyValue, Lease } from '../commands/types.ts'
 
-/** A change in the history of the keys. */
+/** A put or delete in the key history. */
 export interface KvChange {
-  /** Of a deletion, only the key and `modRevision` count. */
+  /** The key-value pair. For a delete, only `key` and `modRevision` are meaningful. */
   readonly kv: KeyValue
-  /** The index of the change within its revision, from 0. */
+  /** The sub-revision: this change's zero-based index within its revision. */
   readonly sub: number
   readonly isDeletion: boolean
 }
 
-/** Everything but the members of the cluster and their tokens. */
+/** The full state of a store, excluding member attributes and auth tokens. */
 export interface KvContents {
   readonly revision: number
   /**
-   * The compacted revision, -1 without a compaction. Changes up to it may include superseded ones,
-   * which are ignored.
+   * The compacted revision, or -1 if never compacted. Superseded changes up to this revision are
+   * ignored.
    */
   readonly compactRevision: number
   readonly auth: AuthState
   readonly alarms: readonly Alarm[]
-  /** The phase of a migration in which a cluster with these contents begins. Default: none. */
+  /** Initial migration phase of a cluster restored from these contents. Default: none. */
   readonly migration?: 'copied' | 'following' | undefined
-  /** Whether etcd wrote these contents. A cluster that begins with them remembers it. Default: false. */
+  /** Whether the data came from etcd. The restored cluster persists this flag. Default: false. */
   readonly isFromEtcd?: boolean | undefined
-  /** Ordered by id. */
+  /** Returns all leases, sorted by id. */
   leases(): MaybePromise<readonly Lease[]>
   /**
-   * The history in order, in batches of limited size. Can be iterated repeatedly. Do not modify the
-   * bytes, and copy those that you keep.
+   * Streams the history in order, in bounded batches. May be called repeatedly. Do not modify the
+   * bytes, and copy them before retaining them.
    */
   changes(): AsyncIterable<readonly KvChange[]>
   /**
-   * Unpins the files of these contents; `changes` must not be called afterwards. Without this call,
-   * the files stay until the contents are garbage.
+   * Releases the underlying files, after which `changes` must not be called. Otherwise, they are
+   * released when this object is garbage-collected.
    */
   close?(): void
 }

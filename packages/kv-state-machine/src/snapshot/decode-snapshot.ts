@@ -1,4 +1,4 @@
-/** The contents of a snapshot that may be larger than the memory. */
+/** Streaming decoder for snapshots that may not fit in memory. */
 import { BytePool } from '../bytes/byte-pool.ts'
 import { toBytes } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
@@ -10,8 +10,8 @@ import { freezeState, toContents } from './frozen-state.ts'
 import { Loader } from './snapshot-codec.ts'
 
 /**
- * Reads all that precedes the history, which is read from new chunks whenever it is requested. Both
- * fail with a CodecError if the snapshot is corrupt.
+ * Decodes a snapshot's metadata eagerly and its history lazily, calling `read` again for each pass.
+ * Either step fails with a CodecError if the snapshot is corrupt.
  *
  * @internal
  */

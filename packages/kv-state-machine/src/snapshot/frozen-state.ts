@@ -33,7 +33,7 @@ export function toContents(
   }
 }
 
-/** The chunks of a snapshot. */
+/** Encodes a frozen state as snapshot chunks. */
 export function encodeState(state: FrozenState, scheduler: IoScheduler): AsyncIterable<Uint8Array> {
   const { cluster, view } = state
   const { renewals } = view.leases

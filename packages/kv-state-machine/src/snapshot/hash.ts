@@ -13,7 +13,7 @@ import { removedBy } from '../engine/mvcc/superseded.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { type IoTask, mapped, type Task } from '../tasks/task.ts'
 
-/** The result of etcd's HashKV. Members with equal data have equal values in all four numbers. */
+/** The result of etcd's HashKV. Members with the same data return identical results. */
 export interface KvHash {
   readonly type: 'hash'
   readonly hash: number
@@ -30,11 +30,14 @@ const UNDERSCORE = 0x5f
 const TOMBSTONE = 0x74
 
 /**
- * CRC-32C over the content of etcd's key bucket, in order of revision: the revision in 17 bytes
- * (and a `t` for a tombstone), then the pair as protobuf. As in etcd, it excludes tombstones at the
- * compacted revision, because members may or may not have removed them; and, of the versions that
- * compaction kept, those no longer visible at the hashed revision. Revision 0 means the latest; a
- * negative one includes nothing.
+ * Computes etcd's HashKV: a CRC-32C over the key bucket in revision order. Each entry is a 17-byte
+ * revision (plus `t` for a tombstone) followed by the protobuf key-value pair.
+ *
+ * As in etcd, the hash excludes:
+ * - tombstones at the compacted revision, which members may or may not have removed
+ * - versions that survived compaction but are superseded at the hashed revision
+ *
+ * Revision 0 means the latest revision. A negative revision hashes no entries.
  */
 export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash> {
   const { compactRevision } = view
@@ -49,29 +52,32 @@ export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash
 }
 
 /**
- * The part of {@link hashChanges} that a compaction at the hashed revision destroys: the changes
- * since the compaction before. The other part is what survives it.
+ * A partial {@link hashChanges} covering only changes since the previous compaction. The rest can
+ * be computed later from the surviving versions.
  */
 export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
   readonly type: 'recent-hash'
   readonly bytes: number
 }
 
-/** Takes time in proportion to the changes since the last compaction. */
+/** Hashes only the changes since the last compaction, so the cost does not grow with store size. */
 export function* hashRecentChanges(
   view: HistoryView,
   revision: number,
 ): IoTask<RecentHash | KvHash> {
   const { log, compactRevision } = view
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
-  // Later changes cannot have created more keys than there are of them.
+  // Shortcut: if live keys outnumber later changes, at least one key existed at this revision.
   const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
   if (!hasVisibleKey) return yield* hashChanges(view, revision)
   const recent = yield* hashLog(view, { from, to, continued: 0 })
   return { type: 'recent-hash', ...recent, compactRevision, hashRevision: revision }
 }
 
-/** Adds the versions that have survived. Null if a later compaction may have removed some. */
+/**
+ * Completes a partial hash using the surviving versions. Returns null if another compaction has run
+ * since.
+ */
 export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvHash | null> {
   const { compactRevision, hashRevision } = recent
   if (view.compactRevision !== hashRevision) return null
@@ -82,7 +88,9 @@ export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvH
 
 type Filter = (segment: Segment, slot: number) => boolean
 
-/** Selects the versions that are visible before the change `end`; null if there is none. */
+/**
+ * Returns a predicate for versions visible before sequence number `end`, or null if there are none.
+ */
 function* visibleBefore(
   { log, sweep, compactRevision }: HistoryView,
   end: Sequence,
@@ -103,7 +111,7 @@ interface Hashed {
   readonly from?: Sequence
   readonly to: Sequence
   readonly isExcluded?: Filter
-  /** The hash of what precedes these changes. */
+  /** Initial CRC value. */
   readonly continued?: number
 }
 
@@ -137,7 +145,7 @@ function* hashLog(
   return { hash, bytes }
 }
 
-/** A hash of all readable data, and of the rest of the replicated state. */
+/** Hashes the entire replicated state, including uncompacted history. */
 export function* hashStore(
   view: StoreView,
   cluster: ClusterState,
@@ -184,7 +192,7 @@ function listAuthFields({ enabled, revision, users, roles }: AuthState): readonl
   return [enabled, revision, userFields, roleFields]
 }
 
-/** Encodes revisions like the keys of etcd's bucket. */
+/** Encodes revisions in etcd's bucket key format. */
 class RevisionKey {
   readonly #bytes = new Uint8Array(18)
   readonly #ofPut = this.#bytes.subarray(0, 17)

@@ -28,18 +28,15 @@ import { pause, type Task } from '../tasks/task.ts'
 import type { KvChange, KvContents } from './contents.ts'
 
 /**
- * `CKVS` and the format version. Version 2 has no cluster state except members, and version 3 has
- * no users and roles.
+ * The magic `CKVS` and the format version. Version 3 added alarms and the downgrade target, and
+ * version 4 added users and roles.
  */
 const HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x53, 4)
 const OLDEST_VERSION = 2
 
-/** Target size of a block, which is one chunk with one checksum. */
+/** Target block size. Each block is emitted as one checksummed chunk. */
 const BLOCK_BYTES = 64 * 1024
-/**
- * The header of a block: its length without these eight bytes, then a CRC-32C that continues the
- * checksum of the previous block.
- */
+/** Block header: the payload length, then a CRC-32C chained from the previous block. */
 const BLOCK_HEADER_BYTES = 8
 
 const STATE_BLOCK = 1
@@ -61,17 +58,17 @@ export interface KvState {
   readonly auth: AuthStore
 }
 
-/** The part of the state that belongs to the members of the cluster. */
+/** Cluster-specific state that is not part of `KvContents`. */
 export interface MemberState {
   readonly cluster: ClusterState
-  /** The number of grants and renewals of leases so far. */
+  /** Total number of lease grants and renewals. */
   readonly renewals: number
 }
 
 /**
- * Encodes a state that another program has written, as `restore` reads it: the first state of a new
- * cluster. The last chunk contains a checksum of all others. Fails with a CodecError if the contents
- * contradict themselves.
+ * Encodes imported data as a snapshot that `restore` accepts, for bootstrapping a new cluster. The
+ * final chunk's checksum covers the entire snapshot. Throws a CodecError if the contents are
+ * inconsistent.
  */
 export async function* encodeSnapshot(
   contents: KvContents,
@@ -107,7 +104,7 @@ async function* checkedChanges(
   }
 }
 
-/** Checks that each change follows the previous one, and is possible. */
+/** Validates that changes are well-formed and in revision order. */
 class ChangeOrder {
   readonly #revision: number
   #last = { main: 0, sub: 0 }
@@ -129,10 +126,7 @@ class ChangeOrder {
   }
 }
 
-/**
- * Encodes a snapshot; equal states have equal bytes. Starts when the first chunk is requested, and
- * encodes one block per batch.
- */
+/** Encodes a snapshot lazily, one block at a time. The output is deterministic. */
 export async function* writeSnapshot(
   contents: KvContents,
   { cluster, renewals }: MemberState,
@@ -295,13 +289,13 @@ export class Loader {
   readonly #store: Store
   readonly #history: Pick<Store, 'load'>
 
-  /** `history` takes the changes in place of the store. */
+  /** If `history` is given, changes are passed to it instead of the store. */
   constructor(store: Store, history: Pick<Store, 'load'> = store) {
     this.#store = store
     this.#history = history
   }
 
-  /** What has been read so far. */
+  /** The state decoded so far. */
   get state(): KvState | null {
     return this.#state
   }

@@ -8,7 +8,10 @@ import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 export interface KvStoreOptions extends StartOptions<KvResult> {
   /** A new `kvStateMachine()` or `durableKvStateMachine(files)`. */
   readonly stateMachine: KvStateMachine
-  /** The history to retain for watches and past reads; `false` retains all. Default: five minutes. */
+  /**
+   * History retention for watches and historical reads. `false` disables compaction. Default: five
+   * minutes.
+   */
   readonly autoCompaction?: AutoCompaction | false | undefined
 }
 
@@ -32,7 +35,7 @@ export interface KvStore extends Closable {
   get(key: KvBytes, options?: Omit<KvRangeOptions, 'limit' | 'after'>): Promise<KvPair | null>
   /** Reads keys in byte order, at a single revision. Linearizable unless `consistency` is set. */
   range(keys: KvKeys, options?: KvRangeOptions): Promise<KvRange>
-  /** Deletes keys atomically, and returns their number. */
+  /** Deletes keys atomically and returns the number deleted. */
   delete(
     keys: KvKeys,
     options?: Waiting,
@@ -40,21 +43,24 @@ export interface KvStore extends Closable {
   /** Atomically executes `success` if all comparisons hold, and `failure` otherwise. */
   txn(txn: KvTxn, options?: Waiting): Promise<KvTxnOutcome>
   /**
-   * Yields every change of the keys once, in order, from `startRevision` on. By default it starts
-   * after the last revision that this member has applied. A slow consumer reads from the history,
-   * and gets `COMPACTED` if it falls behind the retention. The iteration completes on abort
-   * or close, and throws `STOPPED` if the node fails or is removed.
+   * Yields each change to the keys exactly once, in order, starting at `startRevision` (default:
+   * this member's next revision). A slow consumer catches up from history, or gets `COMPACTED` if
+   * it lags beyond the retention window. Iteration completes on abort or close, and throws
+   * `STOPPED` if the node fails or is removed.
    */
   watch(
     keys: KvKeys,
     options?: Waiting & { readonly startRevision?: number | undefined },
   ): AsyncIterableIterator<KvEvent>
   readonly leases: {
-    /** Creates a lease. The TTL is a positive integer, and is raised to 1.5 election timeouts. */
+    /**
+     * Creates a lease. The TTL must be a positive integer, and is raised to at least 1.5 election
+     * timeouts.
+     */
     grant(ttlSeconds: number, options?: Waiting): Promise<KvLease>
-    /** Restarts the TTL, and returns it. Rejects with `LEASE_NOT_FOUND` after expiry. */
+    /** Renews a lease and returns its TTL. Rejects with `LEASE_NOT_FOUND` if it has expired. */
     renew(lease: KvLease | bigint, options?: Waiting): Promise<number>
-    /** Deletes the lease and its keys. Also resolves if the lease no longer exists. */
+    /** Deletes the lease and its keys. Succeeds even if the lease no longer exists. */
     revoke(lease: KvLease | bigint, options?: Waiting): Promise<void>
   }
   /** Closes the node and all watches. Close the storage and the transport afterwards. */
@@ -68,8 +74,9 @@ export type KvBytes = string | Uint8Array
 export type KvKeys = KvBytes | { readonly prefix: KvBytes }
 
 /**
- * A key with its value and revisions. The bytes are copies. In JSON, a pair has `keyText` and `text`, or
- * `key` and `value` in base64 if they are not valid UTF-8, and its lease is a decimal string.
+ * A key-value pair with its metadata. The byte arrays are copies. `JSON.stringify` emits `keyText`
+ * and `text` for valid UTF-8, base64 `key` and `value` otherwise, and the lease as a decimal
+ * string.
  */
 export interface KvPair extends KeyValue {
   /** The key, decoded as UTF-8. */
@@ -79,11 +86,14 @@ export interface KvPair extends KeyValue {
 }
 
 export interface KvRangeOptions extends Waiting {
-  /** With `maxLagMs`, the read may miss the writes of that many milliseconds. Default `linearizable`. */
+  /**
+   * Read consistency. `maxLagMs` allows results up to that many milliseconds stale. Default
+   * `linearizable`.
+   */
   readonly consistency?: 'linearizable' | { readonly maxLagMs: number }
   /** The maximum number of pairs, at least 1. Default: no limit. */
   readonly limit?: number | undefined
-  /** Returns only greater keys. For pagination, pass the last key of the previous page. */
+  /** Returns only keys after this key. For pagination, pass the last key of the previous page. */
   readonly after?: KvBytes | undefined
   /** Reads at a past revision, at least 1. Rejects with `COMPACTED` or `FUTURE_REVISION`. */
   readonly revision?: number | undefined
@@ -93,11 +103,14 @@ export interface KvRange {
   readonly pairs: readonly KvPair[]
   /** Whether `limit` truncated the result. */
   readonly more: boolean
-  /** The revision at which the pairs were read. A watch continues from `revision + 1`. */
+  /** The revision of the read. To follow later changes, watch from `revision + 1`. */
   readonly revision: number
 }
 
-/** Each list has at most 1,000 items. A branch must not write a key twice. */
+/**
+ * An atomic if/then/else transaction. Each list is limited to 1,000 items, and a branch must not
+ * write the same key twice.
+ */
 export interface KvTxn {
   readonly compare?: readonly KvCondition[]
   readonly success?: readonly KvOperation[]
@@ -105,8 +118,8 @@ export interface KvTxn {
 }
 
 /**
- * Compares one attribute of a key; `is` defaults to `=`. A missing key has version and revisions 0,
- * and fails every comparison of its value.
+ * Compares one field of a key. `is` defaults to `=`. For a missing key, the version and revisions
+ * are 0, and value comparisons are always false.
  */
 export type KvCondition = { readonly key: KvBytes; readonly is?: '=' | '!=' | '<' | '>' } & (
   | { readonly value: KvBytes }
@@ -127,7 +140,7 @@ export type KvOperation =
 export interface KvTxnOutcome {
   /** Whether all comparisons held. */
   readonly succeeded: boolean
-  /** For each executed operation, the pairs that it read; empty for a write. */
+  /** The pairs read by each executed operation. Writes produce an empty array. */
   readonly results: readonly (readonly KvPair[])[]
   readonly revision: number
 }

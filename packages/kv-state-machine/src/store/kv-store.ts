@@ -34,7 +34,10 @@ import {
 import { Watches } from './watches.ts'
 
 const DEFAULT_COMPACTION: AutoCompaction = { mode: 'periodic', retentionMs: 300_000 }
-/** Proposal slots that writes cannot use, so that overload does not starve expiry and compaction. */
+/**
+ * Proposal slots reserved for lease expiry and compaction, so that write overload cannot starve
+ * them.
+ */
 const MAINTENANCE_PROPOSALS = 32
 
 interface ResolvedOptions extends LeaseExpiryOptions {
@@ -44,7 +47,7 @@ interface ResolvedOptions extends LeaseExpiryOptions {
   readonly maxPendingWrites: number
 }
 
-/** Replicates a command, and returns its result or throws its failure. */
+/** Proposes a command and returns its result, or throws if it fails. */
 type Execute = <Command extends CommandInit>(
   command: Command,
   options: Waiting,
@@ -67,7 +70,7 @@ export async function startKvStore(options: KvStoreOptions): Promise<KvStore> {
   if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
   const { electionTicks, tickMs, maxPendingProposals } = resolveOptions(nodeOptions)
   const environment = options.environment ?? systemEnvironment()
-  // Applied synchronously, a large deletion would delay heartbeats and cause an election.
+  // Use cooperative scheduling, or a large delete could delay heartbeats and trigger an election.
   const cooperative = stateMachine.cooperative(environment)
   const node = await startNode({
     ...nodeOptions,
@@ -178,7 +181,7 @@ function createLeases(
   execute: Execute,
   { environment, electionTimeoutMs }: LeaseExpiryOptions,
 ): KvStore['leases'] {
-  // The random start keeps the ids of different members and restarts apart.
+  // Start at a random id to avoid collisions across members and restarts.
   let lastId = BigInt(Math.floor(environment.random() * 2 ** 62))
   return {
     async grant(ttlSeconds, options = {}) {
@@ -223,7 +226,7 @@ function startMaintenance(options: ResolvedOptions): readonly Disposable[] {
   if (autoCompaction === false) return tasks
   const compactorOptions = {
     ...options,
-    // Monotonic clocks of different processes cannot be compared, so without a wall clock notes never age.
+    // Without a wall clock, use a constant. Monotonic time is not comparable across processes.
     timeOfDay: () => environment.timeOfDay?.() ?? 0,
     propose: (command: Uint8Array) => node.propose(command),
   }

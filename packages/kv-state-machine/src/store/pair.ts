@@ -4,11 +4,13 @@ import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
 
-/** A leading byte order mark is part of the value. */
+/** Preserve a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true })
 
-/** Copies the bytes: a caller that modified the state machine's memory would make members diverge. */
+/**
+ * Copies the bytes, so that callers cannot mutate the state machine and cause replicas to diverge.
+ */
 export function toPair(kv: KeyValue): KvPair {
   return new Pair(kv)
 }

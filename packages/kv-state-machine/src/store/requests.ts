@@ -1,4 +1,4 @@
-/** Validates the arguments of the typed API, and converts them to requests of the state machine. */
+/** Validates typed API arguments and converts them to state machine requests. */
 import type { Waiting } from '@coracle/raft-core'
 import {
   checkArray,
@@ -26,7 +26,7 @@ import type {
 const MAX_TXN_ITEMS = 1_000
 const OPERATORS = { '=': 'equal', '!=': 'not-equal', '<': 'less', '>': 'greater' } as const
 const TARGETS = ['value', 'version', 'createRevision', 'modRevision']
-/** As a key, the smallest key; as a range end, no upper bound. */
+/** The smallest possible key. When used as a range end, it means "no upper bound". */
 const ZERO = Uint8Array.of(0)
 const EMPTY = new Uint8Array(0)
 
@@ -47,7 +47,7 @@ export function checkOptions(options: Waiting, ...known: readonly string[]): voi
   checkSignal('signal', options.signal)
 }
 
-/** Returns a copy, because reads use the key only after the read barrier. */
+/** Returns a copy, because the caller could mutate the key while a read is waiting. */
 export function encodeKey(key: KvBytes): Uint8Array {
   const bytes = encode('key', key)
   if (bytes.length === 0) throw new RangeError('key must not be empty')
@@ -66,7 +66,8 @@ export function toInterval(keys: KvKeys): KeyInterval {
 
 export function toRange(keys: KvKeys, options: KvRangeOptions): RangeInit {
   const { limit, after, revision, consistency = 'linearizable' } = options
-  // The node's `atLeast` is a log index. A revision in its place would silently permit stale reads.
+  // Disallow the node's `atLeast` option. It takes a log index, and passing a revision would
+  // silently allow stale reads.
   if (consistency !== 'linearizable') checkFields('consistency', consistency, ['maxLagMs'])
   if (limit !== undefined) checkInteger('limit', limit, 1)
   if (revision !== undefined) checkInteger('revision', revision, 1)
@@ -113,7 +114,9 @@ export function toTxn(txn: KvTxn): TxnRequest {
   return request
 }
 
-/** Like etcd, `checkTxn` ignores deletions without an upper bound. */
+/**
+ * Detects puts that overlap an unbounded delete, which `checkTxn` ignores for etcd compatibility.
+ */
 function overlapsUnboundedDelete(branch: readonly Operation[]): boolean {
   const puts = branch.filter((operation) => operation.type === 'put')
   return branch.some(
@@ -162,7 +165,7 @@ function toOperation(operation: KvOperation): OperationInit {
 
 function encode(name: string, value: KvBytes): Uint8Array {
   if (typeof value === 'string') {
-    // UTF-8 would replace it, so that different strings became the same key.
+    // UTF-8 encoding replaces lone surrogates, which would map different strings to the same key.
     if (/\p{Surrogate}/u.test(value)) throw new RangeError(`${name} contains a lone surrogate`)
     return encoder.encode(value)
   }

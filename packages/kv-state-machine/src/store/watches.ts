@@ -7,7 +7,9 @@ import type { KvEvent } from './contract.ts'
 import { KvError } from './kv-error.ts'
 import { toPair } from './pair.ts'
 
-/** Above this size, a watch pauses and later reads the history. A revision is never split. */
+/**
+ * Buffer size at which a watch pauses. It catches up from history later. Revisions are never split.
+ */
 const MAX_BUFFERED_BYTES = 256 << 10
 const EVENT_OVERHEAD_BYTES = 256
 
@@ -19,7 +21,7 @@ interface Consumer {
   wake: () => void
 }
 
-/** The watches of one store. A watch holds no resources before its first `next()`. */
+/** Manages a store's watches. A watch allocates no resources until the first `next()`. */
 export class Watches {
   readonly #stateMachine: KvStateMachine
   readonly #environment: Environment
@@ -37,7 +39,7 @@ export class Watches {
     const events = this.#events(request, consumer)
     return {
       next: () => events.next(),
-      // A generator's own `return` would wait for a pending `next`, and thus for another event.
+      // Wake the generator first, or `return` would block behind a pending `next`.
       return() {
         consumer.hasReturned = true
         consumer.wake()
@@ -49,7 +51,7 @@ export class Watches {
     }
   }
 
-  /** All watches throw `error`, or complete if it is null. */
+  /** Fails all watches with `error`, or completes them normally if it is null. */
   close(error: Error | null): void {
     this.#isClosed = true
     this.#error = error

@@ -1,4 +1,2 @@
-/**
- * Keys or changes per batch of a cooperatively scheduled task: one or two milliseconds of any work.
- */
+/** Keys or changes a task processes before yielding, which takes about 1 to 2 ms. */
 export const BATCH_SIZE = 2_000

@@ -1,4 +1,4 @@
-/** Runs asynchronous work one call at a time, in the order of the calls. */
+/** Serializes async operations in FIFO order. */
 export class Mutex {
   #last: Promise<unknown> = Promise.resolve()
 

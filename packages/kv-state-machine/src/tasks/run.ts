@@ -1,13 +1,13 @@
 import type { IoScheduler } from './scheduler.ts'
 import { pause } from './task.ts'
 
-/** How a call runs: its pace, and when it should end. */
+/** The scheduler and abort signal for an operation. */
 export interface Run {
   readonly scheduler: IoScheduler
   readonly signal: AbortSignal
 }
 
-/** Lets other events run. Rejects if the call should end. */
+/** Yields to the event loop, then rejects if the signal was aborted. */
 export async function nextTurn({ scheduler, signal }: Run): Promise<void> {
   await scheduler.run(pause())
   signal.throwIfAborted()

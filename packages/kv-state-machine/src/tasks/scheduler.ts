@@ -4,31 +4,34 @@ import { finish, type IoTask, type MaybePromise, type Pause, runBatch, type Task
 /** Runs tasks round-robin on an event loop. */
 export interface TaskScheduler {
   /**
-   * Returns the result synchronously if the task finishes in its first batch. Rejects with the
-   * error of the task.
+   * Runs a task, propagating its errors. Returns synchronously if the task finishes in its first
+   * batch.
    */
   run<Result>(task: Task<Result>): MaybePromise<Result>
 }
 
-/** Also runs tasks that wait for a disk. */
+/** A scheduler that also supports tasks that wait for disk I/O. */
 export interface IoScheduler extends TaskScheduler {
   run<Result>(task: IoTask<Result>): MaybePromise<Result>
 }
 
-/** The part of raft-core's environment that schedules callbacks. */
+/** The scheduling subset of raft-core's `Environment`. */
 export interface EventLoop {
   /** Runs `turn` once, after the events that are already queued. */
   schedule(turn: () => void): void
-  /** In milliseconds. */
+  /** Returns the current time in milliseconds. */
   now(): number
 }
 
-/** Time slice of a turn: it ends after the batch that exceeds it, */
+/** Length of a time slice, checked after each batch. */
 const TURN_MS = 1
-/** or after this many batches, because in a simulation no time passes during execution. */
+/**
+ * Maximum batches per time slice. Needed in simulations, where the clock does not advance during
+ * execution.
+ */
 const BATCHES_PER_TURN = 50
 
-/** Runs every task to completion, for callers without an event loop to share. */
+/** A scheduler that runs each task to completion without yielding. */
 export const synchronous: IoScheduler = { run: finish }
 
 export function taskScheduler(loop: EventLoop): IoScheduler {
@@ -40,7 +43,7 @@ export function taskScheduler(loop: EventLoop): IoScheduler {
     isTurnScheduled = true
     loop.schedule(runTurn)
   }
-  // A turn serves all tasks, not the one that has scheduled it.
+  // Do not inherit the async context of whichever task scheduled this callback.
   const runTurn = bindContext(() => {
     isTurnScheduled = false
     const first = waiting.shift()

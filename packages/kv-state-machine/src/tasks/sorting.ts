@@ -2,8 +2,8 @@ import { BATCH_SIZE } from './batch-size.ts'
 import type { Task } from './task.ts'
 
 /**
- * The indexes from 0 to `length`, in a stable order by `compare`. A bottom-up merge sort, because
- * it can yield between any two comparisons, unlike the engine's own sort.
+ * Returns the indexes [0, length), stably sorted by `compare`. Uses a bottom-up merge sort, which
+ * can yield between comparisons, unlike the built-in sort.
  */
 export function* sortedIndexes(
   length: number,
@@ -34,10 +34,10 @@ export function* sortedIndexes(
   return from
 }
 
-/** Up to this many indexes are found by insertion, in one pass. */
+/** Largest limit for which top-k selection uses single-pass insertion instead of a full sort. */
 const MAX_INSERTED = 16
 
-/** The first `limit` of {@link sortedIndexes}. */
+/** Returns the first `limit` indexes in {@link sortedIndexes} order. */
 export function* leastIndexes(
   { length, limit }: { readonly length: number; readonly limit: number },
   compare: (a: number, b: number) => number,

@@ -1,24 +1,29 @@
 import { BATCH_SIZE } from './batch-size.ts'
 
 /**
- * Cooperative scheduling: a task that would block the event loop yields after each batch. The
- * caller either continues immediately or lets other events run first.
+ * A cooperatively scheduled task that yields after each batch of work. The caller can resume it
+ * immediately or let other events run first.
  */
 export type Task<Result> = Generator<void, Result, void>
 
-/** A task that finishes in its first batch has a synchronous result. */
+/** A result that is returned synchronously when possible, and as a promise otherwise. */
 export type MaybePromise<Result> = Result | Promise<Result>
 
-/** A task that may also wait for a disk. Whoever runs it decides whether that blocks. */
+/**
+ * A task that may also wait for disk I/O. The caller chooses between blocking and asynchronous I/O.
+ */
 export type IoTask<Result> = Generator<Wait | void, Result, void>
 
-/** Starts what a task waits for. Returns a promise if that takes long. Never throws or rejects. */
+/**
+ * Starts an I/O operation for a task, returning a promise if it is asynchronous. Never throws or
+ * rejects.
+ */
 export type Wait = () => MaybePromise<void>
 
 /**
- * Lets the caller call `start`, and wait for it if it takes long. A caller that cannot wait does not
- * call it: then the task must read synchronously. An error of `start` is thrown in the task, so that
- * it releases what it holds.
+ * Suspends the task while the scheduler runs and awaits `start`. A synchronous scheduler skips
+ * `start`, so the task must then fall back to blocking reads. Errors are rethrown inside the task
+ * so that it can clean up.
  */
 export function* waitFor(start: () => MaybePromise<void>): IoTask<void> {
   const errors: unknown[] = []
@@ -36,7 +41,7 @@ export function* waitFor(start: () => MaybePromise<void>): IoTask<void> {
   if (errors.length > 0) throw errors[0]
 }
 
-/** The end of a task, or what it waits for; null if only its batch has ended. */
+/** The outcome of one batch: the task's result, pending I/O, or null if the task simply yielded. */
 export type Pause<Result> = { readonly result: Result } | Promise<void> | null
 
 /** Runs the next batch of a task. */
@@ -58,7 +63,10 @@ export function finish<Result>(task: IoTask<Result>): Result {
   }
 }
 
-/** Runs a task only if it ends in its first batch, without a disk. Otherwise ends it and returns null. */
+/**
+ * Returns the task's result if it completes without yielding. Otherwise cancels the task and
+ * returns null.
+ */
 export function tryAtOnce<Result extends object>(task: IoTask<Result | null>): Result | null {
   const step = task.next()
   if (step.done === true) return step.value
@@ -66,7 +74,7 @@ export function tryAtOnce<Result extends object>(task: IoTask<Result | null>): R
   return null
 }
 
-/** The same task in one batch: it is interrupted only while it waits for a disk. */
+/** Wraps a task so that it yields only for disk I/O. */
 export function* withoutPauses<Result>(task: IoTask<Result>): IoTask<Result> {
   for (;;) {
     const step = task.next()
@@ -75,7 +83,7 @@ export function* withoutPauses<Result>(task: IoTask<Result>): IoTask<Result> {
   }
 }
 
-/** Whether a task yields before the item with this index. */
+/** Whether a task should yield before processing the item at this index. */
 export function isBatchEnd(at: number): boolean {
   return at % BATCH_SIZE === BATCH_SIZE - 1
 }
@@ -111,12 +119,12 @@ export function* filtered<Item>(
   return kept
 }
 
-/** Cancels a task: once `cancelled` is true, the task ends and rejects. */
+/** A cancellation token. Once `cancelled` is true, the task stops and rejects. */
 export interface Cancellable {
   readonly cancelled: boolean
   /**
-   * Calls `listener` once, when the caller no longer reads the result. If this is given, the files of
-   * a long result stay pinned until then.
+   * Registers a one-time listener for when the caller is done with the result. If provided, a large
+   * result's files stay pinned until then.
    */
   onceOver?(listener: () => void): void
 }
@@ -133,12 +141,12 @@ export function* untilCancelled<Result>(
       if (cancellable.cancelled) throw new Error('the request was cancelled')
     }
   } finally {
-    // Releases what a task holds that did not end.
+    // Run the task's `finally` blocks if it did not complete.
     task.return(undefined as Result)
   }
 }
 
-/** A task that only yields once to other events. */
+/** A task that yields once and does nothing else. */
 export function* pause(): Task<void> {
   yield
 }

@@ -1,6 +1,8 @@
 import type { Stream } from './watcher.ts'
 
-/** All that a stream has asked for, by the revisions of the store at its first and its last request. */
+/**
+ * A stream's coalesced bookmark requests, with the store revisions at the first and last request.
+ */
 interface Requests {
   first: number
   readonly last: number
@@ -8,8 +10,8 @@ interface Requests {
 }
 
 /**
- * The requests for bookmarks that came while publishing lagged behind the store. On a slow disk under
- * load that never ends, so each waits only for the revisions before it.
+ * Bookmark (progress notification) requests deferred while publishing lags behind the store. Under
+ * load the lag may never clear, so each request waits only for the revision at which it was made.
  */
 export class BookmarkRequests {
   readonly #byStream = new Map<Stream, Requests>()
@@ -23,7 +25,7 @@ export class BookmarkRequests {
     this.#byStream.delete(stream)
   }
 
-  /** Call when a revision was published. `newest` is that of the store. */
+  /** Completes pending requests after a revision is published. `newest` is the store's revision. */
   answer(published: number, newest: number): void {
     if (this.#byStream.size === 0) return
     for (const [stream, requests] of Array.from(this.#byStream)) {
@@ -41,7 +43,10 @@ export class BookmarkRequests {
   }
 }
 
-/** A client that resumed at a lower one would get events that it has had, or has not asked for. */
+/**
+ * Returns the lowest safe bookmark. Resuming from an earlier revision would deliver duplicate or
+ * unrequested events.
+ */
 function leastBookmark({ watches, behind }: Stream): number {
   if (watches.size === 0 || behind.size > 0) return Infinity
   let least = 0

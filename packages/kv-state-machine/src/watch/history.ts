@@ -1,4 +1,4 @@
-/** Plans and fetches windows of the history, and converts their changes to events. */
+/** Reads bounded windows of history and converts them to watch events. */
 import { scan } from '../engine/index/tree.ts'
 import { type Bounds, type Key, toKey } from '../engine/key.ts'
 import { forEachChange, type Located, newestBefore } from '../engine/log/change-log.ts'
@@ -12,7 +12,10 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoTask } from '../tasks/task.ts'
 import type { WatchEvent } from './watch.ts'
 
-/** The changes [from, to), of which a window has as many as its budget allows, and at least one. */
+/**
+ * A range of changes [from, to), with limits on how much one window may read. At least one change
+ * is always read.
+ */
 export interface Span {
   readonly from: Sequence
   readonly to: Sequence
@@ -23,9 +26,9 @@ export interface Span {
 /** The maximum number of revisions in a batch, as in etcd. */
 const MAX_REVISIONS = 1000
 
-/** The first changes of a span. */
+/** The prefix of a span that fits within its limits. */
 export class HistoryWindow extends RecordList {
-  /** The span has more changes. */
+  /** True if the window was truncated by a limit. */
   isCut = false
   readonly span: Span
   #revisions = 0
@@ -35,12 +38,12 @@ export class HistoryWindow extends RecordList {
     this.span = span
   }
 
-  /** Adds the next change, and returns whether there was room for it. */
+  /** Adds the next change, or returns false if the window is full. */
   offer(segment: Segment, slot: number): boolean {
     const { length, span } = this
     const isNewRevision = length === 0 || segment.main(slot) !== this.main(length - 1)
     if (isNewRevision) this.#revisions += 1
-    // The rest of a revision is needed anyway, and would take another read.
+    // Allow extra space to finish the current revision, which saves another read.
     const maxBytes = isNewRevision ? span.maxBytes : 2 * span.maxBytes
     this.isCut =
       length >= span.maxChanges || this.bytes >= maxBytes || this.#revisions > MAX_REVISIONS
@@ -49,14 +52,14 @@ export class HistoryWindow extends RecordList {
   }
 }
 
-/** The changes of all keys: neighbours in the files. */
+/** Plans a sequential read of all changes in a span. */
 export function planAll(store: Store, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   forEachChange(store.log, span, (segment, slot) => window.offer(segment, slot))
   return window
 }
 
-/** The changes of one key. Each is found in logarithmic time. */
+/** Plans a read of one key's changes, finding each in logarithmic time. */
 export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   for (let next = span.from; ;) {
@@ -69,8 +72,8 @@ export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
 }
 
 /**
- * The changes of an interval, found by the index and the links between versions. The window is null
- * if the interval has too many keys and changes for that. `steps` is the number of both visited.
+ * Plans a read of a key range's changes, using the index and version links. `window` is null if
+ * that would visit too many keys and changes. `steps` is the number visited.
  */
 export function planInterval(
   store: Store,
@@ -83,7 +86,8 @@ export function planInterval(
     let ref = newestBefore(store.log, page.ref(slot), span.to)
     while (++steps < BATCH_SIZE && toSequence(ref) >= span.from) {
       const found = store.locate(ref)
-      // If the compacted revision has changed a key twice, the first change may be gone.
+      // If a key was modified twice in the compacted revision, the first change may have been
+      // removed.
       if (found === null) break
       changes.push(found)
       ref = found.segment.previous(found.slot)
@@ -103,11 +107,14 @@ export interface FetchedChange {
   readonly sequence: Sequence
   readonly isDelete: boolean
   readonly record: Uint8Array
-  /** The record as of the previous revision, if there is one and it was wanted. */
+  /** The key's record at the previous revision, if it exists and was requested. */
   previous: Uint8Array | null
 }
 
-/** Fetches a window. Previous versions count towards its budget, and so may cut it. */
+/**
+ * Fetches a window's changes. Previous versions count towards the size limit and may truncate the
+ * window.
+ */
 export function* fetchChanges(
   store: Store,
   window: HistoryWindow,
@@ -155,12 +162,12 @@ export function toEvent(
 }
 
 /**
- * The pair as of the previous revision. If the revision changed the key twice, that is not the
- * previous change.
+ * Finds the key's version at the previous revision, skipping earlier changes within the same
+ * revision.
  */
 function locatePrevious(store: Store, segment: Segment, slot: number): Located | null {
   const main = segment.main(slot)
-  // How much compacted data still exists depends on the progress of sweeping on this node.
+  // Ignore compacted versions, so that the result does not depend on local sweep progress.
   if (main - 1 < store.compactRevision) return null
   for (let ref = segment.previous(slot); ref !== NO_REF;) {
     const found = store.locate(ref)

@@ -1,17 +1,17 @@
 import type { Bounds, Key } from '../engine/key.ts'
 
-/** A single member is stored without a set: most intervals have one, and a set takes 200 bytes. */
+/** Most intervals have a single member, which is stored directly to save the 200 bytes of a Set. */
 type Members<Member> = Member | Set<Member>
 
 interface IntervalNode<Member> {
   readonly from: Key
-  /** Exclusive; null if the interval has no end. */
+  /** Exclusive upper bound, or null if unbounded. */
   readonly to: Key | null
   members: Members<Member>
   left: IntervalNode<Member> | null
   right: IntervalNode<Member> | null
   height: number
-  /** The greatest end in this subtree, to skip subtrees in a search. */
+  /** Maximum interval end in this subtree, used to prune searches. */
   furthest: Key | null
 }
 
@@ -52,7 +52,8 @@ export class IntervalIndex<Member extends object> {
   }
 
   /**
-   * Visits all members whose key or interval contains `key`. The index must not change meanwhile.
+   * Visits all members whose key or interval contains `key`. The index must not be modified during
+   * iteration.
    */
   forEach(key: Key, visit: (member: Member) => void): void {
     const members = this.#singles.get(key)
@@ -114,7 +115,7 @@ function remove<Member extends object>(
   return balanced(node)
 }
 
-/** Removes the root: the first node of the right subtree replaces it. */
+/** Removes a subtree's root, replacing it with its in-order successor. */
 function withoutTop<Member>(node: IntervalNode<Member>): IntervalNode<Member> | null {
   if (node.left === null || node.right === null) return node.left ?? node.right
   const { first, rest } = takeFirst(node.right)

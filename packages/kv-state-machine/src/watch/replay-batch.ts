@@ -4,16 +4,16 @@ import { IntervalIndex } from './interval-index.ts'
 import type { WatchEvent } from './watch.ts'
 import type { Watch } from './watcher.ts'
 
-/** A window ends early when its watchers have this many events together. */
+/** Maximum events collected from one window, across all watchers. */
 const MAX_EVENTS = 16_000
 
-/** The events that some watchers have read from the history and not received yet. */
+/** Historical events collected for a group of watchers but not yet delivered. */
 export class ReplayBatch {
   readonly #events = new Map<Watch, WatchEvent[]>()
   readonly #byKey: IntervalIndex<Watch>
   readonly #hasPrevKv: boolean
 
-  /** `byKey` has these watchers, and may have others. */
+  /** `byKey` must contain all of `watches`, and may contain other watchers too. */
   constructor(watches: readonly Watch[], byKey: IntervalIndex<Watch>) {
     for (const watch of watches) this.#events.set(watch, [])
     this.#byKey = byKey
@@ -30,17 +30,19 @@ export class ReplayBatch {
     return this.#hasPrevKv && this.#byKey.covers(key)
   }
 
-  /** Takes the first changes, at least one, and returns their number. */
+  /**
+   * Collects events up to the limit. Returns the number of changes consumed, which is at least one.
+   */
   collect(changes: readonly FetchedChange[]): number {
     let visits = 0
     for (const [at, change] of changes.entries()) {
       if (visits >= MAX_EVENTS) return at
-      // Created on demand, and shared by all watchers.
+      // Events are created lazily and shared between watchers.
       let bare: WatchEvent | null = null
       let full: WatchEvent | null = null
       this.#byKey.forEach(change.key, (watch) => {
         visits += 1
-        // The window is shared, and may begin before this watcher does.
+        // A shared window may start before this watcher's next revision.
         if (change.main < watch.next || watch.excludes(change.isDelete)) return
         this.#events
           .get(watch)
@@ -52,14 +54,16 @@ export class ReplayBatch {
     return changes.length
   }
 
-  /** Everything up to `revision` was collected. With `isSynced`, the hub publishes all that follows. */
+  /**
+   * Delivers the events up to `revision`. If `isSynced` is set, the watchers switch to live events.
+   */
   deliver(revision: number, isSynced: boolean): void {
     for (const [watch, events] of this.#events) {
       // A watcher notified earlier in this loop may have paused the stream.
       if (!watch.isReading) continue
-      // A scanner that is ahead of this window must not go back.
+      // Do not rewind a watcher that is already past this window.
       if (watch.next > revision + 1) continue
-      // The state comes first, because the sink may pause, cancel or ask for a bookmark.
+      // Update the state before calling the sink, which may pause, cancel or request a bookmark.
       watch.next = revision + 1
       if (isSynced) watch.catchUp()
       if (events.length > 0) watch.deliver({ revision, events })

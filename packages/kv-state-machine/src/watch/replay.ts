@@ -16,45 +16,48 @@ import { RoundRobin } from './round-robin.ts'
 import type { TurnWork } from './turns.ts'
 import type { Stream, Watch } from './watcher.ts'
 
-/** The pace at which watchers that are behind read the history. */
+/** Limits on history replay for unsynced watchers. */
 export interface ReplayPace {
-  /** Changes read in one turn of the event loop, by all watchers together. */
+  /** Maximum changes read per event-loop iteration, across all watchers. */
   readonly changesPerTurn: number
-  /** Size of keys and values in one batch. A larger revision gets a batch of its own. */
+  /** Target batch size in bytes. An oversized revision gets its own batch. */
   readonly batchBytes: number
 }
 
-/** The hub as seen by the watchers that are behind. */
+/** The hub state that history replay depends on. */
 export interface Published {
   readonly store: Store
   /** The last published revision. */
   readonly published: number
-  /** A part of the next revision was collected: a watcher that caught up now would miss it. */
+  /**
+   * True while a revision is partially collected. A watcher that synced now would miss some of its
+   * events.
+   */
   readonly isWithinRevision: boolean
 }
 
-/** Fixed cost of a read, in changes, so that a turn also ends if many watchers find nothing. */
+/** Fixed cost per read, measured in changes, so that empty reads also consume the budget. */
 const READ_COST = 8
-/** Visiting this many keys in the index costs as much as reading a change. */
+/** Number of index entries that cost as much to visit as reading one change. */
 const STEPS_PER_CHANGE = 16
 
 /**
- * Reads the history for the watchers that are behind. One of a key or of a quiet interval gets its
- * own changes by the index. The others scan the log, and share each window that one of them reads.
+ * Replays history to unsynced watchers. Watchers on a single key or a low-traffic range use index
+ * lookups. The rest scan the log and share each window that is read.
  *
- * Windows alternate between two choices. The scanner that is furthest behind reaches the others, so
- * that all make one pass together. Round-robin, over streams and over the watchers within each,
- * ensures that none waits for the whole history of another.
+ * Scheduling alternates between two policies. Serving the scanner that is furthest behind lets
+ * scans merge into a single pass. Round-robin across streams and their watchers prevents
+ * starvation.
  *
- * One batch is under way at a time, and it ends with a whole revision. A watcher advances only when its
- * batch is delivered, so a batch can be dropped at any point: the next one reads the same changes again.
+ * Only one batch is in flight at a time, and it always ends on a revision boundary. Watchers
+ * advance only on delivery, so a batch can be safely discarded and read again.
  */
 export class Replay implements TurnWork {
   readonly #hub: Published
   readonly #pace: ReplayPace
-  /** Streams with watchers that are behind, unless paused. */
+  /** Unpaused streams that have unsynced watchers. */
   readonly #ready = new RoundRobin<Stream>()
-  /** Both change only between two batches. */
+  /** Watchers that scan the log. Modified only between batches. */
   readonly #scanners = new Set<Watch>()
   readonly #scannersByKey = new IntervalIndex<Watch>()
   #isTurnOfLast = false
@@ -68,13 +71,13 @@ export class Replay implements TurnWork {
     return (this.#ready.size > 0 || this.#scanners.size > 0) && !this.#hub.isWithinRevision
   }
 
-  /** Updates whether a stream must read history and is allowed to. */
+  /** Updates a stream's membership in the ready queue. */
   refresh(stream: Stream): void {
     if (stream.isPaused || stream.behind.size === 0) this.#ready.delete(stream)
     else this.#ready.add(stream)
   }
 
-  /** The work of one turn. */
+  /** Replays history for one event-loop iteration. */
   *start(): IoTask<void> {
     for (let left = this.#pace.changesPerTurn; left > 0 && this.hasWork;) {
       const watch = this.#next()
@@ -92,7 +95,7 @@ export class Replay implements TurnWork {
     return watch
   }
 
-  /** The one that is furthest behind. Also drops those that no longer read. */
+  /** Returns the scanner that is furthest behind, and prunes inactive scanners. */
   #lastScanner(): Watch | undefined {
     let last: Watch | undefined
     for (const watch of this.#scanners) {
@@ -108,7 +111,7 @@ export class Replay implements TurnWork {
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
     assert(watch.isReading, 'only a watcher that is behind and not paused reads the history')
     const { store, published } = this.#hub
-    // The changes of the compacted revision itself remain, so a watcher may start there, as in etcd.
+    // As in etcd, a watch may start exactly at the compacted revision.
     if (watch.next < store.compactRevision) {
       watch.cancel()
       watch.sink.compacted(store.compactRevision)
@@ -123,7 +126,7 @@ export class Replay implements TurnWork {
       maxBytes: this.#pace.batchBytes,
     }
     if (this.#scanners.has(watch)) {
-      // The window begins too late for a scanner that is further behind: it would miss changes.
+      // Exclude scanners that are behind this window's start, or they would miss changes.
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
@@ -138,21 +141,23 @@ export class Replay implements TurnWork {
       : planInterval(store, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
     if (window !== null) return cost + (yield* this.#read(watch, ReplayBatch.of(watch), window))
-    // The interval is too busy for the index. From its next batch on, the watcher scans the log.
+    // The range is too expensive for index lookups, so switch this watcher to log scanning.
     this.#scanners.add(watch)
     this.#scannersByKey.add(bounds, watch)
     return cost
   }
 
-  /** Reads a window and the rest of its last revision, and delivers them. Returns the cost. */
+  /**
+   * Reads a window, extends it to a revision boundary and delivers the events. Returns the cost.
+   */
   *#read(leader: Watch, batch: ReplayBatch, first: HistoryWindow): IoTask<number> {
     const { store } = this.#hub
     const { compactRevision } = store
     const { changesPerTurn, batchBytes } = this.#pace
-    // Compaction removes prevKv: a revision must have it in all events or in none.
+    // Discard the batch after a compaction, so that prevKv is consistent within a revision.
     const isValid = (): boolean =>
       this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
-    // Unless the window is cut, it has all that concerns its watchers up to here, even if it is empty.
+    // An untruncated window, even an empty one, brings its watchers up to the published revision.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
@@ -165,7 +170,8 @@ export class Replay implements TurnWork {
       if (!isValid()) return changesPerTurn
       const count = batch.collect(changes)
       if (count === changes.length && !window.isCut) break
-      // The batch ends early. A client resumes by revision, so the rest of the last one must go with it.
+      // The batch was truncated. Finish its last revision, because clients can only resume at
+      // revision boundaries.
       const last = changes[count - 1] as FetchedChange
       revision = last.main
       const rest = { from: last.sequence + 1, to: store.endOfRevision(revision) }
@@ -174,11 +180,11 @@ export class Replay implements TurnWork {
       if (!isValid()) return changesPerTurn
       window = this.#planRest(leader, { ...rest, maxChanges: changesPerTurn, maxBytes: batchBytes })
     }
-    // While the disk was read, the hub may have published more, or begun the next revision without these
-    // watchers. Then they stay behind for another batch.
+    // If the hub advanced during the disk read, these watchers remain unsynced for another batch.
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
-    // A full window uses up the turn. Another costs its share of the changes or of the bytes.
+    // A full window consumes the entire budget. Otherwise, charge by change count or size,
+    // whichever is higher.
     if (!isAll || first.isCut) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }

@@ -1,9 +1,9 @@
-/** Round-robin scheduling: every member gets its turn before any gets another. */
+/** A set whose members are visited in round-robin order. */
 export class RoundRobin<Member> {
   readonly #members = new Set<Member>()
   /**
-   * Reused between turns. A new iterator would skip all members deleted since the set was last
-   * compacted, which makes a round quadratic.
+   * A persistent iterator. Recreating it on every call would rescan V8's deleted slots and take
+   * quadratic time.
    */
   #rest: Iterator<Member> = this.#members.values()
   #deletions = 0
@@ -18,7 +18,8 @@ export class RoundRobin<Member> {
 
   delete(member: Member): void {
     if (!this.#members.delete(member)) return
-    // An idle iterator retains every hash table that the set has replaced, with its deleted members.
+    // Recreate the iterator periodically, because an idle iterator retains the set's old hash
+    // tables and deleted members.
     if (++this.#deletions <= this.#members.size) return
     this.#deletions = 0
     let served = this.#members.size

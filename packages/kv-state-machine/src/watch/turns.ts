@@ -1,16 +1,16 @@
 import { bindContext } from '@coracle/raft-core'
 import { type IoTask, runBatch } from '../tasks/task.ts'
 
-/** The work of watchers, which the streams lend their event loop. */
+/** A source of background watch tasks, run on the streams' scheduler. */
 export interface TurnWork {
-  /** Whether there is something to start. */
+  /** Whether there is pending work. */
   readonly hasWork: boolean
   start(): IoTask<void>
 }
 
-/** Runs one task at a time, a batch in each turn, and starts the next while there is work. */
+/** Runs tasks sequentially, one batch per event-loop iteration, until no work remains. */
 export class Turns {
-  /** Scheduled turns do nothing while this is set. Call {@link wake} afterwards. */
+  /** Suspends scheduled execution. Call {@link wake} after clearing it. */
   isSuspended = false
   readonly #work: TurnWork
   readonly #schedule: (turn: () => void) => void
@@ -20,16 +20,16 @@ export class Turns {
 
   constructor(work: TurnWork, schedule: (turn: () => void) => void) {
     this.#work = work
-    // A turn serves all watchers, not the caller that has woken it.
+    // Bind the async context so that shared work does not inherit it from whoever calls `wake`.
     this.#schedule = bindContext(schedule)
   }
 
-  /** There is work, and it does not wait for the disk. */
+  /** Whether there is work that is not blocked on disk I/O. */
   get isRunnable(): boolean {
     return !this.#isWaiting && (this.#task !== null || this.#work.hasWork)
   }
 
-  /** Call when there may be new work. */
+  /** Schedules the next batch if there is runnable work. */
   wake(): void {
     if (this.#isScheduled || !this.isRunnable) return
     this.#isScheduled = true
@@ -41,7 +41,7 @@ export class Turns {
     })
   }
 
-  /** Runs a batch now. The work must be runnable. */
+  /** Runs one batch synchronously. Requires `isRunnable`. */
   step(): void {
     const end = runBatch((this.#task ??= this.#work.start()))
     if (end instanceof Promise) {

@@ -20,50 +20,50 @@ import type {
 import { type Hub, Stream, type Watch } from './watcher.ts'
 
 /**
- * Fans out events to all watchers of one state machine. Synced watchers are found in the interval
- * tree when a revision is published, while its command is applied. Publishing lags behind the store
- * only after {@link replaceStore}, or while it waits for a slow disk, and catches up in turns.
+ * Fans out events to a state machine's watchers. Each revision is normally published to synced
+ * watchers while its command is applied. After {@link replaceStore} or a slow disk read, publishing
+ * lags behind the store and catches up in the background.
  *
- * A revision may contain a million changes, so its events are collected in batches and delivered
- * when they are complete. The same applies to reading from the history.
+ * A revision can contain a million changes, so events are collected in batches and delivered once
+ * the revision is complete.
  *
- * A watcher is *behind* (etcd: unsynced) if it needs revisions that were already published: it
- * gets them from {@link Replay}, from `next` on. All other watchers have received everything
- * published.
+ * A watcher is unsynced (`isBehind`) if it needs revisions that were already published.
+ * {@link Replay} serves it from history, starting at `next`.
  *
- * That no watcher misses an event or gets one twice rests on three rules:
- * 1. Revisions are published whole and in order: `#published <= #collecting <= store.revision`, and
- *    only the revision `#collecting` has events that are collected but not delivered.
- * 2. The replay reads up to `#published`, and the hub beyond it, so they never deliver the same revision.
- * 3. A watcher is synced only at the start of a revision. One that would join in the middle is left
- *    behind, and reads that revision from the history.
+ * Three invariants guarantee exactly-once delivery:
+ * 1. Revisions are published atomically and in order:
+ *    `#published <= #collecting <= store.revision`. Only revision `#collecting` has undelivered
+ *    events.
+ * 2. Replay delivers revisions up to `#published`, and the hub delivers later revisions.
+ * 3. A watcher becomes synced only at a revision boundary. If it joins mid-revision, it reads that
+ *    revision from history.
  */
 export class WatchHub implements Hub, Published, TurnWork {
   readonly #pace: ReplayPace
   readonly #index = new IntervalIndex<Watch>()
   readonly #streams = new RoundRobin<Stream>()
-  /** The watchers that want previous pairs. */
+  /** Watchers that requested prevKv. */
   readonly #withPrevKv = new IntervalIndex<Watch>()
   readonly #bookmarkRequests = new BookmarkRequests()
   readonly #replay: Replay
   readonly #replaying: Turns
   readonly #publishing: Turns
-  /** That of the stream which had the last turn. It outlives its stream. */
+  /** The most recently used stream's scheduler. It remains usable after that stream closes. */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
   /** The last published revision. */
   #published: number
   /** The revision whose events are being collected, or the last published one. */
   #collecting: number
-  /** The position in the log up to which events were collected. */
+  /** Log position of the next change to collect. */
   #position: Sequence
-  /** The compacted revision at the time of collecting. */
+  /** The compacted revision when collection started. */
   #compacted: number
-  /** Streams with events of the revision being collected. */
+  /** Streams with pending events in the current revision. */
   readonly #matched: Stream[] = []
-  /** Increased when a window that is being fetched can no longer be published. */
+  /** Incremented to invalidate any in-flight fetch. */
   #epoch = 0
-  /** Publishing lags because it had to wait for the disk. */
+  /** True if publishing is lagging because of a slow disk read. */
   #isDelayed = false
   #isPublishing = false
 
@@ -129,12 +129,14 @@ export class WatchHub implements Hub, Published, TurnWork {
     else finish(this.publishInBatches())
   }
 
-  /** Publishes the last command, until that is done or has to wait for the disk. */
+  /**
+   * Publishes the last command's events. If a disk read would block, finishes in the background.
+   */
   *publishInBatches(): Task<void> {
     if (this.#index.size === 0) return
     const turns = this.#publishing
     if (this.#store.revision === this.#published + 1) {
-      // The command is not visible to readers yet, so no turn may deliver it.
+      // Suspend background delivery, because the command is not yet visible to readers.
       turns.isSuspended = true
       while (turns.isRunnable) {
         turns.step()
@@ -146,7 +148,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     turns.wake()
   }
 
-  /** Publishes what the disk has delayed up to a revision, so that synced watchers do not lose it. */
+  /** Publishes delayed events up to `revision`, before a compaction can discard them. */
   *publishDelayed(revision: number): IoTask<void> {
     while (this.#isDelayed && this.#published < revision) {
       yield* this.start()
@@ -154,15 +156,14 @@ export class WatchHub implements Hub, Published, TurnWork {
     }
   }
 
-  /** Switches to a restored store, whose history agrees with the old one where both have it. */
+  /** Switches to a restored store. Its history must match the old store's wherever they overlap. */
   replaceStore(store: Store): void {
     const published = this.#published
     this.#discardCollected()
     this.#isDelayed = false
     this.#store = store
     if (this.#index.size === 0) return this.#skip()
-    // Events that were already delivered are not repeated when the restored store reaches them
-    // again.
+    // Avoid redelivering events if the restored store is at an older revision.
     if (store.revision < published) this.#rewind(published)
     this.#restartCollecting()
     this.#publishing.wake()
@@ -171,14 +172,16 @@ export class WatchHub implements Hub, Published, TurnWork {
 
   add(watch: Watch): void {
     if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
-    // While a command is published, readers do not see it yet. So for this watcher it is in the future.
+    // A command that is still being published is invisible to readers, so treat it as a future
+    // revision.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
     if (watch.prevKv) this.#withPrevKv.add(watch.bounds, watch)
-    // The window in progress may lack the previous pairs of its keys.
+    // Invalidate the in-flight fetch, which may not include prevKv for this watcher's keys.
     if (watch.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
-    // Otherwise it would receive only the rest of the revision being collected.
+    // Use replay if collection has already reached the start revision, so that no events are
+    // missed.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
   }
 
@@ -197,7 +200,9 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#replaying.wake()
   }
 
-  /** Counts everything as published without reading it: nobody watches, or all are left to the replay. */
+  /**
+   * Marks all revisions as published without reading them. Used when no synced watcher needs them.
+   */
   #skip(): void {
     this.#discardCollected()
     this.#published = this.#store.revision
@@ -205,7 +210,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#position = this.#store.end
   }
 
-  /** Goes back to the start of the first revision that is not published. */
+  /** Restarts collection at the first unpublished revision. */
   #restartCollecting(): void {
     this.#discardCollected()
     this.#collecting = this.#published
@@ -221,7 +226,9 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#matched.length = 0
   }
 
-  /** The restored store is older than what was published. Watchers that are ahead of it wait for it. */
+  /**
+   * Handles a restore to an older revision. Watchers that are ahead wait for the store to catch up.
+   */
   #rewind(published: number): void {
     this.#published = this.#store.revision
     for (const stream of this.#streams) {
@@ -237,10 +244,9 @@ export class WatchHub implements Hub, Published, TurnWork {
     const store = this.#store
     const { compactRevision, revision } = store
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
-    // Compaction removes prevKv: a revision must have it in all events or in none.
+    // Restart after a compaction, so that prevKv is consistent within a revision.
     if (compactRevision !== this.#compacted) this.#restartCollecting()
-    // The fetch may wait for the disk, and a sink may start watchers. After either, the window counts
-    // only if nothing has moved the position or changed what an event must contain.
+    // State can change during the fetch or a sink callback, so revalidate the window after each.
     const epoch = this.#epoch
     let from = this.#position
     const isValid = (): boolean =>
@@ -255,7 +261,7 @@ export class WatchHub implements Hub, Published, TurnWork {
         (key) => isValid() && this.#withPrevKv.covers(key),
       )
     } catch {
-      // The watchers that need the record meet the error again, and only they fail.
+      // Fall back to replay, so that only watchers that need the unreadable record fail.
       if (isValid()) this.#leaveToReplay()
       return
     }
@@ -265,7 +271,7 @@ export class WatchHub implements Hub, Published, TurnWork {
         yield
         cost = 0
       }
-      // Only the first change of the next revision shows that a revision is complete.
+      // A change from a new revision means that the previous revision is complete.
       if (isValid() && change.main !== this.#collecting) this.#deliver(this.#collecting)
       if (!isValid()) return
       this.#collecting = change.main
@@ -278,8 +284,8 @@ export class WatchHub implements Hub, Published, TurnWork {
   }
 
   /**
-   * Unpublished revisions were compacted, or cannot be read. Watchers that need them are cancelled
-   * when they try to read.
+   * Marks watchers as unsynced when unpublished revisions are compacted or unreadable. Replay then
+   * cancels the affected watchers.
    */
   #leaveToReplay(): void {
     const next = this.#published + 1
@@ -293,17 +299,17 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#replaying.wake()
   }
 
-  /** Collects the event of a change for its watchers, and returns their number. */
+  /** Queues a change's event for all matching watchers and returns how many matched. */
   #collect(change: FetchedChange): number {
     let count = 0
     const { key, main, isDelete } = change
-    // Created on demand, and shared by all watchers.
+    // Events are created lazily and shared between watchers.
     let bare: WatchEvent[] | null = null
     let full: WatchEvent[] | null = null
     this.#index.forEach(key, (watch) => {
       if (watch.isBehind || main < watch.next || watch.excludes(isDelete)) return
       const { stream } = watch
-      // A slow client costs no memory: its events stay in the history, and it rereads all of this revision.
+      // Do not buffer events for a slow client. It will replay this revision from history.
       if (stream.isPaused) return watch.fallBehind(main)
       count += 1
       const events = watch.prevKv
@@ -319,14 +325,13 @@ export class WatchHub implements Hub, Published, TurnWork {
   }
 
   /**
-   * Delivers all events of one revision, stream by stream, so that the messages of a stream can be
-   * sent together.
+   * Delivers a revision's events grouped by stream, so that each stream's messages can be batched.
    */
   #deliver(revision: number): void {
     assert(revision >= this.#published, 'revisions are published in order')
     this.#published = revision
     this.#collecting = revision
-    // No bookmark is given meanwhile: it would overtake the events of the watchers that come later.
+    // Suppress bookmarks during delivery, so that they cannot overtake undelivered events.
     this.#isPublishing = true
     let batch: WatchBatch = { revision, events: [] }
     for (const stream of this.#matched) {
@@ -349,7 +354,9 @@ export class WatchHub implements Hub, Published, TurnWork {
   }
 }
 
-/** Adds an event for a watcher. The first array is shared, and copied for the second event. */
+/**
+ * Adds an event to a watcher's pending list. Single-event arrays are shared and copied on write.
+ */
 function collect(watch: Watch, events: WatchEvent[]): void {
   const { collected } = watch
   if (collected === null) watch.collected = events

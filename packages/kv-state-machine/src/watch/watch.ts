@@ -1,20 +1,20 @@
 /**
- * Watches: requests, events and streams.
+ * Watch requests, events and streams.
  *
- * A watcher receives every change of its keys from a revision on: in the order of revisions, each
- * once, without gaps, and all changes of one revision together. A synced watcher receives them
- * while the command is applied, or right after it if a slow disk has a previous pair.
- * One that is behind (because it starts in the past or its stream was
- * paused) reads the missed changes from the history in batches, so that a slow watcher costs no
- * memory.
+ * A watcher receives every change to its keys exactly once, in revision order, and each revision is
+ * delivered atomically. A synced watcher receives events as the command is applied, or shortly
+ * afterwards if prevKv needs a slow disk read. An unsynced watcher (one that started in the past or
+ * was paused) catches up from history in batches, so slow watchers need no buffering.
  */
 import type { Init } from '../commands/inits.ts'
 import type { KeyInterval, KeyValue } from '../commands/types.ts'
 
 export interface WatchRequest extends KeyInterval {
-  /** The first revision to receive, in the past or future; 0 or less to start with the next one. */
+  /**
+   * First revision to watch, which may be in the past or future. 0 or less means the next revision.
+   */
   readonly startRevision: number
-  /** Include the previous pair in each event. */
+  /** Whether to include the previous key-value pair in each event. */
   readonly prevKv: boolean
   readonly noPut: boolean
   readonly noDelete: boolean
@@ -31,40 +31,39 @@ export interface WatchEvent {
   readonly prevKv: KeyValue | null
 }
 
-/** All events of a watcher for one or more complete revisions. */
+/** A watcher's events for one or more complete revisions. */
 export interface WatchBatch {
-  /** The watcher has received everything up to this revision, and can resume from the next. */
+  /** All events up to this revision have been delivered. Resume from `revision + 1`. */
   readonly revision: number
-  /** Ordered by revision, and by change within a revision. Never empty. */
+  /** The events in revision and sub-revision order. Never empty. */
   readonly events: readonly WatchEvent[]
 }
 
 /**
- * Receives the events of a watcher. Called while a command is applied or history is read, so it
- * must not throw and must not call the state machine's `apply` or `restore`; it may pause its
- * stream.
+ * Receives a watcher's events. Its methods run inside the state machine, so they must not throw or
+ * call `apply` or `restore`. They may pause the stream.
  */
 export interface WatchSink {
   events(batch: WatchBatch): void
   /**
-   * The watcher was cancelled because its next revision is compacted. `compactRevision` is the
-   * lowest revision that can be watched.
+   * Called when the watcher is cancelled because its next revision was compacted. `compactRevision`
+   * is the oldest revision that can be watched.
    */
   compacted(compactRevision: number): void
   /**
-   * The watcher was cancelled because its next events cannot be read from the disk. It can resume at
-   * another member. Without this method, the error is thrown from the turn.
+   * Called when the watcher is cancelled by a disk read error. The client can resume on another
+   * member. If omitted, the error is thrown from the scheduled callback.
    */
   failed?(error: unknown): void
 }
 
 export interface Watcher {
   /**
-   * The revision up to which the watcher has received everything (etcd: progress notification);
-   * null if it is behind, waits for a start in the future, or has ended.
+   * The revision through which all events have been delivered, as in an etcd progress notification.
+   * Null if the watcher is unsynced, starts in the future or is cancelled.
    */
   readonly bookmark: number | null
-  /** The first revision that the watcher has yet to read from the history; null unless it is behind. */
+  /** The next revision to replay from history, or null if the watcher is synced. */
   readonly behindFrom?: number | null
   /** Cancels the watcher: its sink is not called again. Idempotent. */
   cancel(): void
@@ -74,22 +73,24 @@ export interface Watcher {
  * Watchers that share a connection, and thus backpressure. Disposing the stream cancels them all.
  */
 export interface WatchStream extends Disposable {
-  /** The {@link Watcher.bookmark} of all watchers together; null if there are none. */
+  /**
+   * The {@link Watcher.bookmark} shared by all watchers. Null if the stream is empty or any watcher
+   * has no bookmark.
+   */
   readonly bookmark: number | null
   /**
-   * Calls `listener` with a bookmark of at least the current revision: at once, or after the events
-   * that still wait for the disk. Never calls it if a watcher is behind then, or starts in the future.
-   * Requests that wait together may share a call of the last listener. Every stream of this package
-   * has it.
+   * Requests a progress notification at or after the current revision. `listener` is called
+   * immediately, or after pending events are delivered. It is not called if a watcher is unsynced
+   * at that point or starts in the future. Concurrent requests may be coalesced into one call of
+   * the latest listener. Always present on streams from this package.
    */
   requestBookmark?(listener: (revision: number) => void): void
-  /** Starts a watcher; all fields but `key` may be left out. Its sink is not called before this returns. */
+  /** Starts a watcher. Only `key` is required. The sink is never called synchronously. */
   watch(request: Init<WatchRequest, 'key'>, sink: WatchSink): Watcher
-  /** The same as disposal. Every stream of this package has it. */
+  /** Closes the stream, like `Symbol.dispose`. Always present on streams from this package. */
   close?(): void
   /**
-   * Backpressure: no sink is called until {@link resume}, after which the watchers read what they
-   * missed.
+   * Pauses delivery to apply backpressure. After {@link resume}, watchers catch up from history.
    */
   pause(): void
   resume(): void
@@ -98,18 +99,14 @@ export interface WatchStream extends Disposable {
 export interface WatchCounts {
   readonly streams: number
   readonly watchers: number
-  /**
-   * Watchers that read the history, because they started in the past or were paused (etcd: slow
-   * watchers).
-   */
+  /** Number of unsynced watchers, which are catching up from history (etcd's "slow watchers"). */
   readonly behind: number
 }
 
 export interface WatchStreamOptions {
   /**
-   * Runs `turn` once, asynchronously. A turn reads history for some watchers that are behind, on
-   * any stream, and then schedules the next turn. So `turn` must run even if this stream has been
-   * disposed.
+   * Schedules `turn` to run once, asynchronously. The callback replays history for all streams, so
+   * it must run even if this stream has been disposed.
    */
   readonly schedule: (turn: () => void) => void
 }

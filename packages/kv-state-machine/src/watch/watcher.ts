@@ -13,16 +13,16 @@ import type {
   WatchStream,
 } from './watch.ts'
 
-/** The hub as seen by a stream and its watchers. */
+/** The hub interface used by streams and watchers. */
 export interface Hub {
-  /** The last revision if it was published; null if publishing lags behind. */
+  /** The current revision if it has been published, or null if publishing is lagging. */
   readonly bookmark: number | null
-  /** If publishing lags behind, gives the stream its bookmark when the current revision is published. */
+  /** Defers a bookmark request until publishing reaches the current revision. */
   deferBookmark(stream: Stream, listener: (revision: number) => void): void
   add(watch: Watch): void
   remove(watch: Watch): void
   removeStream(stream: Stream): void
-  /** Updates whether the stream must read history and is allowed to. */
+  /** Re-evaluates whether the stream is eligible for history replay. */
   refresh(stream: Stream): void
 }
 
@@ -30,11 +30,11 @@ export class Stream implements WatchStream {
   readonly hub: Hub
   readonly schedule: (turn: () => void) => void
   readonly watches: Set<Watch> = new Set()
-  /** Watchers of the stream that read history. */
+  /** This stream's unsynced watchers. */
   readonly behind: RoundRobin<Watch> = new RoundRobin()
   /**
-   * The first watcher with events of the revision being published; a linked list, because an array
-   * per stream would cost as much as everything else done for a watcher.
+   * Head of the list of watchers with pending events. An intrusive linked list avoids a costly
+   * array allocation per stream.
    */
   firstMatch: Watch | null = null
   #lastMatch: Watch | null = null
@@ -112,33 +112,33 @@ function completeWatch(request: Init<WatchRequest, 'key'>): WatchRequest {
 }
 
 /**
- * A watcher is served by exactly one side at a time: by the hub while it is synced, by the replay while
- * it is behind. It changes sides only between two revisions, and `next` tells the new side where to go on.
+ * A watcher receives events from the hub while synced and from replay while unsynced, never both.
+ * It switches only at revision boundaries, using `next` as the cursor.
  */
 export class Watch implements Watcher {
   readonly stream: Stream
   readonly sink: WatchSink
   readonly bounds: Bounds
   readonly prevKv: boolean
-  /** The first revision requested, or 0; no bookmark is valid below it. */
+  /** The requested start revision, or 0. Bookmarks are never lower than this. */
   start: number
   /**
-   * It needs no revision below this one. While it is behind, this is exactly where it reads on. The hub
-   * does not advance it: a synced watcher has had all that was published.
+   * The lowest revision this watcher still needs. It is the replay cursor while unsynced, and is
+   * not advanced while synced.
    */
   next: number = 0
-  /** Whether it must read history from `next` on. */
+  /** True if the watcher is unsynced and must replay history from `next`. */
   isBehind: boolean = false
   isEnded: boolean = false
   /**
-   * Its events of the revision being published. An array with one event is shared: never append to
-   * it.
+   * Pending events for the current revision. Single-event arrays are shared and must not be
+   * mutated.
    */
   collected: WatchEvent[] | null = null
-  /** The next watcher of the stream with events of the revision being published. */
+  /** Next entry in the stream's list of watchers with pending events. */
   nextMatch: Watch | null = null
   readonly #excluded: 'none' | 'puts' | 'deletes' | 'all'
-  /** The revision of the last batch that its sink was given. */
+  /** Revision of the last delivered batch. */
   #received = 0
 
   constructor(stream: Stream, request: WatchRequest, sink: WatchSink) {
@@ -162,7 +162,7 @@ export class Watch implements Watcher {
     return this.isBehind ? this.next : null
   }
 
-  /** It is behind, and its stream takes events. */
+  /** Whether the watcher is unsynced and its stream is not paused. */
   get isReading(): boolean {
     return this.isBehind && !this.stream.isPaused
   }
@@ -172,7 +172,7 @@ export class Watch implements Watcher {
     return this.#excluded === 'all' || (this.#excluded === 'deletes') === isDelete
   }
 
-  /** All events pass here, whichever side has collected them. */
+  /** Delivers a batch to the sink. Used for both live and replayed events. */
   deliver(batch: WatchBatch): void {
     const first = batch.events[0] as WatchEvent
     assert(first.kv.modRevision > this.#received, 'a watcher receives each revision once, in order')
@@ -186,15 +186,15 @@ export class Watch implements Watcher {
     return next
   }
 
-  /** It has received everything before `revision`, which is not published yet. */
+  /** Skips events before the unpublished `revision`, because the watcher already received them. */
   waitFor(revision: number): void {
     this.catchUp()
     this.next = Math.max(this.next, revision)
-    // A bookmark below what it has received would make its client ask for those events again.
+    // Prevent bookmarks from going backwards, which would cause duplicate events on resume.
     this.start = Math.max(this.start, revision - 1)
   }
 
-  /** It must read history from `next` on. */
+  /** Marks the watcher as unsynced, to be replayed from revision `next`. */
   fallBehind(next: number): void {
     this.next = next
     this.isBehind = true
@@ -202,14 +202,14 @@ export class Watch implements Watcher {
     this.stream.hub.refresh(this.stream)
   }
 
-  /** The hub serves it from the next revision that it collects. */
+  /** Marks the watcher as synced, so that it receives live events. */
   catchUp(): void {
     this.isBehind = false
     this.stream.behind.delete(this)
     this.stream.hub.refresh(this.stream)
   }
 
-  /** Its next events cannot be read. */
+  /** Cancels the watcher after a read error. */
   fail(error: unknown): void {
     this.cancel()
     if (this.sink.failed === undefined) throw error
