@@ -1,4 +1,7 @@
-/** Checks for callers in plain JavaScript. Each throws a TypeError that names the argument. */
+/**
+ * Argument validation for plain JavaScript callers. Each check throws a TypeError naming the
+ * argument.
+ */
 import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import type { WaitForSpace } from './full-disk.ts'
 
@@ -7,7 +10,7 @@ export function checkLocation(location: string): void {
     throw new TypeError('location must be the path of a directory')
 }
 
-/** The options that a storage and state files share. */
+/** Validates the options shared by `fileStorage` and `fileStateFiles`. */
 export function checkDirectoryOptions(options: {
   readonly location: string
   readonly fsync?: boolean

@@ -12,12 +12,12 @@ import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
 import { syncPath } from './sync-directory.ts'
 
-/** Files of the storage; those with a number are in use only if they are in the manifest. */
+/** File names owned by this storage. Numbered files are live only if the manifest lists them. */
 const OWN_FILE = /^(?:manifest(?:\.new)?|(?:log|snapshot)-\d+)$/
 
 export interface DirectoryOptions {
   readonly fsync: boolean
-  /** False: the storage must exist; if it does not, its data was lost. */
+  /** If false, a missing or empty directory is reported as data loss. */
   readonly createIfMissing: boolean
 }
 
@@ -27,9 +27,9 @@ export interface Directory {
 }
 
 /**
- * Opens or creates a data directory, locks it and reads its manifest, which is empty if the directory is
- * new. Rejects with a `StorageError`, changing nothing, if the directory contains other files or
- * if earlier data was lost: a node that lost its votes could vote twice (§5.2).
+ * Opens or creates a data directory, locks it and reads its manifest. Rejects with a
+ * `StorageError`, leaving the directory unchanged, if it contains unknown files or has lost data. A
+ * node that lost its vote could vote twice in a term (§5.2).
  */
 export async function openDirectory(
   location: string,
@@ -42,7 +42,7 @@ export async function openDirectory(
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const lock = await lockDirectory(location)
   try {
-    // Before anything rests on the manifest: a power loss could still bring back the previous one.
+    // Sync before relying on the manifest, or a power loss could roll it back.
     if (fsync) await attempt(location, () => syncPath(location))
     const content = await attempt(location, () => readManifest(location))
     if (content === null) await checkNew(location, { createIfMissing })
@@ -54,11 +54,14 @@ export async function openDirectory(
   }
 }
 
-/** Whether a directory contains files of this storage, even corrupted ones. False if it cannot be read. */
+/**
+ * Returns whether a directory contains `fileStorage` files, even corrupt ones. Returns false if it
+ * is unreadable.
+ */
 export async function isFileStorage(location: string): Promise<boolean> {
   checkLocation(location)
   const names = await namesIn(location).catch(() => [])
-  // A crash during the creation can leave the lock alone.
+  // A crash during creation can leave only the lock file.
   return names.some((name) => OWN_FILE.test(name) || LOCK_FILE.test(name))
 }
 
@@ -71,8 +74,8 @@ async function namesIn(location: string): Promise<readonly string[]> {
 }
 
 /**
- * If the creation of the directory was interrupted, there is no manifest, and at most the first segment,
- * which has only zeros. Anything else means that the manifest was lost.
+ * Verifies that a directory without a manifest is new. Interrupted creation leaves at most a
+ * zero-filled first segment, so any other data means that the manifest was lost.
  */
 async function checkNew(
   location: string,
@@ -87,7 +90,7 @@ async function checkNew(
   if (!createIfMissing) throw lostDataError(location)
 }
 
-/** Removes files that are not in the manifest: a crash interrupted their creation or removal. */
+/** Deletes orphaned files that a crash left outside the manifest. */
 async function removeLeftovers(location: string, content: Content): Promise<void> {
   const inUse = new Set([
     MANIFEST_FILE,

@@ -1,11 +1,11 @@
-/** Keeps track of what the files of one member wait for, so that it can tell its operator. */
+/** Tracks disk space and file descriptor exhaustion so that it can be reported to the operator. */
 import { isFull, type WaitForSpace } from './full-disk.ts'
 
 /** @internal */
 export interface DiskSpace extends WaitForSpace, Disposable {
-  /** Whether a write waits for space. */
+  /** Whether any write is waiting for disk space. */
   readonly isFull: () => boolean
-  /** A sentence for each shortage that lasts. */
+  /** Returns a warning for each resource that is currently exhausted. */
   warnings(): readonly string[]
 }
 
@@ -16,7 +16,8 @@ export interface ShortageLog {
 }
 
 /**
- * Files wait until `stop` aborts, or until disposal. A shortage is logged once, however many of them wait.
+ * Creates a policy under which writes wait for resources until `stop` aborts or the policy is
+ * disposed. Each outage is logged once, regardless of how many writes are blocked.
  *
  * @internal
  */

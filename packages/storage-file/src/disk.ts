@@ -13,7 +13,7 @@ export interface DiskCalls {
     position: number,
   ) => Promise<number>
   readonly fdatasync: (file: number) => Promise<void>
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   readonly now: () => number
 }
 
@@ -35,18 +35,19 @@ export const SYSTEM_CALLS: DiskCalls = {
 }
 
 const PAGE_BYTES = 4096
-/** Allocated in one turn of the event loop, or by one call in the thread pool. */
+/** Preallocation chunk, written in one event-loop iteration or one thread pool call. */
 const ZEROS = new Uint8Array(64 * PAGE_BYTES)
 
 export interface DiskOptions {
   readonly fsync: boolean
-  /** False: always in the thread pool. */
+  /** If false, all I/O runs in the thread pool. */
   readonly blocking: boolean
   readonly calls: DiskCalls
 }
 
 /**
- * Makes records durable: one write and one fdatasync each, on the event loop or in the thread pool.
+ * Persists each record with one write and one fdatasync, either on the event loop or in the thread
+ * pool.
  */
 export class Disk {
   readonly #fsync: boolean
@@ -60,11 +61,14 @@ export class Disk {
     this.#calls = calls
   }
 
-  /** Returns nothing if the bytes are durable already. Throws or rejects with the system's error. */
+  /**
+   * Writes and syncs `bytes`. Returns undefined if this completed synchronously. System errors are
+   * propagated unchanged.
+   */
   write(file: number, bytes: Uint8Array, position: number): Promise<void> | undefined {
     const calls = this.#calls
     const begun = calls.now()
-    // Without fsync, a write ends in the system's cache.
+    // Without fsync, writes only reach the page cache and are always fast.
     const isQuick = !this.#fsync || this.#latency.usesEventLoop(begun)
     if (!this.#blocking || !isQuick) return this.#writeInPool(file, bytes, position)
     for (let at = 0; at < bytes.byteLength;) at += calls.writeSync(file, bytes, at, position + at)
@@ -74,9 +78,11 @@ export class Disk {
   }
 
   /**
-   * Allocates space by writing zeros. On the event loop, page by page: Linux caches a larger write as
-   * one folio, and then scans all of it, and counts it as written, for each record. The caller syncs the last
-   * part. One sync for a whole segment would hold up that of a record by 30 ms.
+   * Preallocates a file by writing zeros. The caller must sync the final chunk.
+   *
+   * Blocking mode writes one page at a time, because Linux caches a larger write as one folio,
+   * which every later append would dirty and scan in full. Each chunk is synced separately, because
+   * syncing an entire segment would stall appends for 30 ms.
    */
   async allocate(file: number, length: number): Promise<void> {
     for (let at = 0; at < length; await setImmediate()) {

@@ -1,15 +1,15 @@
 import type { Entry, LogIndex } from '@coracle/raft-core'
 
-/** The bytes that a record occupies in the log. */
+/** A record's location in the write-ahead log. */
 export interface RecordExtent {
-  /** The number of its segment. */
+  /** The segment number. */
   readonly segment: number
-  /** Its offset in the segment, in bytes. */
+  /** Byte offset within the segment. */
   readonly at: number
   readonly length: number
 }
 
-/** The extent of a record that contains the entries of [from, to), and perhaps others. */
+/** The location of a record that contains at least the entries [from, to). */
 export interface EntriesExtent extends RecordExtent {
   readonly from: LogIndex
   readonly to: LogIndex
@@ -18,37 +18,38 @@ export interface EntriesExtent extends RecordExtent {
 const FIRST_CAPACITY = 1_024
 
 /**
- * Finds the record that contains an entry. For each record it keeps the index of the first entry
- * and the extent, in typed arrays, because a log may have hundreds of thousands of records.
+ * Maps log indexes to WAL records. Each record's first index and location are stored in typed
+ * arrays, because there can be hundreds of thousands of records.
  *
- * The first indexes strictly increase. A record provides the entries from its own first one up to
- * the first one of the next record. It may contain further entries, but those have been replaced:
- * the log on disk is never truncated.
+ * First indexes are strictly increasing, and a record's entries are valid up to the next record's
+ * first index. Any later entries in it are superseded, since the WAL is never physically truncated.
  */
 export class EntryIndex {
-  /** The records in use are [start, end). */
+  /** Slots [start, end) are in use. */
   #start = 0
   #end = 0
   #firsts: Float64Array = new Float64Array(FIRST_CAPACITY)
   #segments: Float64Array = new Float64Array(FIRST_CAPACITY)
   #ats: Float64Array = new Float64Array(FIRST_CAPACITY)
   #lengths: Uint32Array = new Uint32Array(FIRST_CAPACITY)
-  /** A lower bound of the size of the entries' data. */
+  /** Lower bound on each record's entry payload size. */
   #dataBytes: Uint32Array = new Uint32Array(FIRST_CAPACITY)
 
-  /** The index of the first entry that has an extent, or of one before it; null if there is none. */
+  /**
+   * The first log index in the oldest record (possibly compacted), or null if the index is empty.
+   */
   get first(): LogIndex | null {
     return this.#start === this.#end ? null : this.#firstAt(this.#start)
   }
 
-  /** The segment of the first record; null if there is none. */
+  /** The oldest record's segment number, or null if the index is empty. */
   get firstSegment(): number | null {
     return this.#start === this.#end ? null : (this.#segments[this.#start] ?? null)
   }
 
   /**
-   * Adds a record with these entries, which replace all entries from the first of them on.
-   * `lastIndex` is the last entry so far.
+   * Adds a record, superseding existing entries at or after its first index. `lastIndex` is the
+   * log's last index before the append.
    */
   add(
     entries: readonly Entry[],
@@ -56,10 +57,10 @@ export class EntryIndex {
     { lastIndex }: { readonly lastIndex: LogIndex },
   ): void {
     const first = entries[0]?.index ?? 0
-    // Records whose entries are all replaced leave the index, which keeps it sorted.
+    // Drop fully superseded records to keep the index sorted.
     while (this.#end > this.#start && this.#firstAt(this.#end - 1) >= first) this.#end -= 1
-    // If the previous record loses some of its entries, the size of the others is not known. Zero
-    // is safe: it can only make `between` return more extents than are needed.
+    // The remaining size of a partially superseded record is unknown. Zero is safe, because it only
+    // makes `between` return extra extents.
     if (first <= lastIndex && this.#end > this.#start) this.#dataBytes[this.#end - 1] = 0
     if (this.#end === this.#firsts.length) this.#makeRoom()
     this.#firsts[this.#end] = first
@@ -81,8 +82,8 @@ export class EntryIndex {
   }
 
   /**
-   * The extents of the entries of [from, to) in ascending order, as far as needed for `maxBytes` of
-   * data. Later changes do not affect the result.
+   * Returns the extents covering entries [from, to) in order, stopping after about `maxBytes` of
+   * data. The result is a copy.
    */
   between(from: LogIndex, to: LogIndex, maxBytes: number): readonly EntriesExtent[] {
     const found: EntriesExtent[] = []
@@ -90,7 +91,7 @@ export class EntryIndex {
     for (let i = this.#lastUpTo(from); i < this.#end && bytes <= maxBytes; i++) {
       const first = this.#firstAt(i)
       if (first >= to) break
-      // Of the first record, all but the last entry may come before `from`.
+      // Do not count the first record, since most of its entries may precede `from`.
       if (found.length > 0) bytes += this.#dataBytes[i] ?? 0
       found.push({
         from: Math.max(from, first),
@@ -103,7 +104,7 @@ export class EntryIndex {
     return found
   }
 
-  /** Where the last record stands that begins at `index` or before, by binary search. */
+  /** Binary search for the last record that starts at or before `index`. */
   #lastUpTo(index: LogIndex): number {
     let low = this.#start
     let high = this.#end
@@ -119,7 +120,10 @@ export class EntryIndex {
     return this.#firsts[i] ?? 0
   }
 
-  /** Moves the records to the front if half of the room there is free, and doubles it otherwise. */
+  /**
+   * Compacts the arrays if more than half of the slots are free, and doubles their capacity
+   * otherwise.
+   */
   #makeRoom(): void {
     const size = this.#firsts.length
     const capacity = this.#start * 2 > size ? size : size * 2

@@ -1,8 +1,8 @@
 import { StorageError } from '@coracle/raft-core'
 
 /**
- * Wraps errors of the file system in a {@link StorageError} that names the directory, and
- * `file` in it: the system's error for a descriptor has no path.
+ * Wraps file system errors in a {@link StorageError} that includes the directory and `file`. Errors
+ * from descriptor-based calls would otherwise have no path.
  */
 export async function attempt<Result>(
   location: string,
@@ -22,5 +22,5 @@ export function ioFailed(location: string, cause: unknown, file?: string): Stora
   return new StorageError('IO_FAILED', message, { location, cause })
 }
 
-/** Receives a failure of work that no call waits for. After a fatal one, every write fails. */
+/** Callback for background errors. After a fatal error, all writes fail. */
 export type OnError = (error: StorageError, details: { readonly isFatal: boolean }) => void

@@ -19,7 +19,7 @@ import type { LogRecord } from './records.ts'
 import { SnapshotFiles } from './snapshots.ts'
 import { type LogParts, type SegmentSizes, WriteAheadLog } from './write-ahead-log.ts'
 
-/** The parts of an open directory. */
+/** Resources held by an open storage. */
 interface Opened {
   readonly directory: Directory
   readonly log: WriteAheadLog
@@ -33,7 +33,7 @@ export interface FileStorageParts
   readonly onError?: LogParts['onError'] | undefined
 }
 
-/** The storage that `fileStorage` returns, on any disk. */
+/** The implementation of `fileStorage`, with injectable system calls. */
 export class FileStorage implements Storage {
   readonly #location: string
   readonly #options: FileStorageParts
@@ -72,7 +72,7 @@ export class FileStorage implements Storage {
       return await attempt(this.#location, () => readEntries(log, extents, maxBytes))
     } catch (error) {
       if (extents.every(({ segment }) => log.holds(segment))) throw error
-      // A concurrent compaction or reset freed a segment: return the result after it.
+      // A concurrent compaction or reset released the segment. Retry against the new state.
       return await this.entries(from, to, { maxBytes })
     }
   }
@@ -134,14 +134,14 @@ export class FileStorage implements Storage {
 
   #write(record: LogRecord): Promise<void> | undefined {
     const { log, state } = this.#lifecycle.opened
-    // A batch is checked before it is written: once on disk, it would fail every replay.
+    // Validate before writing, because an invalid record would make every recovery fail.
     state.outline.checkBatch(record)
-    // The state changes only when the record is durable, so a reader never sees an entry that a
-    // crash could undo.
+    // Update the state only after the record is durable, so readers never see entries that a crash
+    // could lose.
     const follow = (extent: RecordExtent): void => {
       state.apply(record, extent)
-      // Segments go only after the record that makes them unnecessary, or a crash between the two
-      // would leave a log that lacks entries.
+      // Release segments only after the compaction or reset is durable, or a crash could leave a
+      // gap in the log.
       if (record.reset !== null || record.compacted !== null)
         log.release(state.entryIndex.firstSegment)
     }
@@ -182,8 +182,7 @@ async function openLog(parts: LogParts, state: LogState): Promise<WriteAheadLog>
   if (parts.manifest.content.segments.length === 0) return await WriteAheadLog.create(parts)
   let isFirst = true
   const log = await WriteAheadLog.open(parts, (record, extent) => {
-    // The first summary stands for the segments that were released. Later ones only repeat what
-    // the replay has seen.
+    // The first summary restores the state from released segments. Later summaries are redundant.
     if (isFirst && record.summary !== null) state.restore(record.summary)
     isFirst = false
     state.apply(record, extent)
@@ -194,7 +193,7 @@ async function openLog(parts: LogParts, state: LogState): Promise<WriteAheadLog>
   throw corruptionError(parts.location, `entry ${missing} is missing`)
 }
 
-/** The entries at these extents, as many as fit in `maxBytes` of data, but at least one. */
+/** Reads up to `maxBytes` of entries from the extents. Always returns at least one entry. */
 async function readEntries(
   log: WriteAheadLog,
   extents: readonly EntriesExtent[],

@@ -1,19 +1,16 @@
-/** Durable and complete operations on files. */
+/** File helpers for syncing, atomic replacement, and handling short reads and writes. */
 import { fsync } from 'node:fs'
 import { open, type FileHandle, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { syncDirectory } from './sync-directory.ts'
 
-/**
- * Flushes a file's content and size. Not `FileHandle.sync()`, which Yarn's Plug'n'Play does not
- * implement.
- */
+/** Fsyncs a file. Avoids `FileHandle.sync()`, which Yarn Plug'n'Play does not implement. */
 export async function syncFile(file: FileHandle): Promise<void> {
   await promisify(fsync)(file.fd)
 }
 
-/** Syncs a long file in parts, each while the next one is written. */
+/** Syncs a large file incrementally, overlapping each fsync with further writes. */
 export class BackgroundSync {
   readonly #file: FileHandle
   #last = Promise.resolve()
@@ -27,7 +24,7 @@ export class BackgroundSync {
     return this.#isSyncing
   }
 
-  /** Begins a sync when the previous one has ended. Rejects if that one failed. */
+  /** Waits for the previous fsync, then starts another. Rejects if the previous fsync failed. */
   async begin(): Promise<void> {
     await this.#last
     this.#isSyncing = true
@@ -35,19 +32,19 @@ export class BackgroundSync {
     this.#last.catch(() => {})
   }
 
-  /** Resolves when all that was written is durable. */
+  /** Resolves when all written data is durable. */
   async finish(): Promise<void> {
     await this.begin()
     await this.#last
   }
 
-  /** Resolves when the file can be closed. */
+  /** Waits for any in-flight fsync, so that the file can be closed. */
   async settled(): Promise<void> {
     await Promise.allSettled([this.#last])
   }
 }
 
-/** Writes all of `bytes`: a single write may be partial. */
+/** Writes all of `bytes`, continuing after short writes. */
 export async function writeFully(
   file: FileHandle,
   bytes: Uint8Array,
@@ -60,7 +57,7 @@ export async function writeFully(
 }
 
 /**
- * Reads `length` bytes from `position` on, or as many as there are.
+ * Reads `length` bytes at `position`, or fewer at end of file.
  *
  * @internal
  */
@@ -86,7 +83,7 @@ export async function readFully(
   return bytes.subarray(0, filled)
 }
 
-/** Atomically replaces a small file: a crash leaves the old content or the new one. */
+/** Atomically replaces a small file. After a crash, it has either the old or the new content. */
 export async function replaceFile(
   path: string,
   bytes: Uint8Array,
@@ -100,8 +97,8 @@ export async function replaceFile(
   } finally {
     await file.close()
   }
-  // The content is durable before it gets the name, or a power loss could leave the name on an
-  // empty file. The rename itself is durable only with the directory.
+  // Sync before renaming, or a power loss could leave an empty file. Then sync the directory to
+  // persist the rename.
   await rename(temporary, path)
   if (isSynced) await syncDirectory(dirname(path))
 }

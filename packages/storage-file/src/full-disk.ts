@@ -2,21 +2,21 @@ import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 
 /**
- * Lets writes wait while the disk is full or the process has no file descriptor left, instead of
- * failing. To a node, the disk is stalled then.
+ * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The
+ * Raft node sees this as a stalled disk.
  */
 export interface WaitForSpace {
-  /** Called when a write begins to wait. The returned function is called when it no longer does. */
+  /** Called when a write starts waiting. The returned function is called when the wait is over. */
   onFull(error: unknown): () => void
-  /** Ends the waiting: the writes fail. Abort it before the node is disposed. */
+  /** Aborting this signal fails all waiting writes. Abort it before disposing the node. */
   readonly signal: AbortSignal
-  /** The time between two attempts, in milliseconds. Default 500. */
+  /** Retry interval in milliseconds. Default 500. */
   readonly retryMs?: number
 }
 
 /**
- * Repeats `work` while it fails with an error that `mayPass`. It must not repeat an fsync without the
- * write: after a failed one, the system may have dropped the data.
+ * Retries `work` on transient errors. `work` must redo the write along with any fsync, because the
+ * kernel may discard dirty pages after a failed fsync.
  */
 export async function whenThereIsSpace<Result>(
   waiting: WaitForSpace | undefined,
@@ -42,7 +42,7 @@ export async function whenThereIsSpace<Result>(
 
 const AMPLE_BYTES = 2 ** 32
 
-/** Whether the disk is so far from full that no space needs to be reserved. False if it cannot tell. */
+/** Whether there is enough free space to skip preallocation. Returns false if unknown. */
 export function hasAmpleSpace(location: string): Promise<boolean> {
   return statfs(location).then(
     ({ bavail, bsize }) => bavail * bsize >= AMPLE_BYTES,
@@ -58,7 +58,7 @@ export function lacksDescriptors(error: unknown): boolean {
   return hasCode(error, ['EMFILE', 'ENFILE'])
 }
 
-/** Whether space or file descriptors have run out, which may pass. */
+/** Whether an error is a transient lack of disk space or file descriptors. */
 export function isShortage(error: unknown): boolean {
   return isFull(error) || lacksDescriptors(error)
 }

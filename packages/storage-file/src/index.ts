@@ -20,43 +20,43 @@ export { salvageEntries } from './salvage.ts'
 export { fileStateFiles, type FileStateFilesOptions } from './state-files.ts'
 
 export interface FileStorageOptions {
-  /** The data directory. Created if it is missing; used by one storage at a time. */
+  /** Path to the data directory, which is created if missing and locked for exclusive use. */
   readonly location: string
   /**
-   * Fsync every write. Without it, a crash of the process loses nothing, but a power loss may lose
-   * acknowledged writes, which breaks Raft's guarantees. Default true.
+   * Whether to fsync every write. If disabled, acknowledged writes survive a process crash but may
+   * be lost on power failure, which violates Raft's safety guarantees. Default true.
    */
   readonly fsync?: boolean
   /**
-   * Set to false for a node that has run before: a missing or empty directory is then rejected as
-   * `CORRUPT`, because the votes and entries of the node are lost. An empty directory alone does
-   * not show whether it ever had data. Default true.
+   * Whether to initialize a missing or empty directory. Set to false when restarting an existing
+   * node, so that a wiped directory is rejected as `CORRUPT` instead of being mistaken for a new
+   * node. Default true.
    */
   readonly createIfMissing?: boolean
   /**
-   * Fsync on the event loop while the disk takes about 1 ms or less. This is faster, but a
-   * stalled disk also blocks heartbeats, once per stall, so that the other nodes elect a new leader.
-   * False: always fsync in the thread pool. Default true.
+   * Whether to fsync on the event loop while disk latency is about 1 ms or less. This is faster,
+   * but a disk stall also blocks heartbeats (once per stall) and can trigger an election. If false,
+   * fsync always runs in the thread pool. Default true.
    */
   readonly blocking?: boolean
   /**
-   * Waits if the next segment of the log cannot be allocated. That is tried when the current one is
-   * half full, so appends succeed for a while after `onFull`. Snapshots wait too. Default: the
-   * call that needs the space fails.
+   * Makes log and snapshot writes wait when the disk is full. The next segment is preallocated when
+   * the current segment is half full, so appends keep succeeding for a while after `onFull`. By
+   * default, the write fails.
    */
   readonly waitForSpace?: WaitForSpace | undefined
-  /** Receives the failures of background work, which no call waits for. Default: `process.emitWarning`. */
+  /** Called for errors in background work. Default: `process.emitWarning`. */
   readonly onError?: OnError | undefined
 }
 
 export interface FileStorage extends Storage {
-  /** Removes segments that are kept for reuse. Reads and writes continue meanwhile. */
+  /** Deletes segment files that were kept for recycling. Does not block reads or writes. */
   defragment(): Promise<void>
 }
 
 /**
- * A storage in a directory, based on plain files. The directory is opened by `load`, which rejects with
- * a {@link StorageError} if it is in use, corrupted, or not a storage.
+ * Creates a Raft storage backed by plain files in a directory. `load` opens the directory, and
+ * rejects with a {@link StorageError} if it is locked, corrupt or not a data directory.
  */
 export function fileStorage(options: FileStorageOptions): FileStorage & Closable {
   checkDirectoryOptions(options)

@@ -1,22 +1,22 @@
-/** Calls that take less than this on average are made on the event loop. */
+/** I/O runs on the event loop while average latency is below this threshold. */
 const QUICK_MS = 1
-/** After one that takes longer than this, the next ones go to the thread pool for a while. */
+/** A call slower than this is a stall, and moves I/O to the thread pool for `STALL_PAUSE_MS`. */
 const STALL_MS = 50
 const STALL_PAUSE_MS = 10_000
 /**
- * The weight of a call in the moving average. On a busy machine a call also waits for a processor, which
- * says nothing about the disk, so calls that are faster than the average weigh more.
+ * Moving average weights. Fast samples count more, because slow samples may reflect CPU contention
+ * rather than disk latency.
  */
 const FASTER_WEIGHT = 1 / 4
 const SLOWER_WEIGHT = 1 / 32
-/** While the average is too high, one in so many calls is made on the event loop, to measure again. */
+/** While latency is high, every Nth call runs on the event loop as a probe. */
 const TRIAL_INTERVAL = 16
 
 /**
- * The recent latency of a disk, which decides where its next call is made. For a quick call, the way to
- * the thread pool and back costs more than the call itself: two context switches. A slow one would
- * block the event loop. Only calls on the event loop are measured: in the pool, the context switches
- * count too, and on a busy machine they take longer than a quick disk.
+ * Tracks disk latency to choose between synchronous I/O and the thread pool. On a fast disk, the
+ * pool's two context switches cost more than the I/O itself. On a slow disk, synchronous I/O would
+ * block the event loop. Only synchronous calls are sampled, because pool timings include scheduling
+ * delays.
  */
 export class Latency {
   #averageMs = 0
@@ -25,7 +25,7 @@ export class Latency {
   readonly #quickMs: number
   readonly #maxCountedMs: number
 
-  /** A call counts as at most `maxCountedMs`: a single slow one may only have waited for a processor. */
+  /** Samples are capped at `maxCountedMs` to limit outliers caused by CPU contention. */
   constructor({
     quickMs = QUICK_MS,
     maxCountedMs = Infinity,
@@ -34,7 +34,7 @@ export class Latency {
     this.#quickMs = quickMs
   }
 
-  /** Whether the next call is made on the event loop. */
+  /** Whether the next call should run on the event loop. */
   usesEventLoop(nowMs: number): boolean {
     if (nowMs < this.#poolUntil) return false
     if (this.#averageMs < this.#quickMs) return true
@@ -42,7 +42,7 @@ export class Latency {
     return this.#callsInPool === 0
   }
 
-  /** Adds a call on the event loop. */
+  /** Records the latency of a synchronous call. */
   add(startedMs: number, endedMs: number): void {
     const tookMs = endedMs - startedMs
     const weight = tookMs < this.#averageMs ? FASTER_WEIGHT : SLOWER_WEIGHT

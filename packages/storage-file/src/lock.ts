@@ -10,23 +10,26 @@ import { attempt } from './errors.ts'
 
 export const LOCK_FILE: RegExp = /^lock-[0-9a-f]{16}$/
 
-/** The longest path of a socket on macOS and the BSDs; Linux allows four bytes more. */
+/** Maximum Unix socket path length on macOS and BSD. Linux allows 107 bytes. */
 const MAX_SOCKET_PATH_BYTES = 103
-/** Versions of Node pad a shorter abstract name differently, and would not find each other. */
+/**
+ * Abstract socket names use the full length, because Node versions pad shorter names differently.
+ */
 const ABSTRACT_NAME_BYTES = 108
-/** Not `$TMPDIR`, which is long on macOS, and may differ between two processes. */
+/** `$TMPDIR` is unsuitable because it is long on macOS and can differ between processes. */
 const TEMPORARY = '/tmp'
-/** How FAT, SMB, 9p and the shared folders of virtual machines refuse to create a socket. */
+/**
+ * Errors from file systems that do not support sockets, such as FAT, SMB, 9p and VM shared folders.
+ */
 const NO_SOCKETS: readonly unknown[] = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EIO']
 
 /**
- * Locks a directory until the lock is disposed or the process ends, however it ends. Rejects with a
- * `LOCKED` StorageError if another storage holds the lock.
+ * Locks a directory until the lock is disposed or the process exits or crashes. Rejects with a
+ * `LOCKED` StorageError if it is already locked.
  *
- * Node has no flock. The owner listens on a Unix socket in the directory instead: the kernel refuses
- * connections to it as soon as the process is gone, also those from other containers. Every process
- * first listens on a socket of its own, and then connects to all others. If two do so at once, at
- * least one of them finds the other.
+ * Node has no flock, so the holder listens on a Unix socket in the directory. A stale socket
+ * refuses connections, which also works across containers. Each process listens on its own socket
+ * before probing the others, so at least one of two racing processes detects the conflict.
  */
 export function lockDirectory(location: string): Promise<AsyncDisposable> {
   return attempt(location, async () => {
@@ -38,8 +41,9 @@ export function lockDirectory(location: string): Promise<AsyncDisposable> {
 }
 
 /**
- * Whether a running process uses the directory of a storage or of state files. Changes nothing in it. False
- * if it does not exist; rejects with an `IO_FAILED` StorageError if it cannot be read.
+ * Returns whether a running process has locked a storage or state directory, without modifying it.
+ * Returns false if the directory does not exist, and rejects with an `IO_FAILED` StorageError if it
+ * is unreadable.
  */
 export async function isDirectoryInUse(location: string): Promise<boolean> {
   checkLocation(location)
@@ -52,7 +56,7 @@ export async function isDirectoryInUse(location: string): Promise<boolean> {
   })
 }
 
-/** Null: another process has the lock. */
+/** An acquired lock, or null if another process holds it. */
 type Lock = AsyncDisposable | null
 
 function lockAnywhere(location: string): Promise<Lock> {
@@ -78,7 +82,7 @@ async function lockInside(directory: string): Promise<Lock> {
       if (await isListening(join(short.path, other))) return null
       await removeSocket(join(directory, other))
     }
-    // Another process may have removed the file, if it connected just before this one listened.
+    // A racing process may have deleted our socket as stale just before we started listening.
     isLocked = existsSync(file)
     return isLocked ? { [Symbol.asyncDispose]: unlock } : null
   } finally {
@@ -86,7 +90,9 @@ async function lockInside(directory: string): Promise<Lock> {
   }
 }
 
-/** For a directory that cannot hold a socket. Other containers do not see this lock. */
+/**
+ * Fallback for file systems without socket support. This lock is not visible to other containers.
+ */
 async function lockOutside(location: string): Promise<Lock> {
   const place = await placeOutside(location)
   if ('directory' in place) {
@@ -102,13 +108,16 @@ async function lockOutside(location: string): Promise<Lock> {
   }
 }
 
-/** Named pipes of Windows and abstract sockets of Linux have no files, and each has one owner. */
+/**
+ * Returns the fallback lock address: a named pipe on Windows, an abstract socket on Linux, or a
+ * temporary directory elsewhere.
+ */
 async function placeOutside(
   location: string,
 ): Promise<{ readonly name: string } | { readonly directory: string }> {
   const path = await realpath(location)
   if (process.platform === 'win32') return { name: `\\\\.\\pipe\\${nameFor(path.toLowerCase())}` }
-  // Not the inode: some of these file systems number their files anew while they are mounted.
+  // Use the path, because inode numbers are not stable on some of these file systems.
   const name = nameFor(`${(await stat(path)).dev}:${path}`)
   return process.platform === 'linux'
     ? { name: `\0${name}`.padEnd(ABSTRACT_NAME_BYTES, '-') }
@@ -119,13 +128,13 @@ function nameFor(directory: string): string {
   return `coracle-storage-${createHash('sha256').update(directory).digest('hex')}`
 }
 
-/** A path to the directory that leaves room for the name of a socket. It is valid until disposal. */
+/** Returns an alias for the directory that fits the socket path limit. Valid until disposed. */
 async function shortPathTo(
   directory: string,
 ): Promise<AsyncDisposable & { readonly path: string }> {
   if (Buffer.byteLength(join(directory, newLockName())) <= MAX_SOCKET_PATH_BYTES)
     return { path: directory, [Symbol.asyncDispose]: () => Promise.resolve() }
-  // A container may have no writable directory for the link.
+  // Prefer /proc, because a container may have no writable directory for a symlink.
   if (process.platform === 'linux' && existsSync('/proc/self/fd')) {
     const descriptor = await promisify(open)(directory, 'r')
     const path = `/proc/self/fd/${descriptor}`
@@ -155,15 +164,15 @@ async function listen(path: string): Promise<Server> {
   const server = createServer((socket) => socket.destroy())
   await new Promise<void>((listening, failed) => {
     server.once('error', failed)
-    // Exclusive: in a worker of `node:cluster`, the primary would listen otherwise.
+    // Without `exclusive`, a `node:cluster` worker would delegate listening to the primary.
     server.listen({ path, exclusive: true }, listening)
   })
   return server.unref()
 }
 
 /**
- * Not `rm`, which looks at the file first: after it has seen a socket, Node 20 follows no links to modules, and
- * so breaks the next import of a program that pnpm has installed (nodejs/node#51142).
+ * Uses `unlink` because `rm` stats the file first. On Node 20, calling stat on a socket breaks
+ * symlink resolution for the next import under pnpm (nodejs/node#51142).
  */
 async function removeSocket(path: string): Promise<void> {
   await unlink(path).catch((error: NodeJS.ErrnoException) => {
@@ -175,7 +184,7 @@ async function stopListening(server: Server): Promise<void> {
   await new Promise<void>((closed) => server.close(() => closed()))
 }
 
-/** Whether a process listens on the socket. One that is too busy to accept does. */
+/** Whether a process is listening on the socket. A full accept backlog counts as listening. */
 function isListening(path: string): Promise<boolean> {
   return new Promise((answer) => {
     const socket = connect({ path })

@@ -9,8 +9,8 @@ import { EntryIndex, type RecordExtent } from './entry-index.ts'
 import type { LogRecord, Summary } from './records.ts'
 
 /**
- * What the records of the log amount to. A write and the replay at a start both go through {@link
- * apply}, so a restarted storage cannot disagree with the one that wrote the records.
+ * In-memory state derived from the WAL records. Both writes and recovery use {@link apply}, so they
+ * always produce the same state.
  */
 export class LogState {
   #hardState: HardState = INITIAL_HARD_STATE
@@ -30,7 +30,7 @@ export class LogState {
     return this.summary()
   }
 
-  /** Starts with the state after the records that are no longer in the log. */
+  /** Initializes the state from a summary of the released segments. */
   restore({ hardState, owner, ...log }: Summary): void {
     this.#hardState = hardState
     this.#owner = owner
@@ -48,12 +48,12 @@ export class LogState {
     if (entries.length > 0) this.entryIndex.add(entries, extent, { lastIndex: lastBefore })
     if (compacted !== null) this.#outline.compact(compacted)
     const { compacted: before, lastIndex } = this.#outline
-    // An empty log needs no record at all, which lets every segment but the active one go.
+    // If the log is empty, clear the index so that all inactive segments can be released.
     if (before.index === lastIndex) this.entryIndex.clear()
     else if (compacted !== null) this.entryIndex.forgetBefore(before.index + 1)
   }
 
-  /** The first entry that should be in the log but is in no record, or null if all are there. */
+  /** Returns the first log index that no record covers, or null if the log is complete. */
   findMissingEntry(): number | null {
     const { compacted, lastIndex } = this.#outline
     const first = compacted.index + 1

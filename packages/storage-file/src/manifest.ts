@@ -17,31 +17,31 @@ export const MANIFEST_FILE = 'manifest'
 const FORMAT_VERSION = 1
 export const MARKER_BYTES = 8
 
-/** One file of the write-ahead log. */
+/** A write-ahead log segment file. */
 export interface SegmentInfo {
-  /** The number in the file's name. */
+  /** Numeric suffix of the file name. */
   readonly file: number
   readonly bytes: number
   /**
-   * Random bytes at the start of every record of this segment. A reused file gets new ones, which
+   * Random bytes that prefix every record in this segment. A recycled file gets a new marker, which
    * invalidates its old records.
    */
   readonly marker: Uint8Array
 }
 
 export interface SnapshotInfo {
-  /** The number in the file's name. */
+  /** Numeric suffix of the file name. */
   readonly file: number
-  /** The total size of the chunks. */
+  /** Snapshot size in bytes, excluding checksums. */
   readonly bytes: number
   readonly meta: SnapshotMeta
 }
 
-/** The files that are in use. */
+/** The manifest's contents: the set of live files. */
 export interface Content {
-  /** The number of the last durable record at the time of writing: the log must not end before it. */
+  /** The last durable record number when the manifest was written. A shorter log is corrupt. */
   readonly lastRecord: number
-  /** In the order of their records. */
+  /** Live segments, oldest first. */
   readonly segments: readonly SegmentInfo[]
   readonly snapshot: SnapshotInfo | null
 }
@@ -49,8 +49,8 @@ export interface Content {
 export const EMPTY: Content = { lastRecord: 0, segments: [], snapshot: null }
 
 /**
- * The list of all files in use, which reveals missing ones. It is a small file that every change replaces
- * atomically.
+ * A small file that lists all live files, so that missing files can be detected. Every update
+ * replaces it atomically.
  */
 export class Manifest {
   readonly #location: string
@@ -68,7 +68,7 @@ export class Manifest {
     return this.#content
   }
 
-  /** Changes some fields, and resolves when the change is durable. */
+  /** Updates the given fields and resolves once the update is durable. */
   async update(change: Partial<Content>): Promise<void> {
     const write = this.#lastWrite.then(() => this.#replace(change))
     this.#lastWrite = write.catch(() => {})
@@ -76,8 +76,8 @@ export class Manifest {
   }
 
   async #replace(change: Partial<Content>): Promise<void> {
-    // The log and the snapshots change different fields at the same time. A change is merged only
-    // when its turn has come, so that it cannot undo the one before it.
+    // Merge inside the queue, so that concurrent log and snapshot updates do not overwrite each
+    // other.
     const content = { ...this.#content, ...change }
     const path = join(this.#location, MANIFEST_FILE)
     await replaceFile(path, encode(content), { fsync: this.#fsync })

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, read, readSync } from 'node:fs'
 
-/** A file that never changes, open for reading until it is closed and all reads have ended. */
+/** A read handle for an immutable file. Closing is deferred until in-flight reads finish. */
 export class OpenFile {
   readonly #descriptor: number
   readonly #bytes: number
@@ -13,7 +13,7 @@ export class OpenFile {
     this.#bytes = fstatSync(this.#descriptor).size
   }
 
-  /** Reads on the event loop. */
+  /** Reads synchronously. */
   readNow(offset: number, length: number, into?: Uint8Array): Uint8Array {
     const bytes = this.#allocate(offset, length, into)
     for (let at = 0; at < bytes.byteLength;)
@@ -21,7 +21,7 @@ export class OpenFile {
     return bytes
   }
 
-  /** Reads in the thread pool. */
+  /** Reads asynchronously in the thread pool. */
   async read(offset: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     const bytes = this.#allocate(offset, length, into)
     this.#reads += 1
@@ -62,18 +62,18 @@ export class OpenFile {
   }
 }
 
-/** Without this check, a truncated file would be read forever. */
+/** Throws on unexpected end of file, which would otherwise cause an infinite loop. */
 function checkRead(count: number): number {
   if (count === 0) throw new Error('the file was truncated')
   return count
 }
 
-/** A buffer of its own would cost more than a small read. A result keeps its slab in memory. */
+/** Small reads share a slab to avoid allocation overhead. Each result retains its entire slab. */
 const SLAB_BYTES = 64 * 1024
 let slab: ArrayBufferLike = new ArrayBuffer(0)
 let slabFree = 0
 
-/** The bytes are not zeroed: a read fills all of them, or fails. */
+/** Allocates uninitialized memory. This is safe because reads either fill the buffer or fail. */
 function allocate(length: number): Uint8Array {
   if (length > SLAB_BYTES / 4)
     return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)

@@ -1,16 +1,16 @@
 /**
- * Records of the write-ahead log. One batch is one record:
+ * Write-ahead log record format. Each batch is stored as one record:
  *
- * | bytes | |
+ * | bytes | field |
  * |---|---|
- * | 8 | the segment's marker |
- * | 4 | CRC-32 of all that follows |
- * | 4 | how many bytes follow the header |
- * | 8 | the record's number: one more than that of the record before |
- * | 1 | which of the next parts there are |
- * | … | the parts, in the order in which `prepareRecord` writes them |
- * | 4 | how many entries |
- * | … | the entries |
+ * | 8 | segment marker |
+ * | 4 | CRC-32 of the rest of the record |
+ * | 4 | payload length |
+ * | 8 | record number (consecutive) |
+ * | 1 | bitmask of optional fields |
+ * | … | optional fields, in `prepareRecord` order |
+ * | 4 | entry count |
+ * | … | entries |
  */
 import { crc32 } from 'node:zlib'
 import type { AppendBatch, Entry, HardState, Owner, Position, StoredLog } from '@coracle/raft-core'
@@ -38,35 +38,35 @@ const CHECKED_AT = CHECKSUM_AT + 4
 const LENGTH_AT = CHECKED_AT
 const HEADER_BYTES = LENGTH_AT + 4 + 8
 
-/** All that the earlier records amount to, apart from the data of their entries. */
+/** The accumulated state of all earlier records, excluding entry payloads. */
 export interface Summary extends StoredLog {
   readonly hardState: HardState
   readonly owner: Owner | null
 }
 
-/** A change of the log: a batch, or a compaction. */
+/** A logged operation: an append batch or a compaction. */
 export interface LogRecord extends AppendBatch {
-  /** Discard the entries up to here. */
+  /** If set, entries up to this position are discarded. */
   readonly compacted: Position | null
 }
 
 export interface StoredRecord extends LogRecord {
-  /** The first record of a segment has one, so that a replay can begin at any segment. */
+  /** Present in each segment's first record, so that replay can start at any segment. */
   readonly summary: Summary | null
 }
 
-/** A record in the bytes of a segment. */
+/** The location of a valid record within a segment. */
 export interface FoundRecord {
   readonly number: number
-  /** The range of its bytes. */
+  /** The record occupies bytes [at, end). */
   readonly at: number
   readonly end: number
 }
 
-/** A record whose size is known before its entries are copied. */
+/** A record that has been sized but not yet encoded. */
 export interface PreparedRecord {
   readonly byteLength: number
-  /** The result is a view of `scratch` if it fits there. */
+  /** Encodes the record into `scratch`, or into a new buffer if it does not fit. */
   encode(scratch: Buffer): Uint8Array
 }
 
@@ -77,7 +77,7 @@ export function prepareRecord(
   const { summary, reset, hardState, owner, compacted, entries } = record
   const head = new Writer(160)
   head.raw(marker)
-  // The checksum and the length are filled in when the entries have been copied.
+  // Placeholders for the checksum and length.
   head.u32(0)
   head.u32(0)
   head.u64(number)
@@ -112,7 +112,7 @@ function fill(bytes: Buffer, head: Writer, entries: readonly Entry[]): Uint8Arra
   return bytes
 }
 
-/** The record at `at`, or null if there is no complete one. */
+/** Returns the record at offset `at`, or null if it is missing, incomplete or corrupt. */
 export function findRecord(bytes: Buffer, at: number, marker: Uint8Array): FoundRecord | null {
   if (bytes.byteLength - at < HEADER_BYTES) return null
   if (bytes.compare(marker, 0, MARKER_BYTES, at, at + MARKER_BYTES) !== 0) return null
@@ -123,18 +123,17 @@ export function findRecord(bytes: Buffer, at: number, marker: Uint8Array): Found
   return { number: Number(bytes.readBigUInt64LE(at + LENGTH_AT + 4)), at, end }
 }
 
-/** All readable records, including those after an unreadable one. */
+/** Yields all valid records, skipping over corrupt regions. */
 export function* recordsIn(bytes: Buffer, marker: Uint8Array): Generator<FoundRecord> {
   for (let at = 0; at !== -1;) {
     const found = findRecord(bytes, at, marker)
     if (found !== null) yield found
-    // The length of an unreadable record cannot be trusted, so only the marker leads to the next
-    // one.
+    // A corrupt record's length is unreliable, so resynchronize by searching for the next marker.
     at = found?.end ?? bytes.indexOf(marker, at + 1)
   }
 }
 
-/** Decodes a record that was found in `bytes`. The entries' data are views into them. */
+/** Decodes a record. Entry payloads are views into `bytes`. */
 export function decodeRecord(bytes: Buffer, { at, end }: FoundRecord): StoredRecord {
   const content = bytes.subarray(at + HEADER_BYTES, end)
   const reader = new Reader(content)

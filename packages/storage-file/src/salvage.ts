@@ -1,4 +1,7 @@
-/** Reads a log that cannot be loaded. Its votes may be lost, so only a new cluster may use the entries. */
+/**
+ * Recovers entries from a corrupt log. Votes may be lost, so the entries are only safe to use in a
+ * new cluster.
+ */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Entry, Position } from '@coracle/raft-core'
@@ -9,9 +12,10 @@ import { MARKER_BYTES } from './manifest.ts'
 import { decodeRecord, type FoundRecord, recordsIn, type StoredRecord } from './records.ts'
 
 /**
- * The entries after `position` in the directory of a `fileStorage`, up to the first one that is damaged; the
- * last ones may not be committed. Needs no manifest, and changes nothing. The result is all in memory.
- * Rejects with an `IO_FAILED` StorageError if the directory cannot be read.
+ * Recovers the entries after `position` from a `fileStorage` directory, stopping at the first
+ * corrupt entry. Trailing entries may be uncommitted. Works without a manifest, does not modify the
+ * directory, and loads all entries into memory. Rejects with an `IO_FAILED` StorageError if the
+ * directory is unreadable.
  */
 export async function salvageEntries(
   location: string,
@@ -31,15 +35,18 @@ export async function salvageEntries(
   })
 }
 
-/** The entries that follow a position, from records of which some are missing. */
+/** Rebuilds the log after a given position from records that may have gaps. */
 class Tail {
   readonly entries: Entry[] = []
   readonly #position: Position
   #lastRecord = 0
   #commitIndex = 0
-  /** A record is missing since the last entry. */
+  /** True if a record was lost after the last recovered entry. */
   #hasGap = false
-  /** The log has another entry at the position, so those after it were never committed. */
+  /**
+   * True if the log has a conflicting term at the start position, so later entries were never
+   * committed.
+   */
   #diverges = false
 
   constructor(position: Position) {
@@ -47,7 +54,7 @@ class Tail {
   }
 
   add(number: number, { reset, entries, hardState }: StoredRecord): void {
-    // A value may contain a copy of older records.
+    // Skip copies of older records embedded in entry payloads.
     if (number <= this.#lastRecord) return
     this.#hasGap ||= number > this.#lastRecord + 1
     this.#lastRecord = number
@@ -60,7 +67,7 @@ class Tail {
     const { entries } = this
     const at = entry.index - this.#position.index - 1
     if (at < 0) return this.#restartAt(entry)
-    // In the missing record, a new leader may have replaced what was not committed.
+    // Drop uncommitted entries, which a new leader may have overwritten in the lost record.
     if (this.#hasGap && entry.term !== entries.at(-1)?.term)
       entries.splice(Math.max(0, this.#commitIndex - this.#position.index))
     this.#hasGap = false
@@ -76,7 +83,10 @@ class Tail {
   }
 }
 
-/** In the order of their records. Files are reused, so their names do not tell. */
+/**
+ * Lists segment files by first record number. File names do not reflect the order, because files
+ * are recycled.
+ */
 async function segmentsIn(location: string): Promise<readonly string[]> {
   const segments: { path: string; number: number }[] = []
   for (const name of await readdir(location)) {
@@ -87,7 +97,9 @@ async function segmentsIn(location: string): Promise<readonly string[]> {
   return segments.sort((a, b) => a.number - b.number).map(({ path }) => path)
 }
 
-/** A segment begins with its marker, unless it is unused. */
+/**
+ * Returns a segment's valid records, taking the marker from its first bytes (all zero if unused).
+ */
 function readableIn(bytes: Buffer): Iterable<FoundRecord> {
   const marker = bytes.subarray(0, MARKER_BYTES)
   return marker.some(Boolean) ? recordsIn(bytes, marker) : []

@@ -14,10 +14,10 @@ import { lacksDescriptors, type WaitForSpace, whenThereIsSpace } from './full-di
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 import { syncDirectory } from './sync-directory.ts'
 
-/** The part of a snapshot that has one checksum, and is read at once. */
+/** Snapshots are checksummed and read in chunks of this size. */
 const PIECE_BYTES = 256 << 10
 const CHECKSUM_BYTES = 4
-/** Fsyncs during the write: one large fsync at the end would delay those of the log. */
+/** Sync incrementally, because one large fsync at the end would stall log writes. */
 const PIECES_PER_SYNC = 16
 
 export interface SnapshotParts {
@@ -29,17 +29,17 @@ export interface SnapshotParts {
 }
 
 /**
- * Snapshots, one per file: pieces of 256 KiB, each after the CRC-32 of all content so far. A snapshot is
- * complete once it is in the manifest. The previous file is removed after its last reader has finished.
+ * Stores each snapshot in its own file as 256 KiB chunks, each prefixed with a running CRC-32.
+ * Updating the manifest commits the snapshot. The previous file is deleted once it has no readers.
  */
 export class SnapshotFiles {
   readonly #parts: SnapshotParts
   #nextFile: number
-  /** The received part of a snapshot whose chunks failed. */
+  /** A partially written snapshot, kept so that an interrupted transfer can resume. */
   #unfinished: Draft | null = null
-  /** The number of readers of each file. */
+  /** Reader count per file. */
   readonly #readers = new Map<number, number>()
-  /** Releases readers that were never used. */
+  /** Releases abandoned readers when they are garbage-collected. */
   readonly #dropped = new FinalizationRegistry<() => void>((release) => release())
   readonly #removals = new Set<Promise<void>>()
   #isClosed = false
@@ -49,7 +49,7 @@ export class SnapshotFiles {
     this.#nextFile = (parts.manifest.content.snapshot?.file ?? 0) + 1
   }
 
-  /** Rejects if the file of the newest snapshot is missing or incomplete. */
+  /** Rejects if the latest snapshot file is missing or has the wrong size. */
   static async open(parts: SnapshotParts): Promise<SnapshotFiles> {
     const { location, manifest } = parts
     const { snapshot } = manifest.content
@@ -71,7 +71,7 @@ export class SnapshotFiles {
     return this.#parts.manifest.content.snapshot
   }
 
-  /** Writes the chunks after the first `after` bytes, then makes this the newest snapshot. */
+  /** Writes a snapshot, resuming at byte offset `after`, and commits it as the latest snapshot. */
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
@@ -97,14 +97,14 @@ export class SnapshotFiles {
     if (old !== null) await this.#removeUnlessRead(old.file)
   }
 
-  /** Removes the kept part of an unfinished snapshot. */
+  /** Deletes any partially written snapshot. */
   async dropUnfinished(): Promise<void> {
     const draft = this.#unfinished
     this.#unfinished = null
     await draft?.remove()
   }
 
-  /** Afterwards the directory may have another owner, so readers that finish later remove nothing. */
+  /** No files are deleted after closing, because another process may then own the directory. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.allSettled(this.#removals)
@@ -124,7 +124,7 @@ export class SnapshotFiles {
       await this.#removeUnlessRead(file)
     }
     const chunks = { [Symbol.asyncIterator]: () => this.#chunks(snapshot, release) }
-    // If this fails, the next start removes the file.
+    // If deletion fails, the file is cleaned up at the next startup.
     this.#dropped.register(chunks, () => {
       release().catch((error: StorageError) => this.#parts.onError(error, { isFatal: false }))
     })
@@ -181,7 +181,7 @@ class Draft {
   readonly #path: string
   readonly #parts: SnapshotParts
   readonly #handle: FileHandle
-  /** A checksum and a piece. */
+  /** Buffer for the current chunk and its checksum. */
   readonly #piece = Buffer.allocUnsafeSlow(CHECKSUM_BYTES + PIECE_BYTES)
   #filled = 0
   #checksum = 0
@@ -216,7 +216,7 @@ class Draft {
     this.bytes += chunk.byteLength
   }
 
-  /** Writes the rest, and resolves when the snapshot is durable. */
+  /** Flushes buffered data and resolves once the snapshot is durable. */
   async finish(): Promise<void> {
     if (this.#filled > 0) await this.#writePiece()
     await this.#sync?.finish()

@@ -12,31 +12,31 @@ import { OpenFile } from './open-file.ts'
 import { syncDirectory, syncPath } from './sync-directory.ts'
 
 export interface FileStateFilesOptions {
-  /** The directory. Created if it is missing; used by one process at a time. */
+  /** Path to the state directory, which is created if missing and locked for exclusive use. */
   readonly location: string
-  /** Fsync every file. Without it, a power loss may lose files. Default true. */
+  /** Whether to fsync every file. If disabled, files may be lost on power failure. Default true. */
   readonly fsync?: boolean
-  /** Default: a write to a full disk fails. */
+  /** Makes writes wait when the disk is full. By default, they fail. */
   readonly waitForSpace?: WaitForSpace | undefined
 }
 
-/** {@link StateFiles} in a directory, for a durable state machine. */
+/** Creates directory-backed {@link StateFiles} for a durable state machine. */
 export function fileStateFiles(options: FileStateFilesOptions): StateFiles & Closable {
   checkDirectoryOptions(options)
   return new DirectoryFiles(resolve(options.location), options.fsync ?? true, options.waitForSpace)
 }
 
-/** The suffix of files that are being written. */
+/** Suffix for temporary files that are still being written. */
 const UNFINISHED = '.new'
-/** The fsync of the log waits for that of a file, so a file is synced after this many bytes, */
+/** Bytes written between fsyncs. Kept small because WAL fsyncs queue behind them. */
 const MIN_SYNC_BYTES = 192 << 10
-/** or up to this many, if the disk is still busy with the previous part. */
+/** Maximum unsynced bytes to accumulate while the previous fsync is in flight. */
 const MAX_SYNC_BYTES = 1 << 20
-/** A read of this size goes to the thread pool: it rarely is all in the page cache. */
+/** Reads of at least this size use the thread pool, since they are rarely fully cached. */
 const MIN_POOL_BYTES = 128 << 10
-/** A request may need thousands of reads, so only those of the page cache count as quick. */
+/** One request can issue thousands of reads, so synchronous reads require page cache latency. */
 const READ_LATENCY = { quickMs: 0.1, maxCountedMs: 1 }
-/** The maximum number of open files: a server reserves few descriptors for its storage. */
+/** Maximum open files. Servers reserve only a few file descriptors for storage. */
 const MAX_OPEN = 32
 
 class DirectoryFiles implements StateFiles {
@@ -44,11 +44,11 @@ class DirectoryFiles implements StateFiles {
   readonly #fsync: boolean
   readonly #waitForSpace: WaitForSpace | undefined
   readonly #latency = new Latency(READ_LATENCY)
-  /** Settles when the directory is locked. */
+  /** The directory lock, acquired lazily. */
   #lock: Promise<AsyncDisposable> | null = null
   #isDisposed = false
   readonly #writing = new Set<string>()
-  /** The most recently used ones, in this order. */
+  /** LRU cache of open files. */
   readonly #open = new Map<string, OpenFile>()
 
   constructor(location: string, fsync: boolean, waitForSpace: WaitForSpace | undefined) {
@@ -90,7 +90,7 @@ class DirectoryFiles implements StateFiles {
       if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
         return this.#readTimed(name, offset, length, nowMs, into)
     } catch (error) {
-      // Only a read in the thread pool can wait for a descriptor.
+      // If descriptors are exhausted, fall back to the async path, which can wait and retry.
       if (!isShortage(error)) throw error
     }
     return this.#withSpace(name, () => this.#file(name).read(offset, length, into))
@@ -138,7 +138,7 @@ class DirectoryFiles implements StateFiles {
     await lock?.[Symbol.asyncDispose]()
   }
 
-  /** Locks the directory at the first call. */
+  /** Locks the directory on first use. */
   async #use(): Promise<void> {
     this.#checkOpen()
     this.#lock ??= this.#lockDirectory()
@@ -151,7 +151,8 @@ class DirectoryFiles implements StateFiles {
     const lock = await lockDirectory(location)
     try {
       await attempt(location, () => removeUnfinished(location))
-      // The directory may be new, or a process was killed before it had synced the name of a file.
+      // Sync in case the directory is new, or a previous process was killed before syncing a
+      // rename.
       if (this.#fsync) await attempt(location, () => syncPath(location))
       return lock
     } catch (error) {
@@ -185,7 +186,8 @@ class DirectoryFiles implements StateFiles {
       if (this.#fsync) await attempt(location, () => sync.finish(), name)
     } catch (error) {
       await sync.settled()
-      // The first error is the cause. What cannot be removed now is removed at the next start.
+      // Best-effort cleanup that preserves the original error. Leftovers are deleted at the next
+      // startup.
       await Promise.allSettled([file.close()])
       await Promise.allSettled([rm(unfinished, { force: true })])
       throw error
@@ -212,7 +214,7 @@ class DirectoryFiles implements StateFiles {
 
   #file(name: string): OpenFile {
     this.#checkOpen()
-    // The order of use matters only when files have to be closed.
+    // Skip the LRU update until the cache is full.
     const known = this.#open.get(name)
     if (known !== undefined && this.#open.size < MAX_OPEN) return known
     const file = known ?? new OpenFile(this.#path(name))
@@ -241,7 +243,7 @@ function checkRange(offset: number, length: number): void {
   if (length !== Infinity) checkInteger('length', length)
 }
 
-/** Other files in the directory are ignored, such as `lost+found` of a mounted volume. */
+/** Filters out unrelated files, such as a volume's `lost+found`. */
 function isStateFile(name: string): boolean {
   try {
     checkStateFileName(name)
@@ -261,7 +263,7 @@ async function exists(path: string): Promise<boolean> {
   )
 }
 
-/** Removes files that were being written at a crash. */
+/** Deletes temporary files left by a crash. */
 async function removeUnfinished(location: string): Promise<void> {
   for (const name of await readdir(location))
     if (name.endsWith(UNFINISHED)) await rm(join(location, name))

@@ -26,25 +26,25 @@ import {
 } from './records.ts'
 import { syncDirectory } from './sync-directory.ts'
 
-/** So many files are kept for reuse. A new file is written twice, first with zeros. */
+/** Maximum files kept for recycling, which avoids the cost of zero-filling new segments. */
 const MAX_FREE_FILES = 20
-/** For records of this size, writing zeros first costs more than the metadata that it saves. */
+/** Above this average record size, zero-filling costs more than the metadata updates it avoids. */
 const LARGE_RECORD_BYTES = 128 << 10
 
-/** An open file of a fixed size. */
+/** An open, fixed-size log file. */
 interface LogFile {
   readonly number: number
   readonly bytes: number
   readonly handle: FileHandle
 }
 
-/** One use of a file. When the file is reused, it becomes another segment with another marker. */
+/** A logical segment. Recycling its file creates a new segment with a new marker. */
 interface Segment {
-  /** Later segments have higher numbers. They exist only in memory, and begin anew at a start. */
+  /** Monotonically increasing segment id. Not persisted across restarts. */
   readonly number: number
   readonly file: LogFile
   readonly marker: Uint8Array
-  /** Where the next record goes. */
+  /** Offset of the next write. */
   end: number
 }
 
@@ -54,8 +54,8 @@ export interface SegmentSizes {
 }
 
 /**
- * The first segment is small, so that a new member starts quickly. The others are small enough to be read
- * at a start.
+ * The first segment is small so that new members start quickly. Later segments are still small
+ * enough to read in full during recovery.
  */
 export const SEGMENT_SIZES: SegmentSizes = { firstBytes: 1 << 20, bytes: 16 << 20 }
 
@@ -67,59 +67,62 @@ export interface LogParts {
   readonly sizes: SegmentSizes
   readonly waitForSpace?: WaitForSpace | undefined
   readonly onError: OnError
-  /** The state after all records so far. */
+  /** Returns a summary of the current log state. */
   readonly summary: () => Summary
 }
 
 /**
- * A write-ahead log in segments of a fixed size. Segments are preallocated, so that fdatasync has
- * no metadata to write: while one fills, the next one is prepared in the background, from a file
- * whose entries are compacted if there is one.
+ * A write-ahead log made of fixed-size segments. Segments are preallocated so that fdatasync does
+ * not need to write metadata. The next segment is prepared in the background, recycling a compacted
+ * file if possible.
  *
- * Recovery depends on four invariants:
+ * Recovery relies on four invariants:
  *
- * 1. A record is durable before the next one is written. So a power loss can tear only the last
- *    record, which nobody has been told of, and any other damage is corruption.
- * 2. Records are numbered without gaps, across segments. So a lost record shows, even at the end of
- *    a segment, where it looks like unused space.
- * 3. A segment is in the manifest before its first record is written, and leaves the manifest
- *    before its file is reused or removed. So a start may remove every file that is not listed, and
- *    a listed file that is missing is corruption.
- * 4. The first record of a segment summarizes all records before it. So the segments before it can
- *    be released as soon as their entries are compacted.
+ * 1. Each record is durable before the next is written. Only the last, unacknowledged record can be
+ *    torn by a power loss, so any other invalid record is corruption.
+ * 2. Record numbers are consecutive across segments. This exposes a lost record even at the end of
+ *    a segment, where it would look like free space.
+ * 3. A segment is added to the manifest before its first write, and removed from it before its file
+ *    is recycled or deleted. Unlisted files are therefore garbage, and a missing listed file is
+ *    corruption.
+ * 4. Each segment starts with a summary of all earlier records, so older segments can be released
+ *    once their entries are compacted.
  */
 export class WriteAheadLog {
   readonly #parts: LogParts
-  /** Holds the one record that is being written. Pages that no record reaches take no memory. */
+  /** Encoding buffer for the current record. Untouched pages use no physical memory. */
   readonly #scratch = Buffer.allocUnsafeSlow(4 << 20)
-  /** Those in the manifest, in its order. The ones after the active segment have no records. */
+  /** Segments in manifest order. Any segments after the active segment are empty. */
   #segments: Segment[] = []
-  /** The segment that is being filled. Null only while the log is being created or opened. */
+  /** The segment being appended to. Null only during initialization. */
   #active: Segment | null = null
-  /** Files of released segments. They are not in the manifest, and still have their old records. */
+  /**
+   * Released files available for recycling. They are not in the manifest and still contain stale
+   * records.
+   */
   #free: LogFile[] = []
   #nextFile = 1
   #nextSegment = 1
   /** The number of the last durable record. */
   #lastRecord = 0
-  /** The moving average of the size of a record. */
+  /** Moving average of the record size. */
   #averageRecordBytes = 0
-  /** The successor of the active segment has been asked for, though it may not exist yet. */
+  /** True once preallocation of the next segment has started. */
   #isNextRequested = false
   #isClosed = false
   /**
-   * Set once and never cleared. After a failed fsync the system may drop the data and report the
-   * next fsync as a success, so nothing that is written afterwards could be trusted.
+   * A sticky fatal error. After a failed fsync, the kernel may discard dirty pages and report later
+   * fsyncs as successful, so no further write can be trusted.
    */
   #failure: StorageError | null = null
   /**
-   * Changes to the list of segments run one at a time, because each computes the new list from the
-   * old one and then waits for the manifest. Writes to the active segment do not queue here.
+   * Serializes read-modify-write updates of the segment list. Appends to the active segment bypass
+   * this queue.
    */
   #upkeep: Promise<unknown> = Promise.resolve()
   /**
-   * Removals have a queue of their own: hundreds of files take seconds, and a write that needs a
-   * new segment must not wait for them.
+   * A separate queue for file deletions, which can take seconds and must not block segment
+   * rotation.
    */
   #removals: Promise<unknown> = Promise.resolve()
 
@@ -156,8 +159,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Appends a record; one call at a time. Returns its extent, or a promise of it if the record is not
-   * durable yet. After a failure the content of the disk is unknown, so all later calls fail.
+   * Appends a record and returns its extent once it is durable, synchronously if possible. Calls
+   * must not overlap. After a failure, the on-disk state is unknown and all later calls fail.
    */
   write(record: LogRecord): RecordExtent | Promise<RecordExtent> {
     if (this.#failure !== null) throw this.#failure
@@ -165,12 +168,13 @@ export class WriteAheadLog {
     assert(segment !== null, 'an open log has an active segment')
     const next = this.#prepareFor(segment, record)
     if (segment.end + next.byteLength <= segment.file.bytes) return this.#writeTo(segment, next)
-    // A record never spans two segments, so that one fdatasync covers it. The rest of this segment
-    // stays unused.
+    // Rotate to the next segment. Records never span segments, so a single fdatasync is enough.
     return this.#writeToNextSegment(record)
   }
 
-  /** Reads records with one call. Their extents must be in one segment and ascending. */
+  /**
+   * Fetches several records with a single read. The extents must be sorted and in the same segment.
+   */
   async read(extents: readonly RecordExtent[]): Promise<readonly StoredRecord[]> {
     const [first] = extents
     const last = extents.at(-1)
@@ -179,9 +183,8 @@ export class WriteAheadLog {
     const { location } = this.#parts
     const segment = this.#segments.find(({ number }) => number === first.segment)
     if (segment === undefined) throw corruptionError(location, 'a segment of its log is missing')
-    // A read holds no lock, so the segment may be released and its file reused meanwhile. The
-    // marker then no longer matches, and the read fails instead of returning other records. The
-    // caller tells this from corruption by `holds`.
+    // Reads take no lock, so the file may be recycled concurrently. The marker check then fails
+    // instead of returning wrong data. Callers use `holds` to distinguish this from corruption.
     const { file, marker } = segment
     const length = last.at + last.length - first.at
     const bytes = await attempt(
@@ -197,43 +200,45 @@ export class WriteAheadLog {
     })
   }
 
-  /** Whether a segment has not been released. */
+  /** Whether a segment is still part of the log. */
   holds(segment: number): boolean {
     return this.#segments.some(({ number }) => number === segment)
   }
 
-  /** Frees the segments before this one in the background. Null: all except the active one. */
+  /**
+   * Releases segments before `firstNeeded` in the background. Null releases everything before the
+   * active segment.
+   */
   release(firstNeeded: number | null): void {
     const active = this.#active?.number ?? 0
-    // The active segment stays even if it has no entry that is needed: its records have the term
-    // and the vote.
+    // Always keep the active segment, because it holds the current term and vote.
     const kept = Math.min(firstNeeded ?? active, active)
     if ((this.#segments[0]?.number ?? kept) >= kept) return
     this.#inBackground(this.#inOrder(() => this.#releaseBefore(kept)))
   }
 
-  /** Removes the files that are kept for reuse. */
+  /** Deletes the files kept for recycling. */
   async trim(): Promise<void> {
     const free = await this.#inOrder(async () => this.#free.splice(0))
     await Promise.all([this.#removals, ...free.map((file) => this.#remove(file))])
   }
 
   /**
-   * Also notes the last record in the manifest. No record follows that one, so damage to it would
-   * otherwise look like a torn write.
+   * Closes the log and saves the last record number in the manifest, so that corruption of that
+   * record is not mistaken for a torn write.
    */
   async close(): Promise<void> {
-    // Going through the queue lets a segment that is being added be finished first.
+    // Wait for any in-flight segment allocation.
     await this.#inOrder(async () => (this.#isClosed = true))
     const { manifest } = this.#parts
     const lastRecord = this.#lastRecord
-    // The records are durable even if this fails, so the failure is reported and not thrown.
+    // Report a failure instead of throwing, since the records are already durable.
     if (this.#failure === null && manifest.content.lastRecord < lastRecord)
       await manifest.update({ lastRecord }).catch((error: StorageError) => this.#report(error))
     await this.#closeFiles()
   }
 
-  /** The record as it would be at the end of this segment: the first one gets the summary. */
+  /** Prepares a record for a segment, adding a summary if it is the segment's first record. */
   #prepareFor({ marker, end }: Pick<Segment, 'marker' | 'end'>, record: LogRecord): PreparedRecord {
     const summary = end === 0 ? this.#parts.summary() : null
     return prepareRecord({ ...record, summary }, { marker, number: this.#lastRecord + 1 })
@@ -242,24 +247,23 @@ export class WriteAheadLog {
   #writeTo(segment: Segment, record: PreparedRecord): RecordExtent | Promise<RecordExtent> {
     const bytes = record.encode(this.#scratch)
     const at = segment.end
-    // A write past the end would succeed, but recovery reads only the size in the manifest.
+    // Recovery would ignore data beyond the segment size recorded in the manifest.
     assert(at + bytes.byteLength <= segment.file.bytes, 'a record ends within its segment')
-    // Nothing moves until the record is durable. A write that is repeated therefore covers the same
-    // bytes, and the manifest never names a record that could still be lost.
+    // Advance only after the record is durable. Retries then overwrite the same bytes, and the
+    // manifest never references an unsynced record.
     const advance = (): RecordExtent => {
       segment.end = at + bytes.byteLength
       this.#lastRecord += 1
       this.#averageRecordBytes += (bytes.byteLength - this.#averageRecordBytes) / 16
-      // Half a segment is the time in which the next one can be prepared without delaying a write.
+      // Preallocate the next segment at the halfway point, so that rotation does not stall writes.
       if (segment.end * 2 > segment.file.bytes) this.#prepareNext()
       return { segment: segment.number, at, length: bytes.byteLength }
     }
     const { disk, waitForSpace } = this.#parts
     const write = (): Promise<void> | undefined => disk.write(segment.file.handle.fd, bytes, at)
     const fail = (error: unknown): never => this.#fail(error, formatFileName(segment.file))
-    // Preallocation does not rule out a full disk: a sparse segment takes its space only now, as
-    // does any on a file system that copies on write. The write is repeated together with its
-    // fsync, because the system may have dropped the data after the failure.
+    // Sparse files and copy-on-write file systems can still run out of space here. Retry both the
+    // write and the fsync, because the kernel may have discarded the dirty pages.
     const retry = (cause: unknown): Promise<RecordExtent> =>
       waitForSpace !== undefined && isFull(cause)
         ? whenThereIsSpace(waitForSpace, async () => write()).then(advance, fail)
@@ -277,8 +281,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * After a shortage, the work is repeated when a write or a compaction needs it. Any other
-   * failure may be that of an fsync, after which the content of the disk is unknown.
+   * Handles background errors. After resource exhaustion, the work is retried on demand. Any other
+   * error is fatal, because it may come from a failed fsync.
    */
   #inBackground(work: Promise<unknown>): void {
     work.catch((cause: unknown) => {
@@ -294,12 +298,12 @@ export class WriteAheadLog {
   }
 
   async #writeToNextSegment(record: LogRecord): Promise<RecordExtent> {
-    // The record is larger there than here, since it gets the summary.
+    // Recompute the size, since a segment's first record also includes a summary.
     const empty = { marker: new Uint8Array(MARKER_BYTES), end: 0 }
     const needed = this.#prepareFor(empty, record).byteLength
     try {
       const segment = await this.#findOrAddSegment(needed)
-      // Work in the background may have failed during the wait.
+      // A background task may have failed while we were waiting.
       if (this.#failure !== null) throw this.#failure
       assert(segment.end === 0, 'a segment is empty when it becomes active')
       this.#active = segment
@@ -310,18 +314,18 @@ export class WriteAheadLog {
     }
   }
 
-  /** An unused segment of at least this size. */
+  /** Returns an empty segment of at least `bytes` bytes, allocating it if needed. */
   #findOrAddSegment(bytes: number): Promise<Segment> {
     const { waitForSpace, sizes } = this.#parts
     const find = async (): Promise<Segment> => {
       if (this.#isClosed) throw new RaftError('STOPPED', 'the storage was disposed')
-      // A prepared segment that is too small for a huge record is skipped. It stays empty, which
-      // recovery accepts because the numbers of the records have no gap.
+      // Skip preallocated segments that are too small. Recovery tolerates empty segments as long as
+      // record numbers are consecutive.
       const unused = this.#unusedSegments().find(({ file }) => file.bytes >= bytes)
       return unused ?? (await this.#addSegment(Math.max(sizes.bytes, bytes)))
     }
-    // Each attempt queues anew and the wait is outside the queue, so that a compaction can release
-    // segments meanwhile. That may be the only way to get space.
+    // Wait outside the queue between retries, so that compaction can release segments and free up
+    // space.
     return whenThereIsSpace(waitForSpace, () => this.#inOrder(find))
   }
 
@@ -336,19 +340,21 @@ export class WriteAheadLog {
     this.#inBackground(this.#findOrAddSegment(0))
   }
 
-  /** Adds a segment at the end of the manifest. Must run in the queue once the log is open. */
+  /**
+   * Appends a segment to the manifest. After initialization, it must be called through `#inOrder`.
+   */
   async #addSegment(bytes: number): Promise<Segment> {
     const free = this.#free.findIndex((file) => file.bytes >= bytes)
     const [file = await this.#createFile(bytes)] = free === -1 ? [] : this.#free.splice(free, 1)
-    // A reused file is not erased. The new marker is what makes its old records invisible, and it
-    // is random so that no client can put a value into the log that looks like a record.
+    // A fresh marker invalidates a recycled file's old records without erasing them. It is random
+    // so that clients cannot forge records inside entry payloads.
     const marker = randomBytes(MARKER_BYTES)
     const segment = { number: this.#nextSegment++, file, marker, end: 0 }
     try {
       await this.#commitSegments([...this.#segments, segment])
     } catch (error) {
-      // The manifest on disk may list the segment nevertheless. It has no records, so that is
-      // harmless, and a later attempt can use the file.
+      // Keep the file for a retry. The on-disk manifest may already list it, which is harmless
+      // because it is empty.
       this.#free.push(file)
       throw error
     }
@@ -358,17 +364,17 @@ export class WriteAheadLog {
   async #releaseBefore(kept: number): Promise<void> {
     assert(this.#active !== null && kept <= this.#active.number, 'the active segment is kept')
     const released = this.#segments.filter(({ number }) => number < kept)
-    // The manifest changes first (invariant 3). A crash after it leaves files that the next start
-    // removes; the opposite order would leave a manifest that names missing files.
+    // Update the manifest first (invariant 3), so that a crash leaves orphaned files rather than
+    // dangling references.
     await this.#commitSegments(this.#segments.filter(({ number }) => number >= kept))
-    // The small first file and those made for one huge record are not worth keeping.
+    // Recycle only standard-size files.
     for (const { file } of released)
       if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE_FILES)
         this.#free.push(file)
       else this.#remove(file).catch((error: StorageError) => this.#report(error))
   }
 
-  /** Replaces the list of segments: in the manifest, and in memory only once that is durable. */
+  /** Persists a new segment list in the manifest, then updates the in-memory copy. */
   async #commitSegments(segments: Segment[]): Promise<void> {
     const files = new Set(segments.map(({ file }) => file))
     assert(files.size === segments.length, 'no two segments share a file')
@@ -390,20 +396,22 @@ export class WriteAheadLog {
       const isSparse =
         this.#averageRecordBytes >= LARGE_RECORD_BYTES && (await hasAmpleSpace(location))
       await (isSparse ? handle.truncate(bytes) : this.#parts.disk.allocate(handle.fd, bytes))
-      // The size and the name must be durable before the manifest lists the file. Otherwise a power
-      // loss could make it look truncated or missing, which is corruption.
+      // Sync the file and directory before updating the manifest. Otherwise, a power loss could
+      // leave a listed file truncated or missing.
       if (fsync) await syncFile(handle)
       if (fsync) await syncDirectory(location)
       return { number, bytes, handle }
     } catch (error) {
-      // If the disk is full, the part that was allocated must not keep its space.
+      // Delete the partial file to free its disk space.
       await handle.close()
       await rm(path, { force: true })
       throw ioFailed(location, error, formatFileName({ number }))
     }
   }
 
-  /** After a failure or a shutdown, the next start removes the file: it is not in the manifest. */
+  /**
+   * Deletes a released file. If this fails or is skipped at shutdown, the next startup deletes it.
+   */
   #remove(file: LogFile): Promise<void> {
     assert(
       this.#segments.every((segment) => segment.file !== file),
@@ -411,7 +419,7 @@ export class WriteAheadLog {
     )
     const remove = async (): Promise<void> => {
       await file.handle.close()
-      // A shutdown does not wait for hundreds of removals.
+      // Skip queued deletions during shutdown, so that closing is fast.
       if (!this.#isClosed)
         await rm(join(this.#parts.location, formatFileName(file)), { force: true })
     }
@@ -432,8 +440,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Replays all records. By invariant 1, an unreadable record with others after it is corruption.
-   * Without any, it is a torn write that was never acknowledged, and the next write replaces it.
+   * Replays all records. By invariant 1, an invalid record in the middle of the log is corruption.
+   * At the tail, it is an unacknowledged torn write, which the next append overwrites.
    */
   async #recover(replay: (record: StoredRecord, extent: RecordExtent) => void): Promise<void> {
     const { location, manifest } = this.#parts
@@ -451,12 +459,12 @@ export class WriteAheadLog {
         throw corruptionError(location, `${formatFileName(file)} is truncated`)
       for (const found of recordsIn(bytes, marker)) {
         const { number, at, end } = found
-        // The records before this one were released, so it may have any number.
+        // The first record can have any number, because earlier segments may have been released.
         const isFirst = segment === oldest && at === 0
-        // The search goes on inside a torn record, whose entries may contain a copy of this very
-        // file, as when a backup is stored as a value. Such records are older, and prove nothing.
+        // Ignore older records found inside a torn record. Its payload may contain a copy of this
+        // file, such as a backup stored as a value.
         if (!isFirst && number <= this.#lastRecord) continue
-        // A later record proves that the one in between was once durable, and perhaps acknowledged.
+        // A gap means that a durable, possibly acknowledged record was lost.
         const follows = number === this.#lastRecord + 1 && at === segment.end
         if (!isFirst && !follows) throw this.#unreadable()
         replay(decodeRecord(bytes, found), { segment: segment.number, at, length: end - at })
@@ -466,12 +474,12 @@ export class WriteAheadLog {
         last = bytes.subarray(at, end)
       }
     }
-    // Damage at the very end has no later record to reveal it, but the manifest may know of more.
+    // Check against the manifest to detect corruption at the tail of the log.
     if (this.#lastRecord < manifest.content.lastRecord) throw this.#unreadable()
     if (this.#lastRecord > manifest.content.lastRecord) await this.#rewriteLastRecord(last)
   }
 
-  /** The record after the last readable one is corrupted. */
+  /** Builds a corruption error that points just past the last valid record. */
   #unreadable(): StorageError {
     const { file, end } = this.#active ?? { file: { number: 1 }, end: 0 }
     return corruptionError(
@@ -481,9 +489,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Makes the last record durable. If the process was killed before the fsync, the record may only
-   * be in the page cache, and the node is about to rely on it. An fsync alone would not do: after
-   * one that failed, the system regards the pages as clean.
+   * Rewrites and syncs the last record, which may exist only in the page cache after a crash. An
+   * fsync alone is not enough, because the kernel marks pages clean after a failed fsync.
    */
   async #rewriteLastRecord(record: Uint8Array): Promise<void> {
     assert(this.#active !== null, 'the last record is in the active segment')
