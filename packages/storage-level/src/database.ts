@@ -4,19 +4,19 @@ import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { Engine } from './engine.ts'
 import { keyName, type KeyRange } from './keys.ts'
 
-/** Writes the content of a value. */
+/** Callback that serializes a value. */
 export type Fill = (writer: Writer) => void
 
-/** Several changes that are written atomically. */
+/** An atomic write batch. */
 export interface Batch {
   put(key: Uint8Array, fill: Fill, capacityBytes?: number): void
   delete(key: Uint8Array): void
 }
 
 /**
- * LevelDB with an additional checksum for every value, and errors that name the directory and the
- * key. LevelDB's own checksums do not suffice: it reads tables without verifying them, and silently
- * skips corrupted parts of its write-ahead log.
+ * A LevelDB wrapper that checksums every value and adds the directory and key to errors. LevelDB's
+ * own checksums are insufficient, because it does not verify table reads and silently skips corrupt
+ * write-ahead log records.
  */
 export class Database {
   readonly location: string
@@ -37,8 +37,8 @@ export class Database {
   }
 
   /**
-   * Decodes the values of these keys in order, until `wantsMore` returns false. Reads a snapshot of
-   * the database from the time of the call. `maxBytes` is the approximate size needed.
+   * Decodes the values in a key range, in order, until `wantsMore` returns false. Reads from a
+   * consistent snapshot. `maxBytes` is a read-ahead hint.
    */
   async visit<T>(
     keys: KeyRange,
@@ -62,7 +62,7 @@ export class Database {
     }
   }
 
-  /** The keys in a range, optionally limited, from its start or its end. */
+  /** Lists the keys in a range, with an optional limit and reverse order. */
   keys(
     range: KeyRange,
     options: { limit?: number; reverse?: boolean } = {},
@@ -87,14 +87,14 @@ export class Database {
   }
 
   /**
-   * Rejects all further writes. After a failed write the content of the disk is unknown, and later
-   * writes in LevelDB's write-ahead log would make the incomplete one look like corruption.
+   * Rejects all further writes. The on-disk state is unknown after a write error, and appending
+   * more data would make a torn write look like corruption.
    */
   fail(error: unknown): void {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  /** Compacts the LevelDB tables: removes deleted and overwritten values from the disk. */
+  /** Runs a full LevelDB compaction to reclaim space from deleted and overwritten values. */
   async rewrite(): Promise<void> {
     await this.#attempt(() => this.#engine.compactRange(Uint8Array.of(0), Uint8Array.of(0xff)))
   }
@@ -103,7 +103,7 @@ export class Database {
     await this.#engine.close()
   }
 
-  /** An error for corrupted data in this directory. */
+  /** Creates a corruption error for this directory. */
   corruption(what: string, cause?: unknown): StorageError {
     return corruptionError(this.location, what, cause)
   }
@@ -123,7 +123,7 @@ export class Database {
     }
   }
 
-  /** Converts errors of LevelDB into a StorageError with the directory. */
+  /** Wraps LevelDB errors in a StorageError that includes the directory. */
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()

@@ -15,20 +15,18 @@ import { FORMAT_KEY, FORMAT_VERSION } from './keys.ts'
 import { WriteSequence } from './write-sequence.ts'
 import { syncPath } from './sync-directory.ts'
 
-/** The names of LevelDB's files. */
+/** File names used by LevelDB. */
 const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/
-/** The names of RocksDB's additional files. */
+/** Additional file names used by RocksDB. */
 const ROCKSDB_FILE = /^(?:rocksdb\.lock|IDENTITY|OPTIONS-\d+(?:\.dbtmp)?|LOG\.old\.\d+|\d+\.blob)$/
-/**
- * Files with data. They are empty or missing if a crash interrupted the creation of the directory.
- */
+/** Log and table files. They are empty or absent if database creation was interrupted. */
 const DATA_FILE = /^\d+\.(?:log|ldb|sst)$/
 /** Files that LevelDB creates only after CURRENT. */
 const LATER_FILE = /^(?:MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
 
 export interface DirectoryOptions {
   readonly fsync: boolean
-  /** False: the storage must exist; if it does not, its data was lost. */
+  /** If false, a missing or empty directory is reported as data loss. */
   readonly createIfMissing: boolean
   /** The engine that `createEngine` returns. Default LevelDB. */
   readonly engineName?: EngineName
@@ -36,17 +34,16 @@ export interface DirectoryOptions {
 }
 
 /**
- * Opens or creates a data directory. Rejects with a {@link StorageError}, changing nothing, if the
- * directory contains other files or if earlier data was lost: a node that lost its votes
- * could vote twice (§5.2).
+ * Opens or creates a data directory. Rejects with a {@link StorageError}, leaving the directory
+ * unchanged, if it contains unknown files or has lost data. A node that lost its vote could vote
+ * twice in a term (§5.2).
  */
 export async function openDirectory(
   location: string,
   options: DirectoryOptions,
 ): Promise<Database> {
   const check = (): Promise<Inspection> => inspect(location, options.engineName ?? 'LevelDB')
-  // Another process may be opening the directory and changing it, so only a repeated failure is
-  // corruption.
+  // Retry once, because the check can race with another process opening the directory.
   const before = await attempt(location, () => check().catch(check))
   if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
@@ -54,7 +51,7 @@ export async function openDirectory(
   await attempt(location, () => engine.open())
   const database = new Database(location, engine, { sync: options.fsync })
   try {
-    // After LevelDB has opened it: otherwise a power loss could restore deleted log files.
+    // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (options.fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)
     return database
@@ -65,9 +62,9 @@ export async function openDirectory(
 }
 
 interface Inspection {
-  /** LevelDB has created the directory completely. */
+  /** Whether the engine finished initializing the directory. */
   readonly hasEngine: boolean
-  /** There are files with data, although perhaps unreadable. */
+  /** Whether any log or table file is non-empty. */
   readonly hasData: boolean
 }
 
@@ -92,7 +89,10 @@ async function inspect(location: string, engine: EngineName): Promise<Inspection
   throw corruptionError(location, corruption)
 }
 
-/** LevelDB cannot read RocksDB's files, and RocksDB would convert LevelDB's irreversibly. */
+/**
+ * Rejects an engine mismatch. LevelDB cannot read RocksDB files, and RocksDB would irreversibly
+ * convert a LevelDB database.
+ */
 function checkEngine(location: string, names: readonly string[], engine: EngineName): void {
   const found = names.some((name) => ROCKSDB_FILE.test(name)) ? 'RocksDB' : 'LevelDB'
   if (names.length === 0 || found === engine) return

@@ -18,9 +18,9 @@ export interface Engine {
   close(): Promise<void>
 }
 
-/** Reads the database as it was when the iterator was created. */
+/** Iterates over a snapshot taken when the iterator was created. */
 export interface EngineIterator {
-  /** At most `size` key-value pairs; none at the end of the range. */
+  /** Returns up to `size` key-value pairs, or an empty array at the end of the range. */
   nextv(size: number): Promise<[Uint8Array, Uint8Array][]>
   close(): Promise<void>
 }

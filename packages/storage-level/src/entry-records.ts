@@ -1,20 +1,17 @@
 /**
- * The on-disk format of log entries. The entries of one write share records (batching), because a
- * record costs about the same for one entry as for a hundred. Records never overlap: a truncation
- * rewrites the remaining entries of the record that it cuts.
+ * On-disk format for log entries. Entries from one append are packed into shared records to
+ * amortize per-key overhead. Records never overlap, so truncating in the middle of a record
+ * rewrites it.
  */
 import type { Entry, LogIndex, LogOutline } from '@coracle/raft-core'
 import { ENTRY_OVERHEAD_BYTES, readEntry, type Reader, writeEntry } from '@coracle/raft-core/codec'
 import type { Batch, Database } from './database.ts'
 import { entryKey, entryKeys } from './keys.ts'
 
-/**
- * The maximum size of a record with several entries, because reading one entry reads the whole
- * record.
- */
+/** Maximum size of a multi-entry record. Limits read amplification when fetching a single entry. */
 const RECORD_BYTES = 64 << 10
 
-/** Writes consecutive entries that no record contains yet. */
+/** Packs new, consecutive entries into records and adds them to the batch. */
 export function putEntries(batch: Batch, entries: readonly Entry[]): void {
   let from = 0
   let bytes = 0
@@ -46,14 +43,14 @@ function readRecord(reader: Reader): readonly Entry[] {
   return entries
 }
 
-/** The changes of records by a truncation. */
+/** The record changes needed to truncate the log. */
 export interface Truncation {
   readonly removed: readonly Uint8Array[]
-  /** The remaining entries of the cut record, which must be written again. */
+  /** Surviving entries from a partially truncated record, which must be rewritten. */
   readonly kept: readonly Entry[]
 }
 
-/** Truncates the log from `from` on. Entries up to `compacted` are not written again. */
+/** Plans a truncation of all entries at or after `from`. Compacted entries are not rewritten. */
 export async function truncation(
   database: Database,
   { from, compacted }: { readonly from: LogIndex; readonly compacted: LogIndex },
@@ -66,8 +63,8 @@ export async function truncation(
 }
 
 /**
- * Reads entries and verifies them against the outline; rejects with a StorageError if they do not
- * match. Returns at least one, whatever its size.
+ * Reads entries and validates them against the log metadata, rejecting with a StorageError on a
+ * mismatch. Returns at least one entry, even if it exceeds `maxBytes`.
  */
 export async function readEntries(
   database: Database,
@@ -94,7 +91,7 @@ export async function readEntries(
   await database.visit(entryKeys(from), { decode: readRecord, wantsMore: take, maxBytes })
   for (const [at, { index, term }] of entries.entries()) {
     if (index > from + at) throw database.corruption(`entry ${from + at} is missing`)
-    // Entries with equal index and term are identical (§5.3), so the term detects an outdated one.
+    // By the Log Matching Property (§5.3), comparing terms is enough to detect a stale entry.
     if (index < from + at || term !== outline.termAt(index))
       throw database.corruption(`entry ${index} is outdated`)
   }

@@ -8,9 +8,8 @@ import type { KeyRange } from './keys.ts'
 const STEP_KEYS = 500
 
 /**
- * Garbage collection: deletes compacted entries and replaced snapshots in the background, in small
- * steps, so that it never delays an append for long. After a crash the rest is deleted at the next
- * start.
+ * Deletes compacted entries and old snapshots in the background, using small batches to avoid
+ * stalling appends. After a crash, collection resumes at the next startup.
  */
 export class GarbageCollector {
   readonly #database: Database
@@ -32,7 +31,7 @@ export class GarbageCollector {
     await this.#work
   }
 
-  /** Stops after the current step and resolves. The rest is deleted at the next start. */
+  /** Stops after the current batch. Remaining garbage is deleted at the next startup. */
   async stop(): Promise<void> {
     this.#stopping = true
     await this.#work
@@ -43,7 +42,7 @@ export class GarbageCollector {
       for (let range = this.#ranges.shift(); range !== undefined; range = this.#ranges.shift())
         await this.#remove(range)
     } catch (error) {
-      // This work has no caller, so the next write reports the error.
+      // Surface background errors on the next write.
       this.#database.fail(error)
     } finally {
       this.#work = null

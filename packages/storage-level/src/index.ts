@@ -10,23 +10,23 @@ export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { syncDirectory } from './sync-directory.ts'
 
 /**
- * The size of LevelDB's memtable and write-ahead log before it writes a table. With its default of
- * 4 MiB it compacts tables so often that appends stall; a much larger value makes opening slow.
+ * LevelDB memtable size. The 4 MiB default causes frequent compactions that stall appends, while a
+ * much larger value slows down recovery.
  */
 const WRITE_BUFFER_BYTES = 16 << 20
 
 export interface LevelStorageOptions {
-  /** The data directory. Created if it is missing; used by one storage at a time. */
+  /** Path to the data directory, which is created if missing and locked for exclusive use. */
   readonly location: string
   /**
-   * Fsync every write. Without it, a crash of the process loses nothing, but a power loss may lose
-   * acknowledged writes, which breaks Raft's guarantees. Default true.
+   * Whether to fsync every write. If disabled, acknowledged writes survive a process crash but may
+   * be lost on power failure, which violates Raft's safety guarantees. Default true.
    */
   readonly fsync?: boolean
   /**
-   * Set to false for a node that has run before: a missing or empty directory is then rejected as
-   * `CORRUPT`, because the votes and entries of the node are lost. An empty directory alone does
-   * not show whether it ever had data. Default true.
+   * Whether to initialize a missing or empty directory. Set to false when restarting an existing
+   * node, so that a wiped directory is rejected as `CORRUPT` instead of being mistaken for a new
+   * node. Default true.
    */
   readonly createIfMissing?: boolean
   /**
@@ -38,15 +38,15 @@ export interface LevelStorageOptions {
 
 export interface LevelDbStorage extends AsyncStorage {
   /**
-   * Compacts the LevelDB tables now, to release disk space of deleted data. Reads and writes
-   * continue meanwhile. LevelDB also does this automatically over time.
+   * Runs a manual LevelDB compaction to reclaim disk space, without blocking reads or writes.
+   * LevelDB also compacts automatically over time.
    */
   defragment(): Promise<void>
 }
 
 /**
- * A storage in a directory, based on LevelDB. The directory is opened by `load`, which rejects with
- * a {@link StorageError} if it is in use, corrupted, or not a storage.
+ * Creates a Raft storage backed by LevelDB. `load` opens the directory, and rejects with a
+ * {@link StorageError} if it is locked, corrupt or not a data directory.
  */
 export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Closable {
   checkObject('options', options)

@@ -9,14 +9,13 @@ const FIRST_MANIFEST = 'MANIFEST-000001'
 const JOURNAL = /^\d+\.log$/
 
 /**
- * Checks LevelDB's write-ahead log files for corruption before LevelDB reads them. Returns a
- * description of the corruption, or null.
+ * Checks the write-ahead log before the engine opens it. Returns a description of any corruption,
+ * or null.
  *
- * LevelDB silently skips unreadable data and the rest of its block, so a single flipped bit would
- * undo acknowledged writes. A power loss also leaves unreadable data (a torn write), but only in
- * the last write, because every write is synced before the next one starts. So unreadable data
- * before the start of another write is corruption. RocksDB has the same log format, and silently
- * discards everything after unreadable data.
+ * LevelDB silently skips the rest of a corrupt block, and RocksDB discards the rest of the log, so
+ * one flipped bit could lose acknowledged writes. Each write is synced before the next starts, so
+ * only the last write can be torn by a power loss. Invalid data followed by another write is
+ * therefore corruption.
  */
 export async function findCorruption(
   location: string,
@@ -26,20 +25,21 @@ export async function findCorruption(
   const current = (await contentOf(join(location, 'CURRENT')))?.toString().trim() ?? ''
   const manifest = MANIFEST.test(current) ? await contentOf(join(location, current)) : undefined
   if (manifest === null) return `${join(location, current)} is missing`
-  // Without a manifest check all files: LevelDB then reports the error in CURRENT.
+  // If CURRENT is invalid, check every log file and let LevelDB report that error.
   const { oldest, previous, nextFile } = readManifest(manifest ?? new Uint8Array())
-  // A log file exists before the manifest names it, and until the manifest names a newer one.
+  // The log file referenced by the manifest must always exist.
   const needed = `${String(oldest).padStart(6, '0')}.log`
   if (engine === 'LevelDB' && oldest > 0 && !names.includes(needed))
     return `${join(location, needed)} is missing`
   const journals = names
     .filter((name) => JOURNAL.test(name))
     .map((name) => ({ path: join(location, name), number: Number.parseInt(name, 10) }))
-    // The data of older files is in tables. A power loss may have undone their deletion.
+    // Skip logs already flushed to tables. They can reappear after a power loss.
     .filter(({ number }) => number >= oldest || number === previous)
-    // By number, not by name: 1000000.log is newer than 999999.log.
+    // Sort numerically, since 1000000.log is newer than 999999.log.
     .sort((a, b) => a.number - b.number)
-  // RocksDB's manifest only bounds the number of that file. Its first manifest precedes any log file.
+  // RocksDB's manifest gives only a range for the log number, and its first manifest is written
+  // before any log exists.
   const needsJournal = engine === 'RocksDB' && manifest !== undefined && current !== FIRST_MANIFEST
   if (needsJournal && !journals.some(({ number }) => number < nextFile))
     return `the write-ahead log that ${join(location, current)} refers to is missing`
@@ -66,7 +66,8 @@ async function findUnreadable(paths: readonly string[]): Promise<string | null> 
 }
 
 /**
- * Null if the file does not exist. LevelDB ignores a log file that it cannot open, and deletes it.
+ * Reads a file, returning null if it is missing. Other errors are thrown, because LevelDB would
+ * silently delete a log that it cannot open.
  */
 async function contentOf(path: string): Promise<Buffer | null> {
   return readFile(path).catch(ignoreMissing)

@@ -1,22 +1,22 @@
 import type { LogIndex } from '@coracle/raft-core'
 
 /**
- * The keys of the database. Numbers in keys are big-endian, so that LevelDB sorts them numerically.
+ * The database key schema. Integers in keys are big-endian, so they sort numerically.
  *
  * | key | value |
  * |---|---|
- * | `f` | the version of the format |
- * | `b` write | under the number of the newest write: the bounds of the log, and the write number of each record |
- * | `h` | record: hard state |
- * | `t` | record: term runs |
- * | `o` | record: the owner of the storage |
- * | `m` | record: the indexes of membership entries |
- * | `s` | record: the newest snapshot's generation, chunks, bytes and meta |
- * | `e` index | consecutive entries, under the index of the last one |
- * | `c` generation chunk | a chunk of a snapshot |
+ * | `f` | format version |
+ * | `b` write | header of the latest write: log bounds and each metadata record's write number |
+ * | `h` | metadata: hard state |
+ * | `t` | metadata: term runs |
+ * | `o` | metadata: storage owner |
+ * | `m` | metadata: indexes of membership entries |
+ * | `s` | metadata: latest snapshot's generation, chunk count, size and meta |
+ * | `e` index | consecutive entries, keyed by the last index |
+ * | `c` generation chunk | snapshot chunk |
  *
- * Every value starts with a CRC-32 of its key and content. In a record, the number of the write
- * that contained it follows: see write-sequence.ts.
+ * Every value starts with a CRC-32 of its key and content. Metadata records then store their write
+ * number (see write-sequence.ts).
  */
 export const FORMAT_VERSION = 1
 
@@ -49,8 +49,8 @@ export function entryKey(index: LogIndex): Uint8Array {
 }
 
 /**
- * The records whose last entry is in [from, to). The first one may also contain entries before
- * `from`.
+ * Returns the key range of records whose last index is in [from, to). The first record may also
+ * contain entries before `from`.
  */
 export function entryKeys(from: LogIndex, to: LogIndex = Number.MAX_SAFE_INTEGER): KeyRange {
   return { gte: entryKey(from), lt: entryKey(to) }
@@ -60,18 +60,18 @@ export function chunkKey(generation: number, chunk: number): Uint8Array {
   return numbered(CHUNK, generation, chunk)
 }
 
-/** The chunks of the generations in [from, to). */
+/** Returns the key range of all chunks in snapshot generations [from, to). */
 export function chunkKeys(from: number, to: number): KeyRange {
   return { gte: numbered(CHUNK, from), lt: numbered(CHUNK, to) }
 }
 
-/** The first number in a key, such as an entry's index. */
+/** Decodes the first integer in a key, such as an entry index. */
 export function numberIn(key: Uint8Array): number {
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength)
   return key.byteLength < 9 ? 0 : view.getUint32(1) * 2 ** 32 + view.getUint32(5)
 }
 
-/** A readable form of a key: its letter and its numbers. */
+/** Formats a key for error messages, for example `e/42`. */
 export function keyName(key: Uint8Array): string {
   const numbers = Array.from({ length: (key.byteLength - 1) / 8 }, (_, i) =>
     numberIn(key.subarray(i * 8)),

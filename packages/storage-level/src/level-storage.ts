@@ -32,17 +32,17 @@ import { type RecordBatch, WriteSequence } from './write-sequence.ts'
 import { LevelSnapshots } from './snapshots.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 
-/** The parts of an open storage. */
+/** Resources held by an open storage. */
 interface Opened {
   readonly database: Database
   readonly writes: WriteSequence
   readonly collector: GarbageCollector
   readonly snapshots: LevelSnapshots
-  /** What the load has found. */
+  /** The state recovered by `load`. */
   readonly stored: Stored
 }
 
-/** The implementation of `levelStorage`, for any LevelDB engine. */
+/** The implementation of `levelStorage`, for any LevelDB-compatible engine. */
 export class LevelStorage implements Storage {
   readonly #location: string
   readonly #options: DirectoryOptions
@@ -64,8 +64,8 @@ export class LevelStorage implements Storage {
     const before = this.#outline
     before.checkBatch(batch)
     const { reset, entries, hardState, owner } = batch
-    // If the new log starts before the old one, its entries could be deleted by a collection in
-    // progress.
+    // When resetting to an earlier index, wait for garbage collection, which could otherwise delete
+    // the new entries.
     if (reset !== null && reset.index < before.compacted.index) await collector.done()
     const after = new LogOutline(before.stored())
     after.append(batch)
@@ -104,8 +104,8 @@ export class LevelStorage implements Storage {
       return await readEntries(database, outline, { from, to, maxBytes })
     } catch (error) {
       if (!(error instanceof StorageError && error.code === 'CORRUPT')) throw error
-      // A concurrent write may have changed the entries. After it has ended, the outline is up to
-      // date.
+      // The read may have raced with a write. Wait for pending writes, then retry with fresh
+      // metadata.
       await writes.settled()
       this.#outline.checkRange(from, to)
       return await readEntries(database, this.#outline, { from, to, maxBytes })
@@ -188,7 +188,7 @@ async function release({ collector, database }: Opened): Promise<void> {
   await database.close()
 }
 
-/** Reads the metadata of the log, and of its entries only the memberships. */
+/** Loads the log metadata and membership entries, without reading other entries. */
 async function loadOutline(database: Database, writes: WriteSequence): Promise<LogOutline> {
   const { compacted, lastIndex } = writes.bounds
   const termRuns = (await writes.readRecord(TERM_RUNS_KEY, readTermRuns)) ?? []

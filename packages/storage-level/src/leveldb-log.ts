@@ -1,7 +1,7 @@
 /**
- * LevelDB's log format, used by its write-ahead log and its manifests: blocks with fragments. A
- * write is one full fragment, or, if it crosses a block boundary, a first, any number of middle and
- * a last one. Each fragment starts with a checksum, its length and its type.
+ * LevelDB's log format, used for its write-ahead log and manifests. A write is stored as one FULL
+ * fragment, or as FIRST, MIDDLE and LAST fragments if it spans blocks. Each fragment starts with a
+ * checksum, length and type.
  */
 const BLOCK_BYTES = 32_768
 const HEADER_BYTES = 7
@@ -19,7 +19,7 @@ export function startsWrite(bytes: Uint8Array, at: number): boolean {
   return fitsHeader(at) && (type === FULL || type === FIRST)
 }
 
-/** The end of the fragment or padding at `at`, or null if it is not valid. */
+/** Returns the end offset of the fragment or padding at `at`, or null if it is invalid. */
 export function fragmentEnd(bytes: Uint8Array, at: number): number | null {
   const blockEnd = Math.min(bytes.byteLength, at - (at % BLOCK_BYTES) + BLOCK_BYTES)
   if (!fitsHeader(at)) return blockEnd
@@ -39,7 +39,7 @@ export function nextFragment(bytes: Uint8Array, from: number): number {
   return bytes.byteLength
 }
 
-/** All writes up to the first invalid fragment. */
+/** Yields each reassembled write, stopping at the first invalid fragment. */
 export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
   let fragments: Uint8Array[] = []
   for (let at = 0; at < bytes.byteLength;) {
@@ -53,9 +53,7 @@ export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/**
- * CRC-32C, masked like LevelDB does, so that checksums of data with embedded checksums are safe.
- */
+/** Computes LevelDB's masked CRC-32C. Masking protects data that itself contains CRCs. */
 function maskedCrc(bytes: Uint8Array): number {
   let crc = ~0
   for (const byte of bytes) crc = (CASTAGNOLI[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8)

@@ -1,16 +1,19 @@
 import { writesIn } from './leveldb-log.ts'
 
-/** The part of a LevelDB or RocksDB manifest about write-ahead log files, by their numbers. */
+/** The write-ahead log file numbers recorded in a LevelDB or RocksDB manifest. */
 export interface Manifest {
-  /** The oldest log file in use; the data of older ones is in tables. 0 if there is none yet. */
+  /**
+   * Number of the oldest live log file, or 0 if there is none. Older logs have been flushed to
+   * tables.
+   */
   readonly oldest: number
-  /** An older log file that is still in use, only in directories of early LevelDB versions. */
+  /** Number of the previous log file. Used only by early LevelDB versions. */
   readonly previous: number
-  /** Files created before the last record have lower numbers. */
+  /** The next file number to allocate, as of the last manifest record. */
   readonly nextFile: number
 }
 
-/** The fields of a record by tag: n for a varint, s for a length-prefixed string. */
+/** Field layouts by tag: `n` is a varint and `s` is a length-prefixed string. */
 const FIELDS: Readonly<Record<number, string>> = {
   1: 's',
   2: 'n',
@@ -20,14 +23,17 @@ const FIELDS: Readonly<Record<number, string>> = {
   6: 'nn',
   7: 'nnnss',
   9: 'n',
-  // RocksDB's database id, the only additional field that precedes the file numbers.
+  // The database id, which is the only RocksDB-specific field written before the file numbers.
   8193: 's',
 }
 const OLDEST = 2
 const NEXT_FILE = 3
 const PREVIOUS = 9
 
-/** Reads the manifest up to the first invalid data; LevelDB reports errors in the rest. */
+/**
+ * Parses a manifest up to the first invalid record. Reporting manifest corruption is left to
+ * LevelDB.
+ */
 export function readManifest(bytes: Uint8Array): Manifest {
   let oldest = 0
   let previous = 0
@@ -41,7 +47,7 @@ export function readManifest(bytes: Uint8Array): Manifest {
   return { oldest, previous, nextFile }
 }
 
-/** The tags of all fields, each with its first number. */
+/** Yields each field's tag and first varint. */
 function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
   let at = 0
   const number = (): number => {
@@ -56,7 +62,7 @@ function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
   while (at < record.byteLength) {
     const tag = number()
     const kinds = FIELDS[tag]
-    // RocksDB's additional fields follow the file numbers.
+    // Stop at unknown RocksDB fields, which always come after the file numbers.
     if (kinds === undefined) return
     const numbers: number[] = []
     for (const kind of kinds) {

@@ -1,4 +1,4 @@
-/** The application passes the binding in, so this package declares the types that it needs. */
+/** Local type declarations for the RocksDB binding, which the application supplies. */
 import { checkMethods } from '@coracle/raft-core/checks'
 
 /** The subset of the module `@harperfast/rocksdb-js` that the storage uses. */
@@ -23,7 +23,7 @@ export interface RocksTransaction {
   removeSync(key: Buffer): void
 }
 
-/** Throws a TypeError for another module, or for a version that cannot sync its write-ahead log. */
+/** Throws a TypeError unless the module is a RocksDB binding that supports `syncWal`. */
 export function checkBinding(module: object): RocksDbBinding {
   const exported = module as { RocksDatabase?: { prototype?: Partial<RocksDatabase> } } | null
   if (typeof exported?.RocksDatabase?.prototype?.syncWal !== 'function')

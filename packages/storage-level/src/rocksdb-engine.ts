@@ -5,7 +5,9 @@ import type { Engine, EngineBatch, EngineIterator, KeyQuery } from './engine.ts'
 import type { KeyRange } from './keys.ts'
 import type { RocksDatabase, RocksDbBinding, RocksTransaction } from './rocksdb-binding.ts'
 
-/** Iterators are synchronous, and load each value from disk even in a key scan. */
+/**
+ * Yield often, because iterators are synchronous and read values from disk even in key-only scans.
+ */
 const KEYS_PER_TIME_SLICE = 16
 /** RocksDB reports a missing blob file as an I/O error. */
 const CORRUPTION = /Corruption: |\.blob: No such file/
@@ -31,7 +33,8 @@ export class RocksDbEngine implements Engine {
   }
 
   async open(): Promise<void> {
-    // RocksDB's own lock is not enough: within a process, the binding shares an open database.
+    // Take a separate lock, because the binding bypasses RocksDB's lock by sharing handles within a
+    // process.
     this.#lock = this.#binding.tryFileLock(join(this.#location, 'rocksdb.lock'))
     if (this.#lock === 0) throw Object.assign(new Error('locked'), { code: 'LEVEL_LOCKED' })
     try {
@@ -41,7 +44,7 @@ export class RocksDbEngine implements Engine {
           encoding: 'binary',
           keyEncoding: 'binary',
           writeBufferSize: this.#writeBufferSize,
-          // As in LevelDB. By default, the binding keeps 16 memtables in memory.
+          // Use two memtables, like LevelDB. The binding defaults to 16.
           maxWriteBufferNumber: 2,
           // The log is rarely read twice, and the process-wide cache would outlive the storage.
           noBlockCache: true,
@@ -89,7 +92,8 @@ export class RocksDbEngine implements Engine {
         for (let row = rows.next(); row.done !== true; row = rows.next())
           if (keys.push(row.value.key) % KEYS_PER_TIME_SLICE === 0) await setImmediate()
       } finally {
-        // An exhausted iterator stays open, and prevents the deletion of obsolete files.
+        // Close the iterator explicitly. Even when exhausted, it prevents obsolete files from being
+        // deleted.
         rows.return?.()
       }
       return keys
@@ -109,7 +113,8 @@ export class RocksDbEngine implements Engine {
       put: (key, value) => changes.push((to) => to.putSync(toBuffer(key), toBuffer(value))),
       del: (key) => changes.push((to) => to.removeSync(toBuffer(key))),
       write: ({ sync }) => {
-        // The write-ahead log check relies on at most one unsynced write, and none after a failure.
+        // Serialize writes and stop after a failure. Corruption detection assumes that only the
+        // last write can be torn.
         this.#lastWrite = this.#lastWrite.then(() => withErrorCodes(() => commit(sync)))
         return this.#lastWrite
       },
@@ -133,8 +138,8 @@ export class RocksDbEngine implements Engine {
 }
 
 /**
- * The binding cannot open a database without an options file, which RocksDB writes last. So a crash
- * during creation would leave the directory unusable. RocksDB replaces this placeholder.
+ * Creates a placeholder OPTIONS file if a crash during creation left none, because the binding
+ * cannot open a database without it. RocksDB later replaces the placeholder.
  */
 async function ensureOptionsFile(location: string): Promise<void> {
   const names = await readdir(location)
@@ -145,7 +150,7 @@ async function ensureOptionsFile(location: string): Promise<void> {
   await rename(`${path}.dbtmp`, path)
 }
 
-/** The binding would convert a key that is a plain Uint8Array to a string. */
+/** Converts to a Buffer, because the binding would stringify a plain Uint8Array key. */
 function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
@@ -155,11 +160,14 @@ function toBounds({ gte, lt, reverse = false }: KeyQuery): object {
   const lower = gte.byteLength === 0 ? undefined : toBuffer(gte)
   const upper = toBuffer(lt)
   const [start, end] = reverse ? [upper, lower] : [lower, upper]
-  // In both directions, these flags refer to the lower and the upper bound.
+  // These flags apply to the lower and upper bound regardless of scan direction.
   return { start, end, reverse, exclusiveStart: false, inclusiveEnd: false }
 }
 
-/** Most errors of the binding have RocksDB's status only in their message. */
+/**
+ * Adds the `LEVEL_CORRUPTION` code based on the error message, since most binding errors have no
+ * status code.
+ */
 async function withErrorCodes<Result>(work: () => Result | Promise<Result>): Promise<Result> {
   try {
     return await work()

@@ -25,9 +25,8 @@ interface StoredMeta {
 }
 
 /**
- * The snapshots in LevelDB. Each one is written completely under its own generation number; then
- * one small atomic write makes it the newest. The chunks of the previous snapshot are deleted when
- * it has no more readers.
+ * Stores snapshots in LevelDB. Each is written under a new generation number, then committed with
+ * one small atomic write. The previous snapshot is deleted once it has no readers.
  */
 export class LevelSnapshots {
   readonly #database: Database
@@ -35,11 +34,11 @@ export class LevelSnapshots {
   readonly #collector: GarbageCollector
   #newest: StoredMeta | null
   #nextGeneration: number
-  /** The received part of an interrupted snapshot. */
+  /** A partially written snapshot, kept so that an interrupted transfer can resume. */
   #unfinished: Draft | null = null
-  /** The number of readers of each generation. */
+  /** Reader count per snapshot generation. */
   readonly #readers = new Map<number, number>()
-  /** Releases readers that were never used, when they are garbage-collected. */
+  /** Releases abandoned readers when they are garbage-collected. */
   readonly #dropped = new FinalizationRegistry<() => void>((release) => release())
 
   private constructor(
@@ -58,7 +57,7 @@ export class LevelSnapshots {
     this.#nextGeneration = nextGeneration
   }
 
-  /** Loads the newest snapshot, and deletes the remains of others after a crash. */
+  /** Loads the latest snapshot's metadata and deletes orphaned chunks left by a crash. */
   static async open(
     database: Database,
     writes: WriteSequence,
@@ -77,9 +76,7 @@ export class LevelSnapshots {
     return this.#newest?.meta ?? null
   }
 
-  /**
-   * Writes the chunks after the first `after` bytes, and then makes the snapshot the newest one.
-   */
+  /** Writes a snapshot, resuming at byte offset `after`, and commits it as the latest snapshot. */
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
@@ -105,7 +102,7 @@ export class LevelSnapshots {
     if (old !== null) this.#removeUnlessRead(old.generation)
   }
 
-  /** Discards the received part of an interrupted snapshot. */
+  /** Discards any partially written snapshot. */
   dropUnfinished(): void {
     if (this.#unfinished === null) return
     const { generation } = this.#unfinished
@@ -157,7 +154,7 @@ export class LevelSnapshots {
   }
 }
 
-/** A snapshot being written, in chunks of equal size except for the last. */
+/** A snapshot being written in fixed-size chunks. */
 class Draft {
   readonly generation: number
   /** The number of bytes received so far. */
@@ -183,15 +180,15 @@ class Draft {
     this.bytes += chunk.byteLength
   }
 
-  /** Writes the last, incomplete chunk. */
+  /** Flushes the final partial chunk. */
   async finish(): Promise<Omit<StoredMeta, 'meta'>> {
     if (this.#filled > 0) await this.#write()
     return { generation: this.generation, chunkCount: this.#chunkCount, bytes: this.bytes }
   }
 
   /**
-   * With fsync, because LevelDB may switch to a new log file before the final write, whose fsync
-   * then covers only the new file.
+   * Writes and syncs one chunk. A single fsync at the end would miss earlier chunks if LevelDB
+   * rotated its log file.
    */
   async #write(): Promise<void> {
     const key = chunkKey(this.generation, this.#chunkCount++)

@@ -1,21 +1,24 @@
-/** The same file in storage-file and storage-level, which share only raft-core, and that has no I/O. */
+/**
+ * This file is duplicated in storage-file and storage-level, because their only shared dependency,
+ * raft-core, performs no I/O.
+ */
 import { close, fsync, open } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 
-/** Errors of platforms and file systems that do not support fsync of a directory. Windows: EPERM. */
+/** Error codes meaning that directory fsync is unsupported. Windows returns EPERM. */
 const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
-/** Errors for a directory in which this process cannot have created anything. */
+/** Errors that are safe to ignore, because this process cannot have written to such a directory. */
 const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
 /**
- * Syncs the entries of a directory to disk. Until then, a power loss may undo the creation or renaming of a
- * file in it, even if the file itself was synced. Does nothing where the platform does not support it, as
- * on Windows. Rejects with the error of the file system otherwise.
+ * Fsyncs a directory so that file creations and renames in it survive a power loss. Syncing the
+ * file alone is not enough. No-op where unsupported, such as on Windows. Other file system errors
+ * are propagated.
  */
 export async function syncDirectory(path: string): Promise<void> {
-  // Not a `FileHandle`: under Yarn's Plug'n'Play, `FileHandle.sync()` is not implemented.
+  // Use a raw descriptor, because Yarn Plug'n'Play does not implement `FileHandle.sync()`.
   const descriptor = await promisify(open)(path, 'r')
   try {
     await promisify(fsync)(descriptor)
@@ -27,8 +30,8 @@ export async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Syncs a directory and all above it, on both sides of a symbolic link. A process that was killed may have
- * created or renamed any of these entries without syncing it, and its successor cannot tell.
+ * Fsyncs a directory and all its ancestors, along both the given and the symlink-resolved path. A
+ * previous process may have been killed before syncing any of them.
  *
  * @internal
  */

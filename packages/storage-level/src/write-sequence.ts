@@ -4,29 +4,29 @@ import { type Reader, readPosition, type Writer, writePosition } from '@coracle/
 import type { Batch, Database, Fill } from './database.ts'
 import { BOUNDS_KEYS, boundsKey, numberIn } from './keys.ts'
 
-/** The bounds of the log. */
+/** The log's index range. */
 export interface Bounds {
   readonly compacted: Position
   readonly lastIndex: LogIndex
 }
 
-/** A batch that can also write records: the few values with fixed keys. */
+/** A write batch that also supports metadata records, which have fixed keys. */
 export interface RecordBatch extends Batch {
   putRecord(key: Uint8Array, fill: Fill): void
 }
 
 /**
- * Executes all writes in sequence, and detects lost writes.
+ * Serializes writes and detects lost writes.
  *
- * Every write has a number. It deletes the header of the previous write and adds its own, which
- * contains the bounds of the log and the write number of each record. So a lost write is detected:
- * there are two headers or none, or a record has an older write number than the header says.
+ * Each write has a sequence number and replaces the previous write's header with its own. The
+ * header holds the log bounds and each metadata record's write number. A lost write shows up as a
+ * missing or duplicate header, or as a record with a stale write number.
  */
 export class WriteSequence {
   readonly #database: Database
   #number: number
   #bounds: Bounds
-  /** The write number of each record, by the letter of its key. */
+  /** Sequence number of the last write to each metadata record, by key prefix. */
   #records: ReadonlyMap<number, number>
   #last: Promise<void> = Promise.resolve()
 
@@ -46,7 +46,7 @@ export class WriteSequence {
     return new WriteSequence(database, numberIn(key), header)
   }
 
-  /** Writes the header of a new directory. */
+  /** Writes the initial header for a new database. */
   static create(batch: Batch): void {
     const header = { bounds: { compacted: ORIGIN, lastIndex: 0 }, records: new Map() }
     batch.put(boundsKey(0), (writer) => writeHeader(writer, header))
@@ -56,7 +56,7 @@ export class WriteSequence {
     return this.#bounds
   }
 
-  /** The record under a fixed key, or undefined if it was never written. */
+  /** Reads a metadata record. Returns undefined if it was never written. */
   async readRecord<T>(key: Uint8Array, decode: (reader: Reader) => T): Promise<T | undefined> {
     const expected = this.#records.get(letterOf(key))
     if (expected === undefined) return undefined
@@ -69,17 +69,14 @@ export class WriteSequence {
     return record.value
   }
 
-  /**
-   * Writes one batch after all earlier ones. `bounds` are the new bounds of the log; by default
-   * they do not change.
-   */
+  /** Queues a batch behind earlier writes. If `bounds` is omitted, the log bounds are unchanged. */
   async write(fill: (batch: RecordBatch) => void, bounds?: Bounds): Promise<void> {
     const write = this.#writeAfter(this.#last, fill, bounds)
     this.#last = write.catch(() => {})
     await write
   }
 
-  /** Resolves when all writes in progress have succeeded or failed. */
+  /** Waits for all pending writes to settle. */
   async settled(): Promise<void> {
     await this.#last
   }
@@ -113,7 +110,7 @@ export class WriteSequence {
   }
 }
 
-/** The value under the key of a write. */
+/** The header stored with each write. */
 interface WriteHeader {
   readonly bounds: Bounds
   readonly records: ReadonlyMap<number, number>
