@@ -11,7 +11,7 @@ import { readAll, sourceOf } from './memory-file.ts'
 
 const one = Uint8Array.of(1)
 
-/** A writer for one bucket with two entries, all of one byte. */
+/** Creates a writer sized for one bucket with two one-byte entries. */
 function writer({ inBucket } = { inBucket: true }): BoltWriter {
   const meter = boltMeter()
   meter.startBucket(1)

@@ -46,7 +46,7 @@ describe('a written file', () => {
           ]),
         )
       }),
-      // Shrinking a file of this size would take minutes.
+      // Skip shrinking, which would take minutes for inputs this large.
       { endOnFailure: true },
     )
   })
@@ -97,7 +97,10 @@ describe('a written file', () => {
   })
 })
 
-/** Made by bbolt 1.4 with pages of 1 KiB: many keys of which most are deleted, and nested buckets. */
+/**
+ * The fixture was written by bbolt 1.4 with 1 KiB pages. It has nested buckets and many deleted
+ * keys.
+ */
 test('a file of bbolt is read, with free pages, a long value and inline buckets', async () => {
   const compressed = await readFile(new URL('written-by-bbolt.db.gz', import.meta.url))
   const file = new Uint8Array(gunzipSync(compressed))
@@ -127,7 +130,7 @@ describe('a damaged file', () => {
       fc.asyncProperty(buckets, pageSize, damage, async (list, size, changes) => {
         const file = writeAll(list, size)
         for (const [at, byte] of changes) {
-          // Most damage in the headers and elements at the start of a page, where it matters.
+          // Corrupt the start of a page, which holds the header and element table.
           const page = (at % (file.length / size)) * size
           file[page + ((at >> 8) % 80)] = byte
         }

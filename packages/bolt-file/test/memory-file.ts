@@ -1,4 +1,4 @@
-/** Databases in memory, and what they hold. */
+/** Test helpers for writing and reading in-memory bbolt files. */
 import { type BoltBucket, boltMeter, type BoltSource, boltWriter, openBolt } from '../src/index.ts'
 
 export interface TestBucket {
@@ -45,7 +45,7 @@ export function writeAll(buckets: readonly TestBucket[], pageSize: number): Uint
   return bytes
 }
 
-/** Nested buckets are arrays of their entries. */
+/** Hex-encoded bucket contents. Nested buckets are represented as nested arrays. */
 export type Content = readonly (readonly [string, string | Content])[]
 
 export async function readAll(bytes: Uint8Array): Promise<Content> {

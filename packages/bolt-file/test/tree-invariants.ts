@@ -1,16 +1,16 @@
 /**
- * What bbolt relies on when it changes a tree, read from the bytes alone. `checkBolt` accepts more: a
- * file that breaks these can still be read.
+ * Checks the B+tree invariants that bbolt needs in order to modify a file. Stricter than
+ * `checkBolt`, and independent of the reader.
  */
 import { hex } from './memory-file.ts'
 
 interface Subtree {
   readonly height: number
-  /** All keys of its leaves, as hexadecimal text. */
+  /** All leaf keys in the subtree, hex-encoded. */
   readonly keys: readonly string[]
 }
 
-/** The invariants that the trees of a file break. */
+/** Returns a description of each violated invariant. */
 export function brokenInvariants(file: Uint8Array): readonly string[] {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const u32 = (at: number): number => view.getUint32(at, true)
