@@ -18,7 +18,7 @@ test.each<[string, object]>([
   await expect(starting).rejects.toThrow(text)
 })
 
-/** The statuses of two calls of a handler on one connection. */
+/** Calls a handler twice on the same connection and returns both statuses. */
 async function statusesOf(handler: object): Promise<readonly string[]> {
   const server = await grpcServer({
     listen: ['127.0.0.1:0'],

@@ -1,4 +1,4 @@
-/** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
+/** Callbacks must run in the `AsyncLocalStorage` context in which they were registered. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { connect } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -9,7 +9,9 @@ import { type DuplexCall, grpcServer } from '../src/index.ts'
 const user = new AsyncLocalStorage<string>()
 const EMPTY_MESSAGE = new Uint8Array(5)
 
-/** Returns the function that starts a call. The connection is in memory. */
+/**
+ * Starts a server on an in-memory connection. Returns its socket and a function that starts a call.
+ */
 async function serve(handle: (call: DuplexCall) => void) {
   const server = await grpcServer({ services: { '/test/Call': { kind: 'duplex', handle } } })
   const [near, far] = duplexPair()

@@ -1,4 +1,4 @@
-/** Known denial-of-service attacks on HTTP/2 servers, each against a server of this test. */
+/** Tests the mitigations for known HTTP/2 denial-of-service attacks against a local test server. */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { until } from '@coracle/tooling-test-support'
@@ -48,7 +48,7 @@ beforeAll(async () => {
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
-// The limits refill with time, so on a slow machine a flood would stay within them.
+// Freeze the clock, or the token buckets could refill faster than a slow machine drains them.
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
 afterEach(() => void vi.useRealTimers())
 
@@ -162,7 +162,7 @@ test('a client that does not read the responses is no longer read from (CVE-2019
   const socket = new UnreadSocket()
   server.accept(socket as unknown as Socket)
   socket.push(join(PREFACE, SETTINGS))
-  // Each request refills the limit of control frames.
+  // Each request resets the control frame rate limit.
   const pings = repeat(500, ping)
   for (let id = 1; !socket.isPaused() && id < 2_000; id += 2) {
     socket.push(join(frame(WINDOW_UPDATE, 0, 0, uint32(echo.length)), request(id), pings))

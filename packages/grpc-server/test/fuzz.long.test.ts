@@ -21,7 +21,7 @@ import {
   uint32,
 } from './raw-client.ts'
 
-/** `.ci/nightly` makes more. The cheaper a property is, the more often it runs. */
+/** Base number of fuzz runs, which `.ci/nightly` increases. Cheaper properties run more often. */
 const RUNS = Number(process.env['CORACLE_FRAME_RUNS'] ?? 10_000)
 const LONG = { timeout: 3_600_000 }
 
@@ -56,7 +56,7 @@ const server = await grpcServer({
 process.on('uncaughtExceptionMonitor', (error) => (defect = error))
 afterAll(() => server[Symbol.asyncDispose]())
 
-/** A server-side socket whose client is the test. */
+/** A fake server-side socket driven by the test. */
 class TestSocket extends Duplex {
   readonly #reader: FrameReader
   goAway: number | null = null
@@ -72,7 +72,7 @@ class TestSocket extends Duplex {
 
   override _read(): void {}
 
-  /** The server must send valid frames only. */
+  /** Parses the server's output to verify that every frame is valid. */
   override _write(bytes: Uint8Array, _encoding: string, callback: () => void): void {
     this.#reader.read(bytes)
     callback()

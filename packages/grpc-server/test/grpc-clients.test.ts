@@ -14,7 +14,7 @@ const identity = (bytes: Uint8Array): Buffer => Buffer.from(bytes)
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const MAX_MESSAGE_BYTES = 4 << 20
 
-/** The states of calls that never end without cancellation. */
+/** State of each `Wait` call. These calls block until cancelled. */
 const waiting: { cancelled: boolean; over: boolean }[] = []
 let duplexCall: DuplexCall | null = null
 
@@ -202,7 +202,8 @@ describe('a client on grpc-js', () => {
 
   test('enforces its deadline, and so does the server', async () => {
     waiting.length = 0
-    // Time stands still until the server has the call, which might otherwise expire before it is sent.
+    // Freeze the clock until the call reaches the server, so that it cannot expire before it is
+    // sent.
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const late = call('Wait', bytes(''), { deadline: Date.now() + 50 })

@@ -9,10 +9,7 @@ import { HpackDecoder } from '../src/hpack/hpack-decoder.ts'
 import { HpackEncoder } from '../src/hpack/hpack-encoder.ts'
 import { PREFACE, SETTINGS } from './raw-client.ts'
 
-/**
- * RFC 7541, appendix C: requests and responses, with and without Huffman coding, with one table
- * each.
- */
+/** Examples from RFC 7541, appendix C. The blocks in each example share a dynamic table. */
 const EXAMPLES: Record<string, [hex: string, fields: string][]> = {
   'C.2.1 literal with incremental indexing': [
     ['400a637573746f6d2d6b65790d637573746f6d2d686561646572', 'custom-key: custom-header'],
@@ -58,7 +55,7 @@ function decode(decoder: HpackDecoder, hex: string): string {
   return pairs.join(', ')
 }
 
-/** C.5, whose table has 256 bytes: the first block starts with that size update. */
+/** Example C.5 assumes a 256-byte table, so a size update is prepended to its first block. */
 const RESIZED: Record<string, [hex: string, fields: string][]> = {
   'C.5 responses, with eviction': [
     [

@@ -1,4 +1,4 @@
-/** HTTP/2 requests other than gRPC, which go to a handler in the style of node:http. */
+/** Tests non-gRPC HTTP/2 requests, which are served by a node:http-style handler. */
 import { once } from 'node:events'
 import { createServer, request as httpRequest } from 'node:http'
 import {
@@ -288,7 +288,7 @@ describe('an HTTP/2 response', () => {
     let written = 0
     do written += 1
     while (response.write(piece))
-    // The flow-control window, the write buffer, and the chunk that exceeded it.
+    // The bound is the flow-control window plus the write buffer plus one chunk.
     expect(written * 10_000).toBeLessThanOrEqual(65_535 + 50_000 + 10_000)
     const drained = once(response, 'drain')
     await new Promise((resolve) => client.ping(resolve))

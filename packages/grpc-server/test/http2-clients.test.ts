@@ -279,7 +279,7 @@ describe('a client on node:http2', () => {
     stream.end(hello)
     await until(() => shared.queuedBytes > 0)
     await ask(client, 'Echo', hello)
-    // The flow-control window, the send queue, and the message that exceeded it.
+    // The bound is the flow-control window plus the send queue plus one message.
     expect(shared.written * 10_005).toBeLessThanOrEqual(65_535 + 50_000 + 10_005)
     expect(shared.queuedBytes).toBeLessThan(60_010)
     const stuck = shared.written
@@ -369,13 +369,13 @@ describe('keepalive and idle timeout', () => {
   })
 
   test('a connection without calls is closed after the idle timeout', async () => {
-    // Time stands still until the call is answered, or the connection might be closed before it.
+    // Freeze the clock so that the connection cannot time out before the call completes.
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const { server } = await startServer({ maxIdleMs: 30 })
     const client = session(server)
     expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
-    // The idle time counts from when the server next looks at the connection.
+    // The idle timer starts at the server's next periodic check.
     await until(() => {
       vi.advanceTimersByTime(31)
       return client.destroyed
@@ -494,7 +494,7 @@ describe('protocol detection on one port', () => {
     const [host, port] = server.addresses[0]!.split(':')
     const silent = connectPlain({ host: host!, port: Number(port) })
     await once(silent, 'close')
-    // The first byte of a TLS handshake, and nothing after it.
+    // Send only the first byte of a TLS handshake.
     const half = connectPlain({ host: host!, port: Number(port) })
     half.on('error', () => {})
     half.write(Uint8Array.of(0x16))

@@ -1,4 +1,6 @@
-/** Every response arrives in the end, on real sockets, whatever its size and the reader's pace. */
+/**
+ * Liveness tests on real sockets. Every response must arrive, regardless of size or reader speed.
+ */
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2'
@@ -13,9 +15,11 @@ import { message } from './raw-client.ts'
 
 const PREFIX_BYTES = 5
 const TOTAL_BYTES = 1 << 20
-/** So large that no WINDOW_UPDATE wakes a sender that has missed another event. */
+/** Large enough that no WINDOW_UPDATE is sent, which could mask a lost wakeup. */
 const WIDE_WINDOW_BYTES = 1 << 30
-/** Sending without a copy, a frame, the queue of a stream, the buffer of a connection. */
+/**
+ * Boundary sizes: zero-copy threshold, frame size, stream queue limit and connection buffer limit.
+ */
 const THRESHOLDS = [4 << 10, 16 << 10, 64 << 10, 256 << 10]
 const SIZES = [300, 2_000, ...THRESHOLDS.flatMap((at) => [at - PREFIX_BYTES, at, at + 1]), 3 << 19]
 
@@ -37,7 +41,7 @@ function* piecesOf(size: number): Generator<Uint8Array> {
   for (let left = countOf(size); left > 0; left--) yield piece
 }
 
-/** What a reader does after its nth chunk. */
+/** Reader delay strategies, called after each chunk. */
 const PACES: Record<string, (nth: number) => Promise<void>> = {
   fast: async () => {},
   slow: () => setImmediate(),

@@ -17,19 +17,17 @@ export interface RawClient extends Disposable {
   /** Sends raw bytes. */
   send(...pieces: readonly Uint8Array[]): void
   /**
-   * The first matching frame, already received or awaited. Rejects if the connection closes before.
+   * Waits for the first matching frame, including frames already received. Rejects if the
+   * connection closes first.
    */
   frame(match: (frame: Frame) => boolean): Promise<Frame>
   /** The error code and debug text of the GOAWAY that closes the connection. */
   failure(): Promise<{ readonly code: number; readonly text: string }>
   /** The error code of the RST_STREAM for this stream. */
   reset(streamId: number): Promise<number>
-  /** Resolves when the server has processed everything sent so far: it has answered a PING. */
+  /** Performs a PING round trip, which ensures that the server has processed all earlier frames. */
   answered(): Promise<void>
-  /**
-   * Decodes a HEADERS frame. Call it in the order of the frames, since the HPACK table depends on
-   * it.
-   */
+  /** Decodes a HEADERS frame. Frames must be decoded in order, because HPACK is stateful. */
   fields(frame: Frame): Record<string, string>
 }
 
@@ -82,7 +80,7 @@ export const REQUEST: readonly (readonly [string, string])[] = [
   ['te', 'trailers'],
 ]
 
-/** The same request with some fields changed. */
+/** Returns the default request headers with overrides applied. */
 export function requestWith(
   changes: Record<string, string>,
 ): readonly (readonly [string, string])[] {

@@ -67,7 +67,7 @@ const OPEN = requestWith({ ':path': '/test.Test/Open' })
 const LARGE = requestWith({ ':path': '/test.Test/Large' })
 const request = (streamId: number): Uint8Array => join(headers(streamId), data(streamId, echo))
 
-/** Frames from a client, and the code of the resulting connection error. */
+/** Invalid client frames and the expected connection error codes. */
 const CONNECTION_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   [
     '4.1 a frame of unknown type within a header block',
@@ -208,7 +208,7 @@ describe('a connection error (RFC 9113)', () => {
   })
 })
 
-/** Frames from a client on stream 1, and the code with which the server resets it. */
+/** Invalid client frames on stream 1 and the expected RST_STREAM codes. */
 const STREAM_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   [
     '5.1 DATA on a half-closed stream',
@@ -403,7 +403,7 @@ describe('flow control (RFC 9113, 6.9)', () => {
       .filter((each) => each.type === DATA && each.streamId === streamId)
       .reduce((sum, { payload }) => sum + payload.length, 0)
 
-  /** The answer to a PING goes before data that leaves in the same write; that to the next one after it. */
+  /** Ping twice, because the first ACK can overtake data sent in the same write. */
   const flushed = async (client: RawClient): Promise<void> => {
     await client.answered()
     await client.answered()

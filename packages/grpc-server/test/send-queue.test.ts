@@ -12,7 +12,7 @@ test('a long message does not keep the chunks that were sent', async () => {
   }
   const queue = new SendQueue()
   queue.push({ byteLength: 100_000, pieces: () => ({ next }) }, undefined)
-  // No frame ends where a chunk does.
+  // The frame size is chosen so that frame and chunk boundaries never align.
   while (chunks.length < 90) {
     await queue.prepare(300)
     queue.take(300, { byte() {}, uint32() {}, bytes() {} })

@@ -46,7 +46,9 @@ beforeAll(async () => {
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
-/** A client with `count` open calls; `calls` holds their server sides. */
+/**
+ * Connects a client and opens `count` calls. The server-side call objects are stored in `calls`.
+ */
 async function opened(count: number, greeting: Uint8Array = SETTINGS): Promise<RawClient> {
   calls.length = 0
   const client = await rawClient(server.addresses[0] ?? '', join(PREFACE, greeting))
@@ -214,12 +216,12 @@ describe('a message encoded while it is sent', () => {
 
 describe('a call that is cut short', () => {
   const TIMED = requestWith({ ':path': '/test.Test/Open', 'grpc-timeout': '50m' })
-  /** Two messages of 10 bytes fill it. */
+  /** A window that fits exactly two 10-byte messages. */
   const WINDOW = frame(FrameType.SETTINGS, 0, 0, setting(4, 30))
   const typesOn = ({ received }: RawClient): number[] =>
     received.filter(({ streamId }) => streamId === 1).map(({ type }) => type)
 
-  /** A server that answers each call with messages of these lengths. */
+  /** Starts a server that responds to each call with messages of the given lengths. */
   function answering(lengths: readonly number[]): Promise<GrpcServer> {
     const handle = (call: DuplexCall): void => {
       for (const length of lengths) call.write(numbered(1, length))

@@ -5,7 +5,7 @@ import { WriteBuffer } from '../src/http2/write-buffer.ts'
 
 const PING_ACK_BYTES = 17
 
-/** A buffer, and the sizes of its socket writes. */
+/** Creates a write buffer and records the size of each socket write. */
 function bufferOn(): { readonly buffer: WriteBuffer; readonly writes: readonly number[] } {
   const writes: number[] = []
   const socket = new PassThrough()
