@@ -1,4 +1,4 @@
-/** What the callers of a store share has the `AsyncLocalStorage` context of none of them. */
+/** Shared background work must not inherit any caller's `AsyncLocalStorage` context. */
 import { expect, test } from 'vitest'
 import { kvStateMachine, taskScheduler } from '../src/index.ts'
 import { loop, open, SlowFiles, until } from './on-disk.ts'
@@ -16,7 +16,7 @@ interface Host {
   }
 }
 
-/** This package has no types of Node. */
+/** This package does not include Node's type definitions. */
 const { process } = globalThis as unknown as Host
 const user = new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)()
 const USERS = ['ada', 'bob']

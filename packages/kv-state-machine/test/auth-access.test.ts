@@ -79,7 +79,7 @@ describe('the identity of a command', () => {
 })
 
 describe('the union of permissions', () => {
-  /** Keys are `a` to `h`, so that every key of an interval can be checked separately. */
+  /** Use a small key space so that ranges can be checked exhaustively. */
   const key = fc.constantFrom(...letters('a', 'h'))
   const end = fc.constantFrom('', '\0', ...letters('b', 'i'))
   const type = fc.constantFrom<PermissionType>('read', 'write', 'readwrite')
@@ -87,13 +87,13 @@ describe('the union of permissions', () => {
     .record({ type, key, end })
     .filter((each) => each.end <= '\0' || each.key < each.end)
 
-  // A permission for the same interval would replace the first.
+  // Ranges must be unique, because a duplicate would replace the earlier permission.
   const permissionSet = fc.uniqueArray(permission, {
     maxLength: 6,
     selector: (each) => `${each.key} ${each.end}`,
   })
 
-  /** Includes the keys between two letters. */
+  /** Whether a range contains `point`, which may be a key between two letters. */
   function holds(from: string, to: string, point: string): boolean {
     if (to === '') return point === from
     return from <= point && (to === '\0' || point < to)
@@ -234,7 +234,7 @@ describe('required permissions', () => {
     expect(putAs(leases, 'ann', 'w', '', { lease: 3n })).toBeNull()
     expect(ann(leases).keysOfLease(3n, 'read')).toBe(DENIED)
     for (const id of [1n, 3n]) expect(revokeAs('ann', id)).toBeNull()
-    // The leader requests the lease expiry.
+    // Lease expiry is proposed by the leader and needs no identity.
     expect(revokeAs('', 2n, leases.lease(2n)!.renewal)).toBeNull()
   })
 

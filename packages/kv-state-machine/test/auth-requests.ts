@@ -25,8 +25,7 @@ export function grant(
 }
 
 /**
- * Applies a command with the identity of a user at the current auth revision; without a name,
- * without identity.
+ * Applies a command as `user` at the current auth revision. An empty name means unauthenticated.
  */
 export function applyAs(
   machine: KvStateMachine,
@@ -60,7 +59,10 @@ export function manageAll(machine: KvStateMachine, ...requests: readonly AuthReq
   }
 }
 
-/** Root, and `ann`, whose role `r` has these permissions. Authentication is enabled. */
+/**
+ * Creates a store with auth enabled and two users: root, and `ann` with role `r` holding
+ * `permissions`.
+ */
 export function guarded(
   ...permissions: readonly (readonly [PermissionType, string, string?])[]
 ): KvStateMachine {

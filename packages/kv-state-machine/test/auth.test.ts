@@ -43,7 +43,7 @@ describe('users and roles, as in etcd', () => {
       manageAll(machine, request)
       expect([request.type, machine.auth.revision]).toEqual([request.type, revision])
     }
-    // The revision of the keys stays the same.
+    // Auth changes do not advance the store revision.
     expect(machine.revision).toBe(1)
   })
 
@@ -325,7 +325,7 @@ function grantOf(key: string): { key: Uint8Array; rangeEnd: Uint8Array } {
   return { key: bytes(key), rangeEnd: bytes('') }
 }
 
-/** A snapshot by the previous version, with `old=value` and a lease. */
+/** A format version 2 snapshot containing `old=value` and one lease. */
 const OLD_SNAPSHOT = [
   '434b5653021d000000b7d21efb010200000000000000000000000000000000000000010000000000',
   '000021000000bc043d7e0400000000050000003c000000000000003c000000000000000100000000',

@@ -18,7 +18,7 @@ interface Stage extends Disposable {
   /** Whether proposals succeed. */
   isUp: boolean
   put(): void
-  /** Starts the member again after this time by the wall clock, and elects it. */
+  /** Restarts the member after `downMs` of wall-clock downtime and makes it leader. */
   restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
 }
@@ -73,7 +73,7 @@ function stage(policy: AutoCompaction): Stage {
     },
     async pass(ms) {
       await clock.sleep(ms)
-      // Lets the timers that are due at the same instant run.
+      // Run any other timers that are due at the same instant.
       await clock.sleep(0)
     },
     [Symbol.dispose]: () => compactor[Symbol.dispose](),
@@ -196,7 +196,7 @@ test.each([
 ])('with %o, history is compacted: %s', async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
   using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
   staged.put()
-  // The mark as released versions have stored it.
+  // The marker is hard-coded to match what released versions store.
   const request = { id: 'from etcd', name: '', clientUrls: [] }
   const data = encodeCommand({ type: 'publish-member', request })
   if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])

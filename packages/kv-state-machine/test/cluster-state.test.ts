@@ -100,7 +100,7 @@ describe('alarms', () => {
     expect(applyCompact(machine, 2)).toEqual(refused)
     const grant = { id: 8n, ttl: 60 }
     expect(apply(machine, { type: 'lease-grant', request: grant })).toEqual(refused)
-    // A revocation deletes the keys of the lease.
+    // Revocation is rejected because it would delete the lease's keys.
     const revoke = { id: 7n, renewal: 0 }
     expect(apply(machine, { type: 'lease-revoke', request: revoke })).toEqual(refused)
     expect(machine.leases()).toMatchObject([{ id: 7n }])

@@ -94,7 +94,7 @@ describe('the contract of a state machine', () => {
   stateMachineConformance({ test, create: () => kvStateMachine(), commands: encoded, observe })
 })
 
-// Without a cache, everything is read from the files again.
+// Disabling the cache forces reads from disk.
 describe.each([{}, { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }])(
   'the contract of a durable state machine, with the options %o',
   (options) => {

@@ -17,7 +17,7 @@ import { command, range as anyRange } from './random-commands.ts'
 import { apply, applyCompact, applyPut, del, pairs, put, range, read, txn } from './requests.ts'
 import { type WatchRecord, watch, watchRequest } from './watchers.ts'
 
-// A batch of two, so that a few keys take as many batches as thousands do in production.
+// Use a tiny batch size so that a few keys exercise the multi-batch paths.
 vi.mock('../src/tasks/batch-size.ts', () => ({ BATCH_SIZE: 2 }))
 
 /** Number of events created from changes. */
@@ -36,7 +36,7 @@ class Loop {
   readonly machine: KvStateMachine
   readonly turns: (() => void)[] = []
   readonly schedule = (turn: () => void): void => void this.turns.push(turn)
-  /** Advances enough for every batch to fill a turn. */
+  /** Fake clock that advances fast enough for each batch to use up a time slice. */
   #nowMs = 0
   readonly cooperative: CooperativeKvStateMachine
 
@@ -46,7 +46,7 @@ class Loop {
     this.cooperative = this.machine.cooperative({ schedule: this.schedule, now })
   }
 
-  /** Runs turns until the promise settles, and calls `between` before each. */
+  /** Runs the event loop until `work` settles, calling `between` before each iteration. */
   async until<Result>(work: Result | Promise<Result>, between = (): void => {}): Promise<Result> {
     if (!(work instanceof Promise)) return work
     const state = { isDone: false }
@@ -72,12 +72,12 @@ class Loop {
   }
 }
 
-/** Lets all promises settle that do not wait for a turn. */
+/** Drains the microtask queue. */
 async function microtasks(): Promise<void> {
   for (let at = 0; at < 20; at++) await Promise.resolve()
 }
 
-/** The result with all pairs read. */
+/** Materializes a lazy result. */
 function whole(result: RangeReading | KvResult): unknown {
   return 'kvs' in result ? { ...result, kvs: [...result.kvs] } : result
 }
@@ -157,7 +157,7 @@ describe('cooperative scheduling', () => {
     await loop.apply({ type: 'compact', request: { revision: 8 } })
     applyPut(loop.machine, 'k1', 'later')
     expect(await loop.until(loop.cooperative.hashKvBefore(8))).toEqual({ ...then, revision: 11 })
-    // Members are compared by their current hash, as in the released version.
+    // For backward compatibility, hashKv still hashes the post-compaction state.
     expect(await loop.until(loop.cooperative.hashKv(8))).toMatchObject({ compactRevision: 8 })
     expect(await loop.until(loop.cooperative.hashKvBefore(0))).toEqual(loop.machine.hashKv(0))
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })
@@ -229,7 +229,7 @@ describe('cooperative scheduling', () => {
     const deleted = Array.from(keys, (key) => `${keys.length + 2} -${key}`)
 
     function filled(): Loop {
-      // Reading history has the same batch size as a command.
+      // Use the same batch size for history replay as for commands.
       const loop = new Loop({ replayPerTurn: 2 })
       for (const key of keys) applyPut(loop.machine, key, key)
       return loop
@@ -248,7 +248,7 @@ describe('cooperative scheduling', () => {
       const result = await loop.apply(everything, () => {
         made.push(eventsMade - last)
         last = eventsMade
-        // Readers do not see it before the watchers are notified.
+        // The delete stays invisible to readers until watchers are notified.
         expect(received.flatMap(({ batches }) => batches)).toEqual([])
         expect(loop.machine.revision).toBe(before)
         expect(loop.machine.range(ALL)).toMatchObject({ count: keys.length, revision: before })

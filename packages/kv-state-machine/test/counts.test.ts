@@ -1,4 +1,4 @@
-/** Operation counters. The expected numbers are those of etcd 3.4 for the same requests. */
+/** Operation counter tests. Expected values match etcd 3.4 for the same requests. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvCounts, type KvStateMachine } from '../src/index.ts'
 import {
@@ -19,7 +19,7 @@ beforeEach(() => {
   applyPut(machine, 'a', '12345')
 })
 
-/** The increments of all counters that change. */
+/** Runs `act` and returns the non-zero counter deltas. */
 function growth(act: () => unknown): Partial<KvCounts> {
   const before: KvCounts = { ...machine.counts }
   act()

@@ -1,10 +1,13 @@
-/** Watchers whose events wait for a previous pair on a slow disk. */
+/** Tests watch events that are delayed by a slow disk read for prevKv. */
 import { expect, test, vi } from 'vitest'
 import { applyTo, loop, metaAt, open, rounds, signal, SlowFiles, until } from './on-disk.ts'
 import { applyPut, put } from './requests.ts'
 import { watch, watchRequest } from './watchers.ts'
 
-/** The keys k0 to k39 at revision 41, on a disk that answers a read when the test says so. */
+/**
+ * Creates a watched store with keys k0 to k39 at revision 41. The test controls when disk reads
+ * complete.
+ */
 async function watched() {
   const files = new SlowFiles()
   const machine = await open(files, { eventLoop: loop })

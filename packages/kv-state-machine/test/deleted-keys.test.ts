@@ -1,4 +1,4 @@
-/** Reads of an interval whose keys are mostly deleted, and not compacted yet: a queue, for example. */
+/** Tests reads over ranges that contain mostly tombstones, as in a queue workload. */
 import { afterEach, expect, test, vi } from 'vitest'
 import { Page } from '../src/engine/index/page.ts'
 import { type KvStateMachine, kvStateMachine } from '../src/index.ts'

@@ -1,10 +1,10 @@
-/** The walk of the index from its end, compared with the walk from its beginning. */
+/** Checks descending index scans against ascending scans. */
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
 import { applyDelete, applyPut, pairs, read } from './requests.ts'
 
-/** Enough for several batches, and, with their length, for a tree of three levels. */
+/** Enough keys for several batches and a three-level tree. */
 const KEYS = 5_000
 const keyAt = (at: number): string => `k${10_000 + at}${'.'.repeat(60)}`
 

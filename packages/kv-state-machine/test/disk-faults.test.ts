@@ -41,7 +41,7 @@ async function filled() {
   }
   fill()
   await machine.persist(metaAt(1), { signal })
-  /** Flips a bit where this text is for the last time. */
+  /** Flips a bit in the last occurrence of a string in the first segment file. */
   const corrupt = (what: string): void => {
     const bytes = files.inner.readNow('segments-1', 0, Infinity)
     bytes[text(bytes).lastIndexOf(what)]! ^= 1

@@ -10,7 +10,7 @@ test('matches a sorted list, with changed and deleted items', () => {
     for (let step = 0; step < 400; step++) {
       const id = BigInt(roll(20))
       const kind = roll(10)
-      // All times are different, so that the order is unique.
+      // Due times are unique, so the order is deterministic.
       if (kind < 6) {
         const due = roll(1_000) + step / 1_000
         queue.set(id, due)

@@ -12,7 +12,7 @@ import { bytesIn, metaAt, open, rounds, signal } from './on-disk.ts'
 import { command, range as anyRange } from './random-commands.ts'
 import { applyCompact, applyDelete, applyPut, del, pairs, range, read } from './requests.ts'
 
-// A few commands fill segments, pages and files, as millions do in production.
+// Use tiny sizes so that a few commands fill segments, pages and files.
 vi.mock('../src/engine/sizes.ts', () => ({
   SEGMENT_BYTES: 400,
   SEGMENT_SLOTS: 16,
@@ -73,7 +73,7 @@ describe('the durable store', () => {
           await persisting
           persisting = machine.persist(metaAt(log.length), { signal })
           if (next.type === 'persist') await persisting
-          // A crash meanwhile is no failure of the test.
+          // A simulated crash may interrupt this checkpoint.
           else persisting.catch(() => {})
         }
       }
@@ -107,7 +107,7 @@ describe('the durable store', () => {
       await machine.persist(metaAt(index), { signal })
       sizes.push(await bytesIn(files))
     }
-    // The newest versions have 50 * 90 bytes, and up to 130 * 90 bytes are not compacted.
+    // Live data is 50 * 90 bytes, plus up to 130 * 90 bytes of uncompacted history.
     expect(Math.max(...sizes)).toBeLessThan(60_000)
   })
 
@@ -128,7 +128,7 @@ describe('the durable store', () => {
       await rounds(10)
     }
     await machine.persist(metaAt(1), { signal })
-    // 50 live pairs of 90 bytes, and up to 100 that are not compacted.
+    // There are 50 live records of 90 bytes, plus up to 100 uncompacted records.
     expect(machine.size).toBeLessThan(40_000)
   })
 
@@ -187,7 +187,7 @@ describe('the durable store', () => {
       failure: [],
     })
     const hash = cooperative.hashKv(0)
-    // The result has the revision at which the range began.
+    // This write must not be visible to the reads already in flight.
     applyPut(machine, 'k2', 'later')
     expect(await reading).toEqual(model.range(request))
     expect(await txn).toMatchObject({ results: [model.range(request)] })
@@ -339,7 +339,7 @@ describe('the durable store', () => {
   })
 })
 
-/** The same files, with one bit of one of them flipped. */
+/** Wraps `files` so that reads of one file return a flipped bit. */
 function withCorrupted(files: StateFiles, corrupted: string, position: number): StateFiles {
   const readNow = (name: string, offset: number, length: number): Uint8Array => {
     const bytes = files.readNow(name, offset, length)

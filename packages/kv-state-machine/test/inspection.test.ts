@@ -7,7 +7,7 @@ const WANTED = { cancelled: false }
 const VALUE = 'v'.repeat(1_000)
 const inspect = (machine: KvStateMachine) => machine.cooperative(systemEnvironment()).inspect!()
 
-/** Each child with its keys, and the numbers of its live and earlier values. */
+/** Formats each child as `<name> <keys> <live kB>+<history kB>`. */
 async function usageOf(machine: KvStateMachine, prefix: string): Promise<string[]> {
   const { children } = await inspect(machine).usage(bytes(prefix), 10, WANTED)
   return children.map(

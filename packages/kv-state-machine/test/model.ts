@@ -159,8 +159,8 @@ export class Model {
   }
 
   /**
-   * Keeps everything later, and of each key the latest version up to the revision, unless it is an
-   * earlier tombstone.
+   * Whether a version survives compaction at `revision`. Newer versions are kept, as is each key's
+   * latest version at that revision, unless it is an older tombstone.
    */
   #survives(version: Version, revision: number): boolean {
     if (version.modRevision > revision) return true

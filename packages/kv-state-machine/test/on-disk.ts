@@ -1,4 +1,4 @@
-/** Durable stores for tests. */
+/** Test helpers for durable stores. */
 import {
   bootstrapMembership,
   memoryStateFiles,
@@ -24,7 +24,7 @@ export function metaAt(index: number): SnapshotMeta {
   return { position: { index, term: 1 }, membership: bootstrapMembership([]), membershipIndex: 0 }
 }
 
-/** A few commands fill segments and files, as millions do in production. */
+/** Opens a store with tiny sizes, so that a few commands fill segments and files. */
 export async function open(
   files: StateFiles,
   options: DurableKvStateMachineOptions = {},
@@ -40,7 +40,7 @@ export async function open(
   return machine
 }
 
-/** Lets background work go on. */
+/** Yields for `count` microtasks so that background work can progress. */
 export async function rounds(count: number): Promise<void> {
   for (let at = 0; at < count; at++) await Promise.resolve()
 }
@@ -50,7 +50,7 @@ export async function bytesIn(files: StateFiles): Promise<number> {
   return names.reduce((sum, name) => sum + files.readNow(name, 0, Infinity).byteLength, 0)
 }
 
-/** Turns are microtasks, and no time passes. */
+/** A fake event loop that uses microtasks and a frozen clock. */
 export const loop: EventLoop = { schedule: (turn) => queueMicrotask(turn), now: () => 0 }
 
 export async function until(holds: () => boolean): Promise<void> {
@@ -67,7 +67,7 @@ export async function applyTo(
   return (await face.apply([{ index: 1, term: 1, data: encodeCommand(command) }]))[0]!
 }
 
-/** The result with all its pairs, fetched without blocking. */
+/** Materializes a lazy result without blocking reads. */
 export async function fetched(result: object): Promise<unknown> {
   const lazy = result as { deferred?: Pairs; kvs?: Pairs; results?: object[] }
   if (lazy.results !== undefined)
@@ -77,12 +77,12 @@ export async function fetched(result: object): Promise<unknown> {
   return lazy.kvs === undefined ? { ...result } : { ...result, kvs: [...lazy.kvs] }
 }
 
-/** A disk on which every read takes a while, and one that would block throws. */
+/** A fake disk that delays async reads and throws on synchronous reads. */
 export class SlowFiles implements StateFiles {
   readonly inner: StateFiles = memoryStateFiles()
   reads = 0
   readBytes = 0
-  /** Awaited by each read. */
+  /** The delay injected into each read. */
   delay = (): Promise<void> => rounds(3)
 
   async read(name: string, offset: number, length: number): Promise<Uint8Array> {

@@ -1,4 +1,4 @@
-/** Bulk work beside clients. */
+/** Tests throttling of background work under client load. */
 import { memoryStateFiles, type StateFiles } from '@coracle/raft-core'
 import { describe, expect, test, vi } from 'vitest'
 import type { DurableKvStateMachine } from '../src/index.ts'
@@ -47,7 +47,7 @@ describe('a transfer', () => {
       .spyOn(files, 'read')
       .mockImplementationOnce((name, offset, length) => files.readNow(name, offset, length))
       .mockReturnValueOnce(new Promise((_, reject) => (fail = () => reject(new Error('EIO')))))
-    // The header, the state, and the start of the first segment.
+    // Consume the header, the state frame and the first segment's frame header.
     for (let count = 0; count < 3; count++) await chunks.next()
     expect(reads).toHaveBeenCalledTimes(2)
     const ended = vi.fn<() => void>()

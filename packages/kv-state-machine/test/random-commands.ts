@@ -1,10 +1,10 @@
-/** Random requests, few of which are independent of each other. */
+/** Generators for random requests that frequently conflict. */
 import * as fc from 'fast-check'
 import type { KvCommand, Operation, RangeRequest, TxnRequest } from '../src/index.ts'
 import { bytes } from './requests.ts'
 
-// Few keys and small numbers, so that requests conflict; one key is a prefix of another, and one
-// has bytes that are not ASCII.
+// A small key space that causes conflicts. It includes a key that prefixes another, and a non-ASCII
+// key.
 const key = fc.constantFrom('a', 'aa', 'b', 'c', '\xff\x80').map(bytes)
 const end = fc.constantFrom('', '', '', '\0', 'b', 'd', '\xff\xff').map(bytes)
 const value = fc.constantFrom('', '1', '2', '\xfe').map(bytes)

@@ -14,9 +14,9 @@ import type {
 } from '../src/index.ts'
 import { encodeCommand } from '../src/index.ts'
 
-/** The bytes of a text, one per character. */
+/** Encodes a string as latin1. */
 export function bytes(text: string): Uint8Array {
-  // `Uint8Array.from` would take longer than the store does with the result.
+  // Use a loop, because `Uint8Array.from` would dominate the test time.
   const result = new Uint8Array(text.length)
   for (let at = 0; at < text.length; at++) result[at] = text.charCodeAt(at)
   return result
@@ -120,14 +120,14 @@ export function applyCompact(machine: KvStateMachine, revision: number): KvResul
   return apply(machine, { type: 'compact', request: { revision } })
 }
 
-/** A range that must succeed. */
+/** Reads a range and throws if it fails. */
 export function read(machine: KvStateMachine, ...args: Parameters<typeof range>): RangeResult {
   const result = machine.range(range(...args))
   if (result.type === 'failure') throw new Error(`the range failed: ${result.code}`)
   return result
 }
 
-/** The pairs of a range as `key=value`. */
+/** Formats a range result as `key=value` strings. */
 export function pairs(result: { readonly kvs: RangeResult['kvs'] }): string[] {
   return result.kvs.map((kv) => `${text(kv.key)}=${text(kv.value)}`)
 }

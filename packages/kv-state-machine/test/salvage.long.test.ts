@@ -14,7 +14,7 @@ import { metaAt, open, signal } from './on-disk.ts'
 import { command } from './random-commands.ts'
 import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'
 
-/** Returns what is left of a file; null removes it. */
+/** Returns a file's corrupted content, or null to delete the file. */
 type Damage = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
 
 interface History {

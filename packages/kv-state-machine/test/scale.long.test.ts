@@ -7,8 +7,8 @@ import { applyCompact, applyDelete, applyPut, pairs, read } from './requests.ts'
 const KEYS = 4_000
 const name = (at: number): string => `key/${String(at).padStart(6, '0')}`
 
-// Enough keys for a tree of three levels, enough bytes for many segments, and compactions that
-// rewrite them while snapshots share them.
+// Large enough for a three-level tree and many segments, which compactions rewrite while snapshots
+// still reference them.
 test('a large store reads correctly at every revision, through compactions and snapshots', async () => {
   const next = seededRandom(7)
   const machine = kvStateMachine({ sweepAtOnce: 500, sweepPerCommand: 3 })

@@ -208,7 +208,7 @@ describe('range', () => {
       more: true,
       count: 3,
     })
-    // The query that an election uses to find its predecessor.
+    // Leader election clients use this query to find their predecessor.
     expect(
       filtered({ maxCreateRevision: 3, sortTarget: 'create', sortOrder: 'descend', limit: 1 }),
     ).toBe('b')
@@ -450,7 +450,7 @@ describe('compaction', () => {
     applyPut(machine, 'd')
     applyCompact(machine, 7)
     expect(pairs(read(machine, 'a', 'z', { revision: 7 }))).toEqual(['a=va', 'c=vc', 'd='])
-    // Only a at 3, c at 5 and d at 7 remain.
+    // Only three versions remain: a@3, c@5 and d@7.
     const other = kvStateMachine()
     expect(machine.sizeInUse - other.sizeInUse).toBeLessThan(250)
   })

@@ -56,7 +56,7 @@ const setting = fc.record({
   segmentBytes: fc.constantFrom(100, 300),
 })
 
-/** The same request with its small revisions counted from `base`. */
+/** Adds `base` to every positive revision in a request. */
 function shifted<Request>(request: Request, base: number): Request {
   if (Array.isArray(request)) return request.map((each: unknown) => shifted(each, base)) as Request
   if (typeof request !== 'object' || request === null || request instanceof Uint8Array)
@@ -100,7 +100,8 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // A watcher that is behind may lose to a compaction. One that waits for the disk must not.
+        // Let unsynced watchers catch up, since compaction may legitimately cancel them. Watchers
+        // delayed only by disk reads must survive it.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)

@@ -9,7 +9,7 @@ import { bytes } from './requests.ts'
 
 const PACE = { atOnce: 10, perCommand: 1 }
 
-/** The changes of revisions in (after, upTo], as a watcher reads them. */
+/** Lists the changes in revisions (after, upTo], as a watcher would see them. */
 function changes(store: Store, after: number, upTo: number): string[] {
   const found: string[] = []
   const from = store.endOfRevision(after)

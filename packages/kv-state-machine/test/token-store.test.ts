@@ -1,4 +1,4 @@
-/** Replicated tokens, which restarted and new members accept. */
+/** Tests token replication, which lets restarted and new members accept existing tokens. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import {
   type AuthRequest,
@@ -12,7 +12,7 @@ import { applyAs, codeOf, manageAll, userAdd } from './auth-requests.ts'
 
 let machine: KvStateMachine
 
-/** Proposes tokens like a member. Returns the error, if any. */
+/** Applies an internal `keep-tokens` command. Returns the error code, if any. */
 function keep(
   tokens: readonly KeptToken[],
   { now = 0, revision = machine.auth.revision } = {},

@@ -1,4 +1,4 @@
-/** Checkpoints that go from one durable store to another. */
+/** Tests checkpoint transfers between durable stores. */
 import { memoryStateDisk } from '@coracle/raft-core'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'

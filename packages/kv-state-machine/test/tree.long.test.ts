@@ -15,7 +15,7 @@ function entries(root: Root, bounds: Parameters<typeof scan>[1] = ALL): [string,
   return found
 }
 
-/** Keys with common prefixes, all bytes, the empty key, and keys larger than a page. */
+/** Covers common prefixes, extreme byte values, the empty key and keys larger than a page. */
 const key = fc.oneof(
   fc
     .array(fc.constantFrom('a', 'b', '/', '\0', 'ÿ'), { maxLength: 6 })

@@ -16,8 +16,8 @@ import { Model } from './model.ts'
 import { apply, bytes, del, op, put, text, txn } from './requests.ts'
 import { Turns, watchRequest } from './watchers.ts'
 
-// The watched member lags behind the one that executes all requests, so that snapshots are
-// installed ahead of it; it may also restart from an old one.
+// The member under test lags behind a reference member, so it can install newer snapshots. It can
+// also restart from an older snapshot.
 
 const key = fc.constantFrom('a', 'aa', 'b', 'c')
 const end = fc.constantFrom('', '', '\0', 'b', 'd', 'a')
@@ -25,7 +25,7 @@ const value = fc.constantFrom('1', '2', '3')
 const rarely = fc.oneof({ weight: 3, arbitrary: fc.constant(false) }, fc.constant(true))
 const few = fc.integer({ min: 1, max: 4 })
 
-/** The changes of each key; a transaction accepted by etcd changes a key only once. */
+/** Transaction operations on distinct keys, since etcd rejects duplicate writes. */
 const operations = fc
   .uniqueArray(fc.tuple(key, fc.option(value)), { maxLength: 3, selector: ([name]) => name })
   .map((changes) => changes.map(([name, to]) => (to === null ? op.del(name) : op.put(name, to))))
@@ -51,7 +51,7 @@ const request = fc
   .record({
     key,
     end,
-    /** Relative to the revision of the watched member; null for the next one. */
+    /** Start revision relative to the member's current revision, or null for the next revision. */
     offset: fc.option(fc.integer({ min: -12, max: 6 })),
     prevKv: fc.boolean(),
     noPut: rarely,
@@ -69,7 +69,7 @@ const step = fc.oneof(
       type: fc.constant('watch'),
       stream,
       request,
-      /** The sink pauses the stream after this many batches; 0 for never. */
+      /** Number of batches after which the sink pauses the stream. 0 disables pausing. */
       pauseAfter: fc.nat(3),
     }),
   },
@@ -94,7 +94,7 @@ interface Past {
   readonly prevKv: KeyValue | null
 }
 
-/** The complete history, including compacted changes, without the code under test. */
+/** Test oracle that records the full history, including compacted changes. */
 class Everything {
   readonly first = kvStateMachine()
   readonly #model = new Model()
@@ -129,7 +129,7 @@ function pair({ key: name, value: data, createRevision, modRevision, version, le
 
 interface Watched {
   readonly request: WatchRequest
-  /** The first revision that it may receive. */
+  /** The first revision that this watcher may receive. */
   readonly start: number
   readonly batches: (WatchBatch & { readonly compactRevision: number })[]
   readonly bookmarks: { readonly revision: number; readonly received: number }[]
@@ -278,16 +278,17 @@ function isIn(of: Uint8Array, { key: first, rangeEnd }: KeyInterval): boolean {
   return text(of) >= text(first) && (text(rangeEnd) === '\0' || text(of) < text(rangeEnd))
 }
 
-/** Checks each of etcd's guarantees for one watcher. */
+/** Checks etcd's watch guarantees for one watcher. */
 function check(one: Watched, run: Run): void {
   const asked = run.everything.past.filter((past) => isAsked(one, past))
   const got = received(one)
-  // Ordered, Unique, Reliable, Filter: the received events are a prefix of the expected ones.
+  // Ordered, Unique, Reliable and Filter guarantees: received events are a prefix of the expected
+  // events.
   const upTo = asked.slice(0, got.length)
   expect(got.map(({ type, kv }) => ({ type, kv }))).toEqual(
     upTo.map(({ type, kv }) => ({ type, kv })),
   )
-  // Atomic; and every batch has a revision to resume from (Resumable).
+  // Atomic and Resumable guarantees: each batch ends at a revision boundary.
   let last = one.start - 1
   for (const { revision, events } of one.batches) {
     expect(events.length).toBeGreaterThan(0)
@@ -300,7 +301,7 @@ function check(one: Watched, run: Run): void {
     const expected = one.request.prevKv && !isGone ? upTo[at]!.prevKv : null
     expect(prevKv).toEqual(expected)
   }
-  // Bookmarkable.
+  // Bookmarkable guarantee: all events up to a bookmark were delivered before it.
   for (const { revision, received: count } of one.bookmarks) {
     expect(asked.filter((past) => past.revision <= revision).length).toBe(count)
     expect(revision).toBeGreaterThanOrEqual(one.request.startRevision)

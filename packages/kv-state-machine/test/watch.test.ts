@@ -3,7 +3,7 @@ import { kvStateMachine, type KvStateMachine, type KvStateMachineOptions } from 
 import { applyCompact, applyDelete, applyPut, applyTxn, op } from './requests.ts'
 import { opened, watch, watchRequest } from './watchers.ts'
 
-/** a=1 (2), b=1 (3), a=2 (4), -a (5). */
+/** Creates a store with revisions 2 to 5: put a=1, put b=1, put a=2, delete a. */
 function filled(options: KvStateMachineOptions = {}): KvStateMachine {
   const machine = kvStateMachine(options)
   applyPut(machine, 'a', '1')
@@ -146,7 +146,7 @@ describe('start revision', () => {
     expect(received.events).toEqual([])
   })
 
-  // etcd #18089 and #19179.
+  // Regression test for etcd issues #18089 and #19179.
   test('the compacted revision itself can be watched, also if it is a delete', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)

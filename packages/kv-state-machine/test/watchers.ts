@@ -14,11 +14,11 @@ export interface WatchRecord {
   readonly batches: readonly WatchBatch[]
   /** The compacted revision that cancelled the watcher, or null. */
   readonly compacted: number | null
-  /** Its events as `revision key=value` or `revision -key`, with `(was value)` if known. */
+  /** Events formatted as `revision key=value` or `revision -key`, plus `(was value)` for prevKv. */
   readonly events: readonly string[]
 }
 
-/** Scheduled turns. */
+/** A scheduler that the test advances manually. */
 export class Turns {
   readonly #waiting: (() => void)[] = []
   readonly schedule = (turn: () => void): void => void this.#waiting.push(turn)
@@ -27,7 +27,7 @@ export class Turns {
     return this.#waiting.length
   }
 
-  /** Runs the next turn, if any. */
+  /** Runs the next scheduled callback, if any. */
   take(): boolean {
     const turn = this.#waiting.shift()
     turn?.()
@@ -92,7 +92,7 @@ export function shown({ type, kv, prevKv }: WatchEvent): string {
   return `${kv.modRevision} ${change}${was}`
 }
 
-/** A stream whose turns the test runs. */
+/** Opens a watch stream on a manual scheduler. */
 export function opened(
   machine: KvStateMachine,
   turns: Turns = new Turns(),
