@@ -1,4 +1,4 @@
 import { testConformance } from './conformance.ts'
 
-// Nearly every record begins another segment.
+// Tiny segments force a rotation on almost every record.
 testConformance({ fsync: false, blocking: false, sizes: { firstBytes: 100, bytes: 500 } })

@@ -10,7 +10,7 @@ import { FileStorage } from '../src/file-storage.ts'
 import type { SEGMENT_SIZES } from '../src/write-ahead-log.ts'
 import { copyOfOneMoment } from './copy-of-one-moment.ts'
 
-/** A directory, and the storages that were cut off from it. */
+/** A data directory, plus the storage instances abandoned by simulated crashes. */
 interface Disk {
   readonly root: string
   location: string

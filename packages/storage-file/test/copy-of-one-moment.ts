@@ -2,14 +2,14 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node
 import { join } from 'node:path'
 
 /**
- * Copies the files of a directory as they are at this moment, which is what a crash leaves. The process
- * can continue to write to the old place.
+ * Takes a point-in-time copy of a directory to simulate a crash. Writes to the original may
+ * continue.
  */
 export function copyOfOneMoment(from: string, to: string): void {
   while (!copied(from, to)) rmSync(to, { recursive: true, force: true })
 }
 
-/** False if the thread pool created, removed or replaced files meanwhile. */
+/** Attempts a copy. Returns false if files were concurrently created, deleted or replaced. */
 function copied(from: string, to: string): boolean {
   const before = outline(from)
   mkdirSync(to)
@@ -28,7 +28,7 @@ function outline(location: string): string {
   return names.join() + manifest.toString('hex')
 }
 
-/** All except the lock, which ends with the process. */
+/** Lists all files except the lock socket. */
 function filesIn(location: string): readonly string[] {
   return readdirSync(location).filter((name) => !name.startsWith('lock-'))
 }

@@ -6,7 +6,7 @@ import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts
 
 const directory = testDirectory()
 
-/** All files, to be put back after each change. */
+/** The contents of every file, used to reset the directory between cases. */
 type Image = ReadonlyMap<string, Buffer>
 
 async function imageOf(): Promise<Image> {
@@ -23,7 +23,7 @@ async function putBack(image: Image): Promise<void> {
   for (const [name, bytes] of image) await writeFile(join(directory.data, name), bytes)
 }
 
-/** Three records, and the files as a crash leaves them after the third. */
+/** Writes three records and captures the files without a clean shutdown. */
 async function crashedImage(): Promise<Image> {
   await using storage = smallStorage(directory.data)
   await storage.load()
@@ -33,7 +33,7 @@ async function crashedImage(): Promise<Image> {
   return await imageOf()
 }
 
-/** Where the records of the first segment begin, and where the last one ends. */
+/** Returns the record boundaries in the first segment. */
 function boundsIn(image: Image): readonly number[] {
   const log = image.get('log-1') ?? Buffer.alloc(0)
   const bounds = [0]
@@ -51,7 +51,7 @@ async function load(): Promise<Stored> {
   return stored
 }
 
-/** Each byte of [from, to) with one bit changed, a different one for neighbours. */
+/** Flips one bit in each byte of [from, to) in turn, and runs `check` after each flip. */
 async function eachFlip(
   image: Image,
   name: string,
@@ -177,7 +177,7 @@ describe('one flipped bit', () => {
 })
 
 describe('a file that is not as it was', () => {
-  /** Three segments, and a snapshot. */
+  /** Writes three segments and a snapshot. */
   async function writeMore(): Promise<void> {
     await using storage = smallStorage(directory.data)
     await storage.load()

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { Disk, type DiskCalls, SYSTEM_CALLS } from '../src/disk.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
-/** A disk whose syncs take as long as the test says, and the places where they were made. */
+/** A fake disk with configurable fsync latency. `write` reports where the fsync ran. */
 function timedDisk(options: { readonly blocking: boolean }): {
   write(syncMs: number): Promise<'event loop' | 'thread pool'>
   pass(ms: number): void
@@ -76,7 +76,7 @@ const directory = testDirectory()
 const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
 const broken = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' })
 
-/** Fails from the third call on. */
+/** Wraps a function so that it throws after the first two calls. */
 function failing<Arguments extends readonly unknown[], Result>(
   call: (...args: Arguments) => Result,
   error: Error,
@@ -111,7 +111,7 @@ describe.each([
   ],
 ])('%s that fails', (_, options, cause) => {
   test('fails the append and all later ones, and loses nothing that was acknowledged', async () => {
-    // A clock that stands still makes every sync a quick one.
+    // Freeze the clock so that every fsync is measured as fast.
     const calls = { now: () => 0, ...options.calls }
     const storage = smallStorage(directory.data, { fsync: true, ...options, calls })
     await storage.load()
@@ -128,7 +128,7 @@ describe.each([
     await storage[Symbol.asyncDispose]()
 
     await using reopened = smallStorage(directory.data)
-    // The system may have the last record or not.
+    // The failed record may or may not have been persisted.
     expect((await reopened.load()).lastIndex).toBeOneOf([4, 6])
   })
 })

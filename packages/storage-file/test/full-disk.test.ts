@@ -16,7 +16,7 @@ const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC
 const directory = testDirectory()
 afterEach(() => void vi.restoreAllMocks())
 
-/** A storage whose second append needs a segment, for which there is no space. */
+/** Creates a storage whose second append is blocked because the disk is full. */
 async function onFullDisk() {
   const stop = new AbortController()
   const onSpace = vi.fn()

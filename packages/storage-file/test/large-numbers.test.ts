@@ -10,7 +10,7 @@ import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 
-/** A log of one entry, whose record and file have this number. */
+/** Writes a single-entry log that uses `number` as both record number and file number. */
 async function writeLog(location: string, number: number): Promise<void> {
   const marker = new Uint8Array(MARKER_BYTES).fill(7)
   const segment = Buffer.alloc(4_096)

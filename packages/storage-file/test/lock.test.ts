@@ -1,4 +1,4 @@
-/** The lock on other systems and file systems, which are imitated. */
+/** Tests directory locking on simulated platforms and file systems. */
 import { spawnSync } from 'node:child_process'
 import { mkdir, readdir, symlink } from 'node:fs/promises'
 import { createRequire } from 'node:module'
@@ -13,7 +13,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** `codeFor` returns the error of a socket at a path, or null. */
+/** Makes `listen` fail with the error code that `codeFor` returns for a path, unless it is null. */
 function refuseSockets(codeFor: (path: string) => string | null): void {
   const listen = Reflect.get(Server.prototype, 'listen')
   vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {

@@ -1,4 +1,4 @@
-/** On a file system where the fsync of a file says nothing about any name, not even its own. */
+/** Simulates a file system on which syncing a file does not persist its directory entry. */
 import { fstatSync, fsync, linkSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test, vi } from 'vitest'
@@ -9,13 +9,13 @@ vi.mock('node:fs', async (original) => ({ ...(await original<object>()), fsync: 
 
 const directory = testDirectory()
 const DATA_BYTES = 700
-/** Enough for a second segment. */
+/** Enough entries to require a second segment. */
 const ENTRIES = 6
 
-/** Keeps the names of a data directory as of its last fsync, as hard links. */
+/** Uses hard links to record the directory's entries as of its last fsync. */
 class StrictDisk {
   readonly location: string
-  /** Decides the fate of each fsync, by its number. */
+  /** Returns whether the nth fsync should fail. */
   fails: (nth: number) => boolean = () => false
   syncs = 0
   readonly #root: string
@@ -33,7 +33,7 @@ class StrictDisk {
     })
   }
 
-  /** A directory with what a power loss would leave now. */
+  /** Returns a directory containing the files that would survive a power loss now. */
   afterPowerLoss(): string {
     const parents = [dirname(this.location), this.#root, directory.root]
     const isReachable = parents.every((path) => this.#synced.has(statSync(path).ino))
@@ -66,7 +66,7 @@ async function fill(
   }
 }
 
-/** The numbers of all fsyncs up to the last acknowledgement. */
+/** Returns the ordinal of every fsync up to the last acknowledged append. */
 async function everySync(): Promise<readonly number[]> {
   const disk = new StrictDisk('sound')
   let length = 0

@@ -1,4 +1,6 @@
-/** After a long snapshot transfer, a compaction frees hundreds of segments at once. */
+/**
+ * Tests bulk segment deletion, as happens when the log is compacted after a long snapshot transfer.
+ */
 import { rm } from 'node:fs/promises'
 import { expect, test, vi } from 'vitest'
 import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
@@ -7,7 +9,7 @@ vi.mock('node:fs/promises', { spy: true })
 
 const directory = testDirectory()
 
-/** A storage whose first removal of a file waits. */
+/** Creates a compacted storage whose first file deletion blocks until resumed. */
 async function compacted() {
   const storage = smallStorage(directory.data)
   await storage.load()

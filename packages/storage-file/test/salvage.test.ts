@@ -7,7 +7,10 @@ import { batchOf, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 
-/** Corrupts the last record of the first segment that has this entry, and removes the manifest. */
+/**
+ * Writes the batches, corrupts the last copy of entry `index` in the first segment, and deletes the
+ * manifest.
+ */
 async function damagedAt(index: number, batches: readonly AppendBatch[]): Promise<void> {
   {
     await using storage = smallStorage(directory.data)

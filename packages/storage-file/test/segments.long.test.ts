@@ -15,7 +15,7 @@ test('the next segment is prepared while records go into this one', async () => 
   await storage.append(batchOf(2, 3, 1, 500))
   expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest'])
   await storage.append(batchOf(3, 4, 1, 1_000))
-  // Half of the segment is full. These records do not wait for the next one.
+  // The segment is now half full. These appends must not wait for preallocation.
   for (let index = 4; index < 10; index++) await storage.append(batchOf(index, index + 1, 1))
   await until(async () => (await filesIn(directory.data)).includes('log-2'))
   for (let index = 10; index < 60; index++) await storage.append(batchOf(index, index + 1, 1, 100))
@@ -36,7 +36,7 @@ test('segments without entries that count are used again, with no trace of what 
   expect(Math.max(...names.map((name) => Number(name.split('-')[1] ?? 0)))).toBeLessThan(15)
   await storage[Symbol.asyncDispose]()
 
-  // Behind the last record lie old ones with the same numbers of entries: none may come back.
+  // Recycled files still contain stale records after the tail, which recovery must ignore.
   await using reopened = smallStorage(directory.data)
   expect(await reopened.load()).toMatchObject({ compacted: { index: 198 }, lastIndex: 200 })
 })

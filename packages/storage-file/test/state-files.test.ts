@@ -9,7 +9,7 @@ import { fileStateFiles } from '../src/index.ts'
 import { copyOfOneMoment } from './copy-of-one-moment.ts'
 import { testDirectory } from './support.ts'
 
-/** A directory, and the files that were open at a crash. */
+/** A state directory, plus the instances abandoned by simulated crashes. */
 interface Disk {
   readonly root: string
   location: string

@@ -8,7 +8,7 @@ import { FileStorage, type FileStorageParts } from '../src/file-storage.ts'
 
 export const ALL: { readonly maxBytes: number } = { maxBytes: 2 ** 40 }
 
-/** A directory for each test of a file, removed after it. */
+/** Creates a temporary directory before each test and deletes it afterwards. */
 export function testDirectory(): { readonly root: string; readonly data: string } {
   const directory = { root: '', data: '' }
   beforeEach(async () => {
@@ -19,7 +19,7 @@ export function testDirectory(): { readonly root: string; readonly data: string 
   return directory
 }
 
-/** A storage without fsync, for files are looked at and not disks, and with segments of 4 KiB. */
+/** Creates a storage with 4 KiB segments and fsync disabled. */
 export function smallStorage(
   location: string,
   options: Partial<Omit<FileStorageParts, 'calls'>> & { readonly calls?: Partial<DiskCalls> } = {},
@@ -38,13 +38,13 @@ export function entryOf(index: number, term: number, dataBytes: number = 20): En
   return { index, term, type: 'command', data: new Uint8Array(dataBytes).fill(index) }
 }
 
-/** Entries with the indexes of [from, to), and a vote in their term. */
+/** Builds a batch with entries [from, to) and a vote in the same term. */
 export function batchOf(from: number, to: number, term: number, dataBytes?: number): AppendBatch {
   const entries = Array.from({ length: to - from }, (_, i) => entryOf(from + i, term, dataBytes))
   return { reset: null, entries, hardState: { term, votedFor: 'a', commitIndex: 0 } }
 }
 
-/** The files of the directory, but for the lock. */
+/** Lists the directory's files, excluding the lock. */
 export async function filesIn(location: string): Promise<readonly string[]> {
   return (await readdir(location)).filter((name) => !name.startsWith('lock-')).sort()
 }
