@@ -10,7 +10,7 @@ import type { Engine } from '../src/engine.ts'
 import { levelStorage } from '../src/index.ts'
 import { CHUNK_KEYS } from '../src/keys.ts'
 
-/** A directory, and the storages that were open at a crash. */
+/** A data directory, plus the storage instances abandoned by simulated crashes. */
 interface Disk {
   readonly root: string
   location: string
@@ -25,8 +25,8 @@ async function createDisk(): Promise<Disk> {
 }
 
 /**
- * Simulates a crash by copying the files at this moment and continuing with the copy: later writes
- * of the open storage only reach the old files.
+ * Simulates a crash by switching to a point-in-time copy of the files. The old instance can only
+ * write to the originals.
  */
 async function crash(disk: Disk): Promise<void> {
   const left = join(disk.root, `${++disk.crashes}`)
@@ -41,10 +41,7 @@ export function copyLiveDirectory(from: string, to: string): void {
   while (!copyOfOneMoment(from, to)) rmSync(to, { recursive: true, force: true })
 }
 
-/**
- * LevelDB compacts in the background: it adds tables, updates its manifest, and deletes old tables.
- * A copy made meanwhile is inconsistent. Returns whether this copy is consistent.
- */
+/** Attempts a copy. Returns false if a background LevelDB compaction made it inconsistent. */
 function copyOfOneMoment(from: string, to: string): boolean {
   const before = outline(from)
   mkdirSync(to)
@@ -57,7 +54,7 @@ function copyOfOneMoment(from: string, to: string): boolean {
   return outline(from) === before
 }
 
-/** The names of the files, and the size of the manifest. */
+/** Fingerprints a directory by its file names and manifest size. */
 function outline(location: string): string {
   return readdirSync(location)
     .map((name) => (name.startsWith('MANIFEST') ? name + sizeOf(join(location, name)) : name))

@@ -64,7 +64,7 @@ function engineAt(path: string): Engine {
   return new ClassicLevel(path, { keyEncoding: 'view', valueEncoding: 'view' })
 }
 
-/** Resolves when the engine is closed again, because only one can have the directory open. */
+/** Modifies the database directly, then closes it to release the lock. */
 async function tamper<T>(change: (engine: Engine) => Promise<T>): Promise<T> {
   await using engine = engineAt(location)
   await engine.open()
@@ -182,7 +182,7 @@ describe('the write-ahead log', () => {
       await truncate(await journal(), length)
       const outcome = await readAll().catch((error: unknown) => error)
       if (outcome instanceof StorageError) {
-        // Only a directory whose creation was interrupted has no format version.
+        // The truncation also removed the format version, which is reported as data loss.
         expect(outcome.message).toContain('all its data is missing')
         continue
       }
@@ -230,7 +230,7 @@ describe('the write-ahead log', () => {
     const size = await grow(1_000)
     const overhead = (await grow(1_000)) - size - 1_000
     const half = await grow(15_000)
-    // Three bytes before the end of the block: too few for a header.
+    // Leave three bytes in the block, which is too small for a header.
     expect(await grow(32_765 - half - overhead)).toBe(32_765)
     await grow(1_000)
     await storage[Symbol.asyncDispose]()
@@ -264,7 +264,7 @@ describe('the write-ahead log', () => {
 })
 
 describe('several write-ahead log files', () => {
-  /** Distributes the writes of the first log file over log files with these numbers. */
+  /** Splits the first log file's writes across new log files with the given numbers. */
   async function spread(numbers: readonly number[]): Promise<readonly string[]> {
     await writeSome()
     const first = await journal()
@@ -313,7 +313,7 @@ describe('several write-ahead log files', () => {
 
 describe('a directory with missing files', () => {
   const kinds = /^(?:CURRENT|MANIFEST|\d+\.log|\d+\.ldb)/
-  /** All subsets of these files except the full and the empty one. */
+  /** Returns all non-empty proper subsets. */
   function setsOf(names: readonly string[]): readonly (readonly string[])[] {
     const all = Array.from({ length: 2 ** names.length }, (_, bits) =>
       names.filter((_name, i) => ((bits >> i) & 1) === 1),
@@ -426,7 +426,7 @@ describe('an invalid directory', () => {
 })
 
 describe('a failed write', () => {
-  /** LevelDB; after `broken` is set, every batch fails as with a full disk. */
+  /** Creates a storage whose writes fail with a disk-full error after `break` is called. */
   function fragile(): { readonly storage: LevelStorage; break(): void } {
     let broken = false
     const createEngine = (path: string): Engine => {

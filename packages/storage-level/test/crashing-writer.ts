@@ -1,4 +1,4 @@
-/** The second process of process.long.test.ts. */
+/** Child process for process.long.test.ts. */
 import { appendForEver } from '@coracle/tooling-test-support'
 import { levelStorage } from '../src/index.ts'
 

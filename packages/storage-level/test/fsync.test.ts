@@ -1,4 +1,4 @@
-/** No test can cut the power, so this one looks at what LevelDB is asked to do. */
+/** Verifies the `sync` option passed to LevelDB, since a test cannot cause a real power loss. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

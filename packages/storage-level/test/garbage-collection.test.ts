@@ -36,13 +36,13 @@ function batch(from: number, to: number): AppendBatch {
   return { reset: null, entries, hardState: null }
 }
 
-/** Appends [from, to) in records of ten. */
+/** Appends entries [from, to) in batches of ten. */
 async function appendByTen(storage: LevelStorage, from: number, to: number): Promise<void> {
   for (let index = from; index < to; index += 10)
     await storage.append(batch(index, Math.min(index + 10, to)))
 }
 
-/** The last index in each record of entries. */
+/** Returns the last log index of each stored entry record. */
 async function lastIndexes(): Promise<number[]> {
   const keys = await engine.keys(entryKeys(0, 2 ** 50)).all()
   return keys.map(numberIn)

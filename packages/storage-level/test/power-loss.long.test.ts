@@ -1,4 +1,4 @@
-/** Repeated power loss: each restores the files to an earlier state. */
+/** Simulates repeated power loss by rolling files back to an earlier state. */
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(root, { recursive: true }))
 
-/** With small write-ahead log files, so that LevelDB often switches to a new one. */
+/** Opens a storage with a small write buffer, so that LevelDB rotates its log often. */
 function openStorage(): LevelStorage {
   return new LevelStorage(location, {
     fsync: false,
@@ -40,7 +40,7 @@ async function journals(): Promise<readonly string[]> {
   return names.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
 }
 
-/** A torn write: part of the data from byte `from` on did not reach the disk. */
+/** Simulates a torn write by truncating or zeroing data after offset `from`. */
 async function tear(path: string, from: number, pick: (below: number) => number): Promise<void> {
   const { size } = await stat(path)
   if (pick(2) === 0) return truncate(path, from + pick(size - from))
@@ -69,11 +69,11 @@ test.each(Array.from({ length: 25 }, (_, seed) => seed))(
       await append(storage, acknowledged + 1, pick(5_000))
       await storage[Symbol.asyncDispose]()
       const left = await journals()
-      // The write in progress, unless it went to a new log file.
+      // Tear the last write, unless it went to a new log file.
       if (left.at(-1) === journal) await tear(join(location, journal), size, pick)
       else acknowledged += 1
       if (cut === 0) continue
-      // Log files deleted since then are back, because their deletion was not synced.
+      // Restore deleted log files to simulate unsynced deletions.
       for (const name of (await readdir(before)).filter((each) => each.endsWith('.log')))
         await cp(join(before, name), join(location, name))
     }

@@ -1,4 +1,4 @@
-/** The child process of rocksdb.long.test.ts. */
+/** Child process for rocksdb.long.test.ts. */
 import { appendForEver } from '@coracle/tooling-test-support'
 import { rocksStorage } from './rocksdb.ts'
 

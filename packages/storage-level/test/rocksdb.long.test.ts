@@ -21,12 +21,15 @@ beforeEach(async () => {
 })
 
 async function append(storage: Storage, index: number): Promise<void> {
-  // Large enough for a blob file.
+  // Large enough for RocksDB to store it in a blob file.
   const entry = { index, term: 1, type: 'command', data: randomBytes(3_000) } as const
   await storage.append({ reset: null, entries: [entry], hardState: null })
 }
 
-/** Opens a storage `runs` times for three appends each, and leaves a crash image at `location`. */
+/**
+ * Opens a storage `runs` times, appending three entries each time, and leaves a crash image at
+ * `location`.
+ */
 async function writeAndCrash(runs: number, open = rocksStorage): Promise<void> {
   const live = join(root, 'live')
   for (let run = 1; run <= runs; run++) {

@@ -1,4 +1,7 @@
-/** The procedures of apps/docs/build/swapping-layers.md, on three nodes with real disks and sockets. */
+/**
+ * Tests the procedures in apps/docs/build/swapping-layers.md on three nodes with real disks and
+ * sockets.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Missing support for fsync of directories is told apart from I/O errors. */
+/** Tests that unsupported directory fsync is distinguished from real I/O errors. */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
