@@ -32,11 +32,11 @@ test.each<[string, () => unknown]>([
   ['a key or name must be a Uint8Array', () => writer().add('k' as never, one)],
   ['a value must be a Uint8Array', () => writer().add(one, 'v' as never)],
   ['add belongs between', () => writer({ inBucket: false }).add(one, one)],
-])('%s', async (message, call) => {
+])('rejects an invalid argument: %s', async (message, call) => {
   await expect(async () => call()).rejects.toThrow(message)
 })
 
-test('a writer takes entries from one reused buffer, and finishes once', async () => {
+test('the writer copies reused input buffers and rejects a second finish()', async () => {
   const file = writer()
   const reused = new Uint8Array(1)
   for (const byte of [2, 3]) file.add(reused.fill(byte), reused)

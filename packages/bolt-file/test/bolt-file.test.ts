@@ -32,8 +32,8 @@ const buckets: fc.Arbitrary<TestBucket[]> = fc
   .map((list) => sorted(list, ({ name }) => name))
 const pageSize = fc.constantFrom(1_024, 4_096)
 
-describe('a written file', () => {
-  test('holds all buckets and entries in order, and each page once', async () => {
+describe('written files', () => {
+  test('round-trip all buckets and entries, and pass the consistency check', async () => {
     await fc.assert(
       fc.asyncProperty(buckets, pageSize, async (list, size) => {
         const file = writeAll(list, size)
@@ -57,17 +57,20 @@ describe('a written file', () => {
     return [{ name, entries: Array.from({ length: count }, (_, i) => [keyOf(i), name]) }]
   }
 
-  test.each([150, 300, 600])('has sound trees for any number of keys of %i bytes', (keyBytes) => {
-    for (let count = 0; count <= 90; count++)
-      expect(brokenInvariants(writeAll(numbered(count, keyBytes), 1_024))).toEqual([])
-  })
+  test.each([150, 300, 600])(
+    'satisfy the B+tree invariants for any number of %i-byte keys',
+    (keyBytes) => {
+      for (let count = 0; count <= 90; count++)
+        expect(brokenInvariants(writeAll(numbered(count, keyBytes), 1_024))).toEqual([])
+    },
+  )
 
-  test('holds all keys in pages that have room for more than they can count', async () => {
+  test('do not overflow the 16-bit element count with very large pages', async () => {
     const [[, content] = []] = await readAll(writeAll(numbered(70_000, 5), 2 << 20))
     expect(content).toHaveLength(70_000)
   })
 
-  test('holds keys of more than half a page', async () => {
+  test('support keys larger than half a page', async () => {
     const keys = Array.from({ length: 9 }, (_, i) => new Uint8Array(3_000).fill(i))
     const file = writeAll(
       [{ name: Uint8Array.of(1), entries: keys.map((key) => [key, key]) }],
@@ -77,7 +80,7 @@ describe('a written file', () => {
     expect(await readAll(file)).toEqual([['01', keys.map((key) => [hex(key), hex(key)])]])
   })
 
-  test('tells its greatest key without a read of the others', async () => {
+  test('support finding the last key without a full scan', async () => {
     const keys = Array.from({ length: 5_000 }, (_, i) =>
       new TextEncoder().encode(String(i).padStart(8, '0')),
     )
@@ -101,7 +104,7 @@ describe('a written file', () => {
  * The fixture was written by bbolt 1.4 with 1 KiB pages. It has nested buckets and many deleted
  * keys.
  */
-test('a file of bbolt is read, with free pages, a long value and inline buckets', async () => {
+test('reads a bbolt-generated file with free pages, overflow pages and inline buckets', async () => {
   const compressed = await readFile(new URL('written-by-bbolt.db.gz', import.meta.url))
   const file = new Uint8Array(gunzipSync(compressed))
   await checkBolt(sourceOf(file), { sizeBytes: file.length })
@@ -123,8 +126,8 @@ test('a file of bbolt is read, with free pages, a long value and inline buckets'
   ])
 })
 
-describe('a damaged file', () => {
-  test('gives an error with the place, or ends; it never hangs', async () => {
+describe('corruption handling', () => {
+  test('random corruption never causes a hang or an error other than BoltFileError', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 })
     await fc.assert(
       fc.asyncProperty(buckets, pageSize, damage, async (list, size, changes) => {
@@ -152,7 +155,7 @@ describe('a damaged file', () => {
     return copy
   }
 
-  test('with one torn meta page is read by the other', async () => {
+  test('falls back to the other meta page if one is torn', async () => {
     for (const offset of [20, 4_096 + 20])
       expect(await readAll(damaged((view) => view.setUint8(offset, 9)))).toEqual([
         ['01', [['01', '01']]],
@@ -166,22 +169,22 @@ describe('a damaged file', () => {
       'no valid meta page: not a bbolt file, at byte 0',
     ],
     [
-      'a truncated one',
+      'a truncated file',
       () => intact.subarray(0, 9_000),
       'it has 9000 bytes of 20480, at byte 9000',
     ],
     [
-      'a page that would continue beyond the end',
+      'overflow pages past the end of the file',
       () => damaged((view) => view.setUint32(2 * 4_096 + 12, 0xffff_ffff, true)),
       'page 2 continues on 4294967295 more pages, at byte 8192',
     ],
     [
-      'a bucket that points at itself',
+      'a self-referencing bucket',
       () => damaged((view) => view.setBigUint64(3 * 4_096 + 33, 3n, true)),
       'page 3 is referenced twice',
     ],
     [
-      'a value beyond its page',
+      'a value that overruns its page',
       () => damaged((view) => view.setUint32(2 * 4_096 + 28, 5_000, true)),
       'the value ends beyond page 2, at byte 8208',
     ],
@@ -194,14 +197,14 @@ describe('a damaged file', () => {
         }),
       'page 2 cannot be free, at byte 16384',
     ],
-  ])('is refused: %s', async (_, file, reason) => {
+  ])('checkBolt rejects %s', async (_, file, reason) => {
     const source = file()
     const check = checkBolt(sourceOf(source), { sizeBytes: source.length })
     await expect(check).rejects.toThrow(new RegExp(reason))
   })
 })
 
-describe('the writer refuses', () => {
+describe('boltWriter', () => {
   const size = (() => {
     const meter = boltMeter()
     meter.startBucket(1)
@@ -210,7 +213,7 @@ describe('the writer refuses', () => {
   })()
   const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)]
 
-  test('keys that do not ascend, and empty ones', () => {
+  test('rejects out-of-order and empty keys', () => {
     const writer = boltWriter(size)
     writer.startBucket(a)
     writer.add(b, b)
@@ -219,7 +222,7 @@ describe('the writer refuses', () => {
     expect(() => writer.startBucket(a)).toThrow('keys must ascend')
   })
 
-  test('other content than was measured', () => {
+  test('rejects content that does not match the measured size', () => {
     const writer = boltWriter(size)
     writer.startBucket(a)
     writer.add(a, new Uint8Array(9_000))

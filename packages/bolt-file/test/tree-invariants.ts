@@ -35,12 +35,12 @@ export function brokenInvariants(file: Uint8Array): readonly string[] {
       if (isLeaf && u32(element) === 1) visit(u32(keyEnd), true)
       if (isLeaf) return { height: 0, keys: [key] }
       const child = visit(u32(element + 8), false)
-      demand(child.keys[0] === key, 'the key of a child is its first one')
+      demand(child.keys[0] === key, 'a separator equals the first key of its child')
       return child
     })
     const keys = children.flatMap((child) => child.keys)
     const height = children[0]?.height ?? 0
-    demand(isLeaf || count >= 2, 'a branch has two children at least')
+    demand(isLeaf || count >= 2, 'a branch has at least two children')
     demand(isRoot || count >= 1, 'only a root is empty')
     demand(count < 0xff_ff, 'a page has fewer than 65,535 elements')
     demand(
