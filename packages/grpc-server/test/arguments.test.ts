@@ -12,7 +12,7 @@ test.each<[string, object]>([
   ['onHttp1 must be a function', { onHttp1: {} }],
   ['admit must not be async', { admit: async () => false }],
   ['deadlineStatus must be', { deadlineStatus: { code: 'UNAVAILABLE' } }],
-])('%s', async (text, options) => {
+])('rejects an invalid option: %s', async (text, options) => {
   const starting = grpcServer({ services: {}, ...options })
   await expect(starting).rejects.toThrow(TypeError)
   await expect(starting).rejects.toThrow(text)
@@ -52,12 +52,12 @@ test.each<[string, string, Handle]>([
   ['resolves with strings', 'unary', async () => ['text']],
   ['writes an ArrayBuffer', 'server-stream', (_, call) => call.write(new ArrayBuffer(1) as never)],
   ['ends with a bare code', 'server-stream', (_, call) => call.end(5 as never)],
-])('a handler that %s fails only its call', async (_, kind, handle) => {
+])('a handler that %s fails the call but not the connection', async (_, kind, handle) => {
   const failed = expect.stringMatching(/^2 .* must be/)
   expect(await statusesOf({ kind, handle })).toEqual([failed, failed])
 })
 
-test('the handler of a stream may return anything', async () => {
+test('the return value of a streaming handler is ignored', async () => {
   const handle: Handle = (_, call) => setImmediate(() => call.end())
   expect(await statusesOf({ kind: 'server-stream', handle })).toEqual(['0', '0'])
 })

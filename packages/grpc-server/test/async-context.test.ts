@@ -29,7 +29,7 @@ async function serve(handle: (call: DuplexCall) => void) {
   return { socket: far, call: () => session.request(headers).resume() }
 }
 
-test('the listeners of a call have the context in which they were added', async () => {
+test('call listeners run in the async context in which they were registered', async () => {
   const seen: Record<string, unknown> = {}
   const note = (name: string) => (): void => void (seen[name] = user.getStore())
   const { call } = await serve((call) =>
@@ -49,7 +49,7 @@ test('the listeners of a call have the context in which they were added', async 
   expect(seen).toEqual(Object.fromEntries(names.map((name) => [name, 'ada'])))
 })
 
-test('a handler has the context of its connection, whoever lets that read on', async () => {
+test("handlers run in the connection's async context even if other code resumes the socket", async () => {
   const seen: unknown[] = []
   const { socket, call } = await serve(() => void seen.push(user.getStore()))
   socket.pause()

@@ -62,19 +62,19 @@ const OPEN = requestWith({ ':path': '/test.Test/Open' })
 const ping = frame(PING, 0, 0, new Uint8Array(8))
 const cancel = (streamId: number): Uint8Array => frame(RST_STREAM, 0, streamId, uint32(8))
 
-describe('ENHANCE_YOUR_CALM closes the connection after', () => {
+describe('flood protection', () => {
   test.each([
     ['a PING flood (CVE-2019-9512)', ping],
     ['a SETTINGS flood (CVE-2019-9515)', SETTINGS],
     ['a PRIORITY flood (CVE-2019-9513)', frame(PRIORITY, 0, 1, new Uint8Array(5))],
     ['a flood of unknown frames', frame(0x42, 0, 0)],
-  ])('%s', async (_attack, piece) => {
+  ])('closes the connection on %s', async (_attack, piece) => {
     using client = await start()
     client.send(repeat(1_500, piece))
     expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
   })
 
-  test('a flood of empty DATA frames (CVE-2019-9518)', async () => {
+  test('closes the connection on a flood of empty DATA frames (CVE-2019-9518)', async () => {
     using client = await start()
     client.send(headers(1, OPEN), repeat(1_500, data(1, new Uint8Array(0), 0)))
     expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
@@ -83,13 +83,16 @@ describe('ENHANCE_YOUR_CALM closes the connection after', () => {
   test.each([
     ['with data', new Uint8Array(1_000)],
     ['of empty frames', new Uint8Array(0)],
-  ])('a CONTINUATION flood %s (CVE-2023-45288)', async (_kind, fragment) => {
-    using client = await start()
-    client.send(headers(1, REQUEST, 0), repeat(1_500, frame(CONTINUATION, 0, 1, fragment)))
-    expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
-  })
+  ])(
+    'closes the connection on a CONTINUATION flood %s (CVE-2023-45288)',
+    async (_kind, fragment) => {
+      using client = await start()
+      client.send(headers(1, REQUEST, 0), repeat(1_500, frame(CONTINUATION, 0, 1, fragment)))
+      expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
+    },
+  )
 
-  test('Rapid Reset: requests that are cancelled immediately (CVE-2023-44487)', async () => {
+  test('closes the connection on a Rapid Reset attack (CVE-2023-44487)', async () => {
     using client = await start()
     for (let id = 1; id < 16_000; id += 2) client.send(headers(id, OPEN), cancel(id))
     expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
@@ -100,14 +103,17 @@ describe('ENHANCE_YOUR_CALM closes the connection after', () => {
     ['a window overflow', (id: number) => frame(WINDOW_UPDATE, 0, id, uint32(0x7fff_ffff))],
     ['a PRIORITY of invalid length', (id: number) => frame(PRIORITY, 0, id, new Uint8Array(4))],
     ['DATA after END_STREAM', (id: number) => join(data(id, echo), data(id, echo))],
-  ])('MadeYouReset by %s (CVE-2025-8671)', async (_error, invalid) => {
-    using client = await start()
-    for (let id = 1; id < 16_000; id += 2) client.send(headers(id, OPEN), invalid(id))
-    expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
-  })
+  ])(
+    'closes the connection on a MadeYouReset attack using %s (CVE-2025-8671)',
+    async (_error, invalid) => {
+      using client = await start()
+      for (let id = 1; id < 16_000; id += 2) client.send(headers(id, OPEN), invalid(id))
+      expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
+    },
+  )
 })
 
-describe('an HPACK bomb (CVE-2016-6581)', () => {
+describe('HPACK bomb (CVE-2016-6581)', () => {
   const VALUE_BYTES = 4_000
   /** Adds one large field to the dynamic table, and refers to it `references` times. */
   const bomb = (references: number): Uint8Array => {
@@ -117,7 +123,7 @@ describe('an HPACK bomb (CVE-2016-6581)', () => {
     return join(block(REQUEST), field, new Uint8Array(references).fill(0x80 | 62))
   }
 
-  test('of 40 MB in one frame only resets its stream', async () => {
+  test('resets only the offending stream when a frame expands to 40 MB', async () => {
     using client = await start()
     client.send(frame(HEADERS, Flag.END_HEADERS, 1, bomb(10_000)))
     expect(await client.reset(1)).toBe(ENHANCE_YOUR_CALM)
@@ -125,7 +131,7 @@ describe('an HPACK bomb (CVE-2016-6581)', () => {
     await client.frame(({ type, streamId }) => type === DATA && streamId === 3)
   })
 
-  test('closes the connection when repeated', async () => {
+  test('closes the connection after repeated attempts', async () => {
     using client = await start()
     client.send(frame(HEADERS, Flag.END_HEADERS, 1, bomb(1)))
     const again = join(block(REQUEST), Uint8Array.of(0x80 | 62, 0x80 | 62))
@@ -134,8 +140,8 @@ describe('an HPACK bomb (CVE-2016-6581)', () => {
   })
 })
 
-describe('the rate limits do not affect', () => {
-  test('a client that measures its bandwidth with a PING for all data received', async () => {
+describe('rate limit exemptions', () => {
+  test('allows bandwidth estimation PINGs sent in response to data', async () => {
     using client = await start()
     client.send(headers(1, requestWith({ ':path': '/test.Test/Chat' })))
     client.send(repeat(2_000, join(data(1, message(bytes('.')), 0), ping)))
@@ -144,7 +150,7 @@ describe('the rate limits do not affect', () => {
     expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
   })
 
-  test('a client whose RST_STREAM crosses the end of the call, once per stream', async () => {
+  test('allows one late RST_STREAM per closed stream', async () => {
     using client = await start()
     const unknown = requestWith({ ':path': '/test.Test/Unknown' })
     for (let id = 1; id < 4_000; id += 2) client.send(headers(id, unknown), cancel(id))
@@ -154,7 +160,7 @@ describe('the rate limits do not affect', () => {
   })
 })
 
-test('a client that does not read the responses is no longer read from (CVE-2019-9517)', async () => {
+test('stops reading from a client that does not read its responses (CVE-2019-9517)', async () => {
   await using server = await grpcServer({
     services: { '/test.Test/Echo': { kind: 'unary', handle: (sent) => sent } },
     limits: { shutdownTimeoutMs: 0, keepaliveMinTimeMs: 0 },

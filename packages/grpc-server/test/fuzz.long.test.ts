@@ -124,9 +124,9 @@ const stream = fc
     return { bytes, cuts: [...cuts, bytes.length].sort((a, b) => a - b) }
   })
 
-describe('random input from a client', () => {
+describe('connection fuzzing', () => {
   test(
-    'the server sends valid frames, closes invalid connections, and releases all resources',
+    'random input never causes invalid frames, internal errors or leaked calls',
     LONG,
     async () => {
       await fc.assert(
@@ -151,7 +151,7 @@ describe('random input from a client', () => {
     },
   )
 
-  test('the server still serves other clients', async () => {
+  test('the server still handles requests after fuzzing', async () => {
     const socket = new TestSocket()
     server.accept(socket as unknown as Socket)
     socket.push(join(PREFACE, SETTINGS, headers(1, REQUEST), data(1, message(new Uint8Array(10)))))
@@ -162,8 +162,8 @@ describe('random input from a client', () => {
   })
 })
 
-describe('decoders with random input', () => {
-  test('HPACK: fields within the limit, or a COMPRESSION_ERROR', LONG, () => {
+describe('decoder fuzzing', () => {
+  test('the HPACK decoder stays within its size limit or throws COMPRESSION_ERROR', LONG, () => {
     const blocks = fc.array(
       fc.oneof(
         fc.uint8Array({ maxLength: 60 }),
@@ -195,7 +195,7 @@ describe('decoders with random input', () => {
     )
   })
 
-  test('messages are reassembled from any fragmentation', LONG, () => {
+  test('messages are reassembled regardless of fragmentation', LONG, () => {
     const sent = fc.tuple(
       fc.array(fc.uint8Array({ maxLength: 5_000 }), { maxLength: 6 }),
       fc.array(fc.nat(4_000), { maxLength: 8 }),
@@ -224,7 +224,7 @@ describe('decoders with random input', () => {
     )
   })
 
-  test('an invalid message gives a status, and buffers no more than was received', LONG, () => {
+  test('invalid messages throw only GrpcError and cause no large allocations', LONG, () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 50 })), (pieces) => {
         let held = 0

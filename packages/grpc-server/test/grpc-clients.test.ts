@@ -122,14 +122,14 @@ function call(
 const talk = (method = 'Talk'): ClientDuplexStream<Uint8Array, Uint8Array> =>
   client.makeBidiStreamRequest(`/test.Test/${method}`, identity, identity)
 
-describe('a client on grpc-js', () => {
-  test('gets synchronous and asynchronous responses', async () => {
+describe('grpc-js client', () => {
+  test('receives responses from synchronous and asynchronous handlers', async () => {
     expect([...(await call('Echo', bytes('a')))]).toEqual([...bytes('a')])
     expect([...(await call('Later', bytes('b')))]).toEqual([...bytes('b')])
     expect(await call('Echo', new Uint8Array(0))).toHaveLength(0)
   })
 
-  test('gets the status of an error, with any characters in its message', async () => {
+  test('receives error statuses with special characters intact', async () => {
     for (const text of ['no such key', 'ünïcode 100% 鍵', 'a\nb']) {
       await expect(call('Throw', bytes(text))).rejects.toMatchObject({ code: 5, details: text })
     }
@@ -157,7 +157,7 @@ describe('a client on grpc-js', () => {
     for (const answer of answers) expect(Buffer.compare(answer, message)).toBe(0)
   })
 
-  test('is rejected for a message above the limit, with the text of grpc-go', async () => {
+  test("receives grpc-go's error message for an oversized request", async () => {
     await expect(call('Echo', new Uint8Array(MAX_MESSAGE_BYTES + 1))).rejects.toMatchObject({
       code: 8,
       details: `grpc: received message larger than max (${MAX_MESSAGE_BYTES + 1} vs. ${MAX_MESSAGE_BYTES})`,
@@ -200,7 +200,7 @@ describe('a client on grpc-js', () => {
     expect(waiting[0]).toEqual({ cancelled: true, over: true })
   })
 
-  test('enforces its deadline, and so does the server', async () => {
+  test('gets DEADLINE_EXCEEDED on timeout, and the handler is cancelled', async () => {
     waiting.length = 0
     // Freeze the clock until the call reaches the server, so that it cannot expire before it is
     // sent.
@@ -214,7 +214,7 @@ describe('a client on grpc-js', () => {
     expect(waiting[0]).toEqual({ cancelled: true, over: true })
   })
 
-  test('gets the messages of a server stream in order', async () => {
+  test('receives server-streamed messages in order', async () => {
     const stream = client.makeServerStreamRequest(
       '/test.Test/Count',
       identity,
@@ -226,7 +226,7 @@ describe('a client on grpc-js', () => {
     expect(got).toEqual(Array.from({ length: 200 }, (_, at) => at))
   })
 
-  test('can use a bidirectional stream until it half-closes it', async () => {
+  test('can exchange messages on a bidirectional stream and half-close it', async () => {
     const stream = talk()
     const got: string[] = []
     stream.on('data', (message: Uint8Array) => got.push(new TextDecoder().decode(message)))

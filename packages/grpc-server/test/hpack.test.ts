@@ -75,18 +75,18 @@ const RESIZED: Record<string, [hex: string, fields: string][]> = {
 }
 
 describe('RFC 7541, appendix C', () => {
-  test.each(Object.entries(RESIZED))('%s', (_name, blocks) => {
+  test.each(Object.entries(RESIZED))('decodes example %s', (_name, blocks) => {
     const decoder = new HpackDecoder(4_096)
     for (const [hex, fields] of blocks) expect(decode(decoder, hex)).toBe(fields)
   })
 
-  test.each(Object.entries(EXAMPLES))('%s', (_name, blocks) => {
+  test.each(Object.entries(EXAMPLES))('decodes example %s', (_name, blocks) => {
     const decoder = new HpackDecoder(4_096)
     for (const [hex, fields] of blocks) expect(decode(decoder, hex)).toBe(fields)
   })
 })
 
-describe('COMPRESSION_ERROR for', () => {
+describe('invalid HPACK input', () => {
   test.each([
     ['index 0 (6.1)', '80'],
     ['an index beyond the table (2.3.3)', 'ff00'],
@@ -98,15 +98,15 @@ describe('COMPRESSION_ERROR for', () => {
     ['Huffman data with the end-of-string code (5.2)', '0084ffffffff00'],
     ['a table size above SETTINGS_HEADER_TABLE_SIZE (6.3)', '3fe21f'],
     ['a table size update after a field (4.2)', '823f'],
-  ])('%s', (_what, hex) => {
+  ])('throws COMPRESSION_ERROR for %s', (_what, hex) => {
     expect(() => decode(new HpackDecoder(4_096), hex)).toThrow(
       expect.objectContaining({ code: 9 }) as Error,
     )
   })
 })
 
-describe('compared with nghttp2', () => {
-  test('the decoder restores what nghttp2 encodes', async () => {
+describe('nghttp2 interoperability', () => {
+  test('decodes random headers encoded by nghttp2', async () => {
     const blocks: string[][] = []
     const decoder = new HpackDecoder(1 << 20)
     const server = createServer((socket: Socket) => {
@@ -151,11 +151,11 @@ describe('compared with nghttp2', () => {
   })
 })
 
-describe('the encoder', () => {
+describe('HpackEncoder', () => {
   const read = (decoder: HpackDecoder, bytes: Uint8Array): readonly string[] =>
     decoder.decode(bytes, 0, bytes.length).fields
 
-  test('encodes repeated HEADERS in two bytes and trailers in one', () => {
+  test('compresses repeated response headers to two bytes and trailers to one byte', () => {
     const encoder = new HpackEncoder()
     const decoder = new HpackDecoder(4_096)
     for (let at = 0; at < 3; at += 1) {
@@ -166,7 +166,7 @@ describe('the encoder', () => {
     }
   })
 
-  test('stays correct when the peer changes its table size', () => {
+  test('handles table size changes from the peer', () => {
     const step = fc.oneof(
       fc.constantFrom('headers', 'trailers', 'error'),
       fc.nat(300).map((size) => ({ size })),

@@ -113,48 +113,45 @@ function held(): { handler: HttpHandler; exchange: () => Promise<[HttpRequest, H
   }
 }
 
-describe('an HTTP/2 request that is not gRPC', () => {
+describe('non-gRPC HTTP/2 request', () => {
   const identity = certify('server', '127.0.0.1')
 
   test.each([
     ['with prior knowledge', {}, {}],
     ['by TLS', { tls: identity }, { ca: identity.cert }],
-  ])(
-    'reaches the handler completely, and so does the response, %s',
-    async (_how, options, client) => {
-      const server = await startServer(mirror, options)
-      const { fields, trailers, body } = await ask(
-        session(server, client),
-        {
-          ':method': 'PUT',
-          ':path': '/some/where?a=b',
-          ':authority': 'example.com:2379',
-          'content-type': 'text/plain',
-          cookie: ['a=1', 'b=2'],
-          accept: 'x',
-          __proto__x: 'y',
-        },
-        'the body',
-      )
-      expect(fields).toMatchObject({ ':status': 201, 'content-type': 'application/json' })
-      expect(fields['x-set']).toBe('one, two')
-      expect(fields['connection']).toBeUndefined()
-      expect(Date.parse(fields['date']!)).not.toBeNaN()
-      expect(trailers).toBeNull()
-      expect(JSON.parse(body)).toEqual({
-        method: 'PUT',
-        url: '/some/where?a=b',
-        headers: {
-          host: 'example.com:2379',
-          'content-type': 'text/plain',
-          cookie: 'a=1; b=2',
-          accept: 'x',
-          __proto__x: 'y',
-        },
-        body: 'the body',
-      })
-    },
-  )
+  ])('round-trips headers and body (%s)', async (_how, options, client) => {
+    const server = await startServer(mirror, options)
+    const { fields, trailers, body } = await ask(
+      session(server, client),
+      {
+        ':method': 'PUT',
+        ':path': '/some/where?a=b',
+        ':authority': 'example.com:2379',
+        'content-type': 'text/plain',
+        cookie: ['a=1', 'b=2'],
+        accept: 'x',
+        __proto__x: 'y',
+      },
+      'the body',
+    )
+    expect(fields).toMatchObject({ ':status': 201, 'content-type': 'application/json' })
+    expect(fields['x-set']).toBe('one, two')
+    expect(fields['connection']).toBeUndefined()
+    expect(Date.parse(fields['date']!)).not.toBeNaN()
+    expect(trailers).toBeNull()
+    expect(JSON.parse(body)).toEqual({
+      method: 'PUT',
+      url: '/some/where?a=b',
+      headers: {
+        host: 'example.com:2379',
+        'content-type': 'text/plain',
+        cookie: 'a=1; b=2',
+        accept: 'x',
+        __proto__x: 'y',
+      },
+      body: 'the body',
+    })
+  })
 
   test('can share one handler with HTTP/1.1', async () => {
     const http = createServer(mirror)
@@ -189,13 +186,13 @@ describe('an HTTP/2 request that is not gRPC', () => {
     expect(web.fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
-  test('is rejected without a handler, as by grpc-go', async () => {
+  test('is rejected with 415 if there is no HTTP handler, as in grpc-go', async () => {
     const server = await startServer(undefined)
     const { fields } = await ask(session(server), { ':path': '/health' })
     expect(fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
-  test('gets 100 Continue if it expects it', async () => {
+  test('receives 100 Continue when it sends Expect: 100-continue', async () => {
     const server = await startServer(mirror)
     const stream = open(session(server), { ':method': 'POST', expect: '100-continue' })
     await once(stream, 'continue')
@@ -203,7 +200,7 @@ describe('an HTTP/2 request that is not gRPC', () => {
     expect(JSON.parse((await answerOf(stream)).body)).toMatchObject({ body: 'now' })
   })
 
-  test('must match its content-length', async () => {
+  test('is reset if its body does not match content-length', async () => {
     const { handler, exchange } = held()
     using client = await rawClient((await startServer(handler)).addresses[0]!)
     const announced = requestWith({ 'content-type': 'text/plain', 'content-length': '2' })
@@ -218,8 +215,8 @@ describe('an HTTP/2 request that is not gRPC', () => {
   })
 })
 
-describe('an HTTP/2 response', () => {
-  test('to HEAD has header fields and no body', async () => {
+describe('HTTP/2 response', () => {
+  test('omits the body for a HEAD request', async () => {
     const server = await startServer((_request, response) => {
       response.writeHead(200, { 'Content-Length': 5 }).end('12345')
     })
@@ -236,7 +233,7 @@ describe('an HTTP/2 response', () => {
     expect(client.received.filter(({ streamId }) => streamId === 1)).toHaveLength(1)
   })
 
-  test('may have header fields larger than a frame', async () => {
+  test('supports headers larger than one frame', async () => {
     const long = 'x'.repeat(20_000)
     const server = await startServer((_request, response) => {
       response.writeHead(200, { 'X-One': long, 'X-Two': long }).end()
@@ -245,7 +242,7 @@ describe('an HTTP/2 response', () => {
     expect(fields).toMatchObject({ ':status': 200, 'x-one': long, 'x-two': long })
   })
 
-  test('rejects invalid header fields, and any after the headers were sent', async () => {
+  test('setHeader throws for invalid headers or after headers are sent', async () => {
     const { handler, exchange } = held()
     const answer = ask(session(await startServer(handler)), {})
     const [, response] = await exchange()
@@ -277,7 +274,7 @@ describe('an HTTP/2 response', () => {
     expect(stream.rstCode).toBe(constants.NGHTTP2_NO_ERROR)
   })
 
-  test('has backpressure from a client that does not read', async () => {
+  test('applies backpressure when the client stops reading', async () => {
     const { handler, exchange } = held()
     const server = await startServer(handler, { limits: { maxQueuedBytes: 50_000 } })
     const client = session(server)
@@ -312,8 +309,8 @@ describe('an HTTP/2 response', () => {
   })
 })
 
-describe('an HTTP/2 request body', () => {
-  test('that the handler does not read is limited by its window, and arrives completely once it reads', async () => {
+describe('HTTP/2 request body', () => {
+  test('is held back by flow control until the handler reads it', async () => {
     const { handler, exchange } = held()
     const limits = { windowBytes: 100_000 }
     const client = session(await startServer(handler, { limits }))
@@ -334,7 +331,7 @@ describe('an HTTP/2 request body', () => {
     await once(stream.resume(), 'close')
   })
 
-  test('counts towards the receive buffer of its connection until it is read or aborted', async () => {
+  test("counts towards the connection's receive buffer limit until released", async () => {
     const { handler, exchange } = held()
     const limits = { maxBufferedBytes: 100_000 }
     const client = session(await startServer(handler, { limits }))
@@ -359,11 +356,11 @@ describe('an HTTP/2 request body', () => {
   })
 })
 
-describe('an aborted HTTP/2 request', () => {
+describe('aborted HTTP/2 requests', () => {
   test.each([
     ['by RST_STREAM', (stream: ClientHttp2Stream) => stream.close(constants.NGHTTP2_CANCEL)],
     ['by closing the connection', (stream: ClientHttp2Stream) => stream.session?.destroy()],
-  ])('%s closes the streams of the handler', async (_how, breakOff) => {
+  ])('aborting %s closes the request and response streams', async (_how, breakOff) => {
     const { handler, exchange } = held()
     const stream = open(session(await startServer(handler)), { ':method': 'POST' })
     const [request, response] = await exchange()
@@ -377,7 +374,7 @@ describe('an aborted HTTP/2 request', () => {
     response.end()
   })
 
-  test('is reset if the handler destroys the response or throws', async () => {
+  test('the stream is reset if the handler throws or destroys the response', async () => {
     const server = await startServer((request, response) => {
       if (request.url === '/throw') throw new Error('a defect')
       response.destroy()
@@ -391,7 +388,7 @@ describe('an aborted HTTP/2 request', () => {
     expect(client.destroyed).toBe(false)
   })
 
-  test('is reset at the shutdown timeout; one that finishes before is not', async () => {
+  test('shutdown resets only requests that exceed the grace period', async () => {
     const { handler, exchange } = held()
     const server = await startServer(handler, { limits: { shutdownTimeoutMs: 300 } })
     const client = session(server)

@@ -137,7 +137,7 @@ function ask(
 
 const hello = message(bytes('hello'))
 
-describe('a client on node:http2', () => {
+describe('node:http2 client', () => {
   test('gets correct responses with any HPACK table size', async () => {
     const { server } = await startServer()
     for (const headerTableSize of [4_096, 0, 100, 150, 65_536]) {
@@ -189,17 +189,14 @@ describe('a client on node:http2', () => {
       '12',
       'grpc: Decompressor is not installed for grpc-encoding "snappy"',
     ],
-  ])(
-    'is rejected for %s, with the status of grpc-go',
-    async (_what, headers, status, code, text) => {
-      const { server } = await startServer()
-      expect(await ask(session(server), 'Echo', hello, headers)).toMatchObject({
-        status,
-        code,
-        text,
-      })
-    },
-  )
+  ])('gets the same error as from grpc-go for %s', async (_what, headers, status, code, text) => {
+    const { server } = await startServer()
+    expect(await ask(session(server), 'Echo', hello, headers)).toMatchObject({
+      status,
+      code,
+      text,
+    })
+  })
 
   test.each([
     ['a truncated message', message(new Uint8Array(9)).subarray(0, 8), '13', 'unexpected EOF'],
@@ -216,12 +213,12 @@ describe('a client on node:http2', () => {
       '13',
       'grpc: compressed flag set with identity or empty encoding',
     ],
-  ])('is rejected for %s', async (_what, body, code, text) => {
+  ])('gets an error status for %s', async (_what, body, code, text) => {
     const { server } = await startServer()
     expect(await ask(session(server), 'Echo', body)).toMatchObject({ status: 200, code, text })
   })
 
-  test('may send compressed and uncompressed messages with grpc-encoding gzip, in any fragmentation', async () => {
+  test('can mix compressed and uncompressed messages with gzip encoding, even when fragmented', async () => {
     const { server } = await startServer()
     const client = session(server)
     const body = message(new Uint8Array(300).map((_, at) => at))
@@ -237,7 +234,7 @@ describe('a client on node:http2', () => {
     }
   })
 
-  test('is rejected for a decompression bomb, and for invalid gzip data', async () => {
+  test('gets an error for a decompression bomb or invalid gzip data', async () => {
     const { server } = await startServer({ maxMessageBytes: 100_000 })
     const client = session(server)
     const send = (compressed: Uint8Array): ReturnType<typeof ask> => {
@@ -255,13 +252,13 @@ describe('a client on node:http2', () => {
     expect(text).toMatch(/^grpc: failed to decompress the received message: /)
   })
 
-  test('gets the supported encodings when it uses an unknown one', async () => {
+  test('receives grpc-accept-encoding after using an unsupported encoding', async () => {
     const { server } = await startServer()
     const [fields] = await once(open(session(server), 'Echo', { 'grpc-encoding': 'x' }), 'response')
     expect(fields).toMatchObject({ 'grpc-accept-encoding': 'identity,gzip' })
   })
 
-  test('may send a message in any fragmentation', async () => {
+  test('can send a message one byte at a time', async () => {
     const { server } = await startServer()
     const client = session(server)
     const body = message(new Uint8Array(300).map((_, at) => at))
@@ -271,7 +268,7 @@ describe('a client on node:http2', () => {
     expect((await answerOf(stream)).body.equals(body)).toBe(true)
   })
 
-  test('that does not read causes backpressure, and receives everything once it reads', async () => {
+  test('causes backpressure while paused, and receives more data after resuming', async () => {
     const { server, shared } = await startServer({ maxQueuedBytes: 50_000 })
     const client = session(server)
     const stream = open(client, 'Flood')
@@ -288,7 +285,7 @@ describe('a client on node:http2', () => {
     stream.close()
   })
 
-  test('may have incomplete messages only up to the receive buffer', async () => {
+  test('gets RESOURCE_EXHAUSTED when partial messages exceed the receive buffer', async () => {
     const { server } = await startServer({ maxBufferedBytes: 100_000 })
     const client = session(server)
     const start = message(new Uint8Array(90_000)).subarray(0, 60_000)
@@ -314,7 +311,7 @@ describe('a client on node:http2', () => {
 })
 
 describe('graceful shutdown', () => {
-  test('sends GOAWAY, lets running calls finish, and accepts no more', async () => {
+  test('sends GOAWAY, drains in-flight calls and stops accepting connections', async () => {
     const { server, shared } = await startServer({ shutdownTimeoutMs: 60_000 })
     const client = session(server)
     const running = ask(client, 'Wait', hello)
@@ -350,14 +347,14 @@ describe('keepalive and idle timeout', () => {
     expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
-  test('a connection is closed if the client does not answer the ping', async () => {
+  test('a connection is closed if the client does not acknowledge a keepalive ping', async () => {
     const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 20 })
     using client = await rawClient(server.addresses[0]!)
     await client.frame(({ type, flags }) => type === FrameType.PING && flags === 0)
     await until(() => client.socket.closed)
   })
 
-  test('a slow upload is acknowledged long before it has used half the window', async () => {
+  test('a slow upload receives a WINDOW_UPDATE before half the window is used', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const client = session((await startServer()).server)
@@ -390,7 +387,7 @@ describe('keepalive and idle timeout', () => {
     expect(await client.failure()).toEqual({ code: 11, text: 'too_many_pings' })
   })
 
-  test('TLS clients can have another minimum ping interval', async () => {
+  test('the minimum ping interval can be set separately for TLS connections', async () => {
     const tls = certify('server', '127.0.0.1')
     const limits = { keepaliveMinTimeMs: 60_000, secureKeepaliveMinTimeMs: 0 }
     const { server } = await startServer(limits, { tls })
@@ -404,7 +401,7 @@ describe('keepalive and idle timeout', () => {
   })
 
   test.runIf(existsSync('/proc/net/tcp'))(
-    'TCP keepalive is enabled, with TLS and without',
+    'TCP keepalive is enabled on both TLS and plaintext connections',
     async () => {
       const tls = certify('server', '127.0.0.1')
       const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
@@ -441,7 +438,7 @@ function keptAlive(): readonly number[] {
 }
 
 describe('protocol detection on one port', () => {
-  test('an HTTP/1.1 connection is passed to its handler from the first byte', async () => {
+  test('an HTTP/1.1 connection is passed to onHttp1 with no data consumed', async () => {
     const http = createHttpServer((request, response) =>
       response.end(`you asked for ${request.url}`),
     )
@@ -465,7 +462,7 @@ describe('protocol detection on one port', () => {
     )
   })
 
-  test('one port accepts TLS and plain connections, so that clients can migrate one by one', async () => {
+  test('a single port accepts both TLS and plaintext connections', async () => {
     const tls = certify('server', '127.0.0.1')
     const onHttp1 = (socket: Socket): void => void socket.end('HTTP/1.1 204 No Content\r\n\r\n')
     const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
@@ -487,7 +484,7 @@ describe('protocol detection on one port', () => {
     }
   })
 
-  test('a silent client is disconnected, also on a port with optional TLS', async () => {
+  test('the handshake timeout applies on a mixed TLS and plaintext port', async () => {
     const tls = certify('server', '127.0.0.1')
     const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
     const { server } = await startServer({ handshakeTimeoutMs: 20 }, { tls, listen })
@@ -501,7 +498,7 @@ describe('protocol detection on one port', () => {
     await once(half, 'close')
   })
 
-  test('a connection that is not admitted is closed before anything is read', async () => {
+  test('a connection rejected by admit is closed immediately', async () => {
     let room = 0
     const { server } = await startServer({}, { admit: () => room-- > 0 })
     const [host, port] = server.addresses[0]!.split(':')
@@ -512,7 +509,7 @@ describe('protocol detection on one port', () => {
     expect(await ask(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
-  test('a silent client is disconnected after the handshake timeout', async () => {
+  test('a client that sends no data is disconnected after the handshake timeout', async () => {
     const { server } = await startServer({ handshakeTimeoutMs: 20 })
     const [host, port] = server.addresses[0]!.split(':')
     const { connect: connectSocket } = await import('node:net')
@@ -538,7 +535,7 @@ describe('TLS', () => {
     }
   })
 
-  test('of several common names the last counts, as in etcd', async () => {
+  test('uses the last common name if a certificate has several, as etcd does', async () => {
     const both = certify(['root', 'alice'], '127.0.0.1')
     const { server } = await startServer(
       {},
@@ -548,7 +545,7 @@ describe('TLS', () => {
     expect(body.subarray(5).toString()).toBe('alice')
   })
 
-  test('certificates can be changed at run time', async () => {
+  test('certificates can be rotated without a restart', async () => {
     const { server } = await startServer({}, { tls: identity })
     expect(await ask(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({
       code: '0',
@@ -610,7 +607,7 @@ describe('TLS', () => {
     }
   })
 
-  test('an asynchronous checkClient rejects a client too', async () => {
+  test('an async checkClient can reject a client', async () => {
     const refused: string[] = []
     const checkClient = (): unknown => Promise.reject(new Error('not now'))
     const { server } = await startServer(
@@ -658,7 +655,7 @@ describe('options', () => {
     ['windowBytes', 1_000],
     ['maxConcurrentStreams', 0],
     ['keepaliveIntervalMs', 1.5],
-  ])('%s of %d is rejected', async (name, value) => {
+  ])('rejects %s = %d', async (name, value) => {
     await expect(startServer({ [name]: value })).rejects.toThrow(name)
   })
 
@@ -668,7 +665,7 @@ describe('options', () => {
     await expect(grpcServer({ services: {}, listen: ['localhost'] })).rejects.toThrow(RangeError)
   })
 
-  test('an address in use is an error, and leaves no listener open', async () => {
+  test('startup fails with EADDRINUSE if any address is in use', async () => {
     const { server } = await startServer()
     const [taken = ''] = server.addresses
     await expect(grpcServer({ services: {}, listen: ['127.0.0.1:0', taken] })).rejects.toThrow(

@@ -96,7 +96,7 @@ describe.each(['TCP', 'TLS', 'a Unix socket'])('over %s', (carrier) => {
 
   describe.each([65_535, WIDE_WINDOW_BYTES])('with windows of %i bytes', (windowBytes) => {
     test.for(Object.entries(PACES))(
-      'a %s reader gets streams, long messages and bodies whole',
+      'a %s reader receives complete streams, large messages and HTTP bodies',
       async ([, pace], { onTestFinished }) => {
         const session = dial({ settings: { initialWindowSize: windowBytes } })
         onTestFinished(() => session.destroy())

@@ -11,13 +11,13 @@ function after(first: string[], next: string[]) {
   return withOtherTimeout({ fields: first, head: requestHead(first)! }, next)
 }
 
-test('a call that differs in its timeout alone reuses the head before it', () => {
+test('reuses parsed headers when only grpc-timeout differs', () => {
   const head = after(fieldsOf({}), fieldsOf({ 'grpc-timeout': '70m' }))
   expect(head).toMatchObject({ path: '/a/B', timeoutMs: 70, refusal: null })
 })
 
 test.each([{ token: 'other' }, { ':path': '/a/C' }, { 'grpc-timeout': '7x' }, { more: '' }])(
-  'calls that differ in %o share nothing',
+  'does not reuse parsed headers that differ in %o',
   (change) => {
     expect(after(fieldsOf({}), fieldsOf(change))).toBeNull()
     expect(after(fieldsOf(change), fieldsOf({}))).toBeNull()

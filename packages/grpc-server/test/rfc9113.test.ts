@@ -194,15 +194,18 @@ const CONNECTION_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = 
   ],
 ]
 
-describe('a connection error (RFC 9113)', () => {
-  test.each(CONNECTION_ERRORS)('%s', async (_sentence, code, sent) => {
-    using client = await start()
-    client.send(sent)
-    expect((await client.failure()).code).toBe(code)
-    await until(() => client.socket.closed)
-  })
+describe('connection errors (RFC 9113)', () => {
+  test.each(CONNECTION_ERRORS)(
+    'closes the connection: section %s',
+    async (_sentence, code, sent) => {
+      using client = await start()
+      client.send(sent)
+      expect((await client.failure()).code).toBe(code)
+      await until(() => client.socket.closed)
+    },
+  )
 
-  test('3.4 a first frame other than SETTINGS', async () => {
+  test('closes the connection if the first frame is not SETTINGS (3.4)', async () => {
     using client = await start(join(PREFACE, frame(PING, 0, 0, new Uint8Array(8))))
     expect((await client.failure()).code).toBe(PROTOCOL_ERROR)
   })
@@ -294,8 +297,8 @@ const STREAM_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   ],
 ]
 
-describe('a stream error (RFC 9113)', () => {
-  test.each(STREAM_ERRORS)('%s', async (_sentence, code, sent) => {
+describe('stream errors (RFC 9113)', () => {
+  test.each(STREAM_ERRORS)('resets the stream: section %s', async (_sentence, code, sent) => {
     using client = await start()
     client.send(sent)
     expect(await client.reset(1)).toBe(code)
@@ -304,7 +307,7 @@ describe('a stream error (RFC 9113)', () => {
     await client.frame(({ type, streamId }) => type === DATA && streamId === 5)
   })
 
-  test('5.1.2 more streams than SETTINGS_MAX_CONCURRENT_STREAMS', async () => {
+  test('rejects streams above SETTINGS_MAX_CONCURRENT_STREAMS (5.1.2)', async () => {
     using client = await start()
     for (let at = 0; at <= MAX_STREAMS; at += 1) client.send(headers(1 + 2 * at, OPEN))
     expect(await client.reset(1 + 2 * MAX_STREAMS)).toBe(REFUSED_STREAM)
@@ -340,7 +343,7 @@ describe('valid input (RFC 9113)', () => {
     await client.frame(({ type, streamId }) => type === DATA && streamId === 3)
   })
 
-  test('6.1 and 6.2 padding and priorities are removed', async () => {
+  test('6.1 and 6.2 padding and priority fields are stripped', async () => {
     using client = await start()
     const padded = join(Uint8Array.of(3, 0, 0, 0, 0, 16), block(REQUEST), new Uint8Array(3))
     const flags = Flag.PADDED | Flag.PRIORITY | Flag.END_HEADERS
@@ -383,7 +386,7 @@ describe('valid input (RFC 9113)', () => {
     await client.answered()
   })
 
-  test('5.1 frames in flight to a stream that the server has reset are ignored', async () => {
+  test('5.1 in-flight frames are ignored after the server resets a stream', async () => {
     using client = await start()
     const unknown = requestWith({ ':path': '/no.such/Method' })
     client.send(
@@ -448,7 +451,7 @@ describe('flow control (RFC 9113, 6.9)', () => {
     expect(await client.reset(1)).toBe(FLOW_CONTROL_ERROR)
   })
 
-  test('WINDOW_UPDATE restores the window of consumed data', async () => {
+  test('the server sends WINDOW_UPDATE as it consumes data', async () => {
     using client = await start()
     client.send(headers(1, OPEN))
     const piece = message(new Uint8Array(16_000))

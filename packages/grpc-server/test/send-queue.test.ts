@@ -3,7 +3,7 @@ import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SendQueue } from '../src/stream/send-queue.ts'
 
-test('a long message does not keep the chunks that were sent', async () => {
+test('a lazily encoded message releases chunks after sending them', async () => {
   const chunks: WeakRef<Uint8Array>[] = []
   const next = (): IteratorResult<Uint8Array> => {
     const value = new Uint8Array(1_000)

@@ -67,8 +67,8 @@ function payloads(client: RawClient, streamId: number): Uint8Array[] {
 const numbered = (number: number, length: number): Uint8Array =>
   new Uint8Array(length).fill(number % 251)
 
-describe('messages of one stream written in one turn of the event loop', () => {
-  test('are batched in DATA frames up to the maximum size', async () => {
+describe('write coalescing', () => {
+  test('batches messages into DATA frames up to the maximum frame size', async () => {
     using client = await opened(1)
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     for (const each of messages) calls[0]!.write(each)
@@ -79,7 +79,7 @@ describe('messages of one stream written in one turn of the event loop', () => {
     for (const each of frames) expect(each.length).toBeLessThanOrEqual(MAX_FRAME_BYTES)
   })
 
-  test('stay on their stream when writes to several streams alternate', async () => {
+  test('keeps interleaved writes to different streams separate', async () => {
     using client = await opened(2)
     for (let at = 0; at < 10; at += 1) for (const call of calls) call.write(numbered(at, 10))
     await client.answered()
@@ -87,7 +87,7 @@ describe('messages of one stream written in one turn of the event loop', () => {
     for (const id of [1, 3]) expect(join(...payloads(client, id))).toEqual(expected)
   })
 
-  test('keep their order around large messages that are sent without copying', async () => {
+  test('preserves order when mixing small messages with large zero-copy messages', async () => {
     using client = await opened(1)
     const messages = [10, 10, 9_000, 10, 9_000, 9_000, 10].map((length, at) => numbered(at, length))
     for (const each of messages) calls[0]!.write(each)
@@ -95,7 +95,7 @@ describe('messages of one stream written in one turn of the event loop', () => {
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
   })
 
-  test('are batched also after waiting for flow control', async () => {
+  test('batches messages that were blocked by flow control', async () => {
     using client = await opened(1, frame(FrameType.SETTINGS, 0, 0, setting(4, 0)))
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     let taken = 0
@@ -115,7 +115,7 @@ describe('messages of one stream written in one turn of the event loop', () => {
   })
 })
 
-test('a receiver that pauses and resumes within a delivery gets each message once', async () => {
+test('re-entrant pause and resume do not duplicate messages', async () => {
   using client = await opened(1)
   const call = calls[0]!
   const received: number[] = []
@@ -138,10 +138,10 @@ function long(parts: readonly Uint8Array[]): LongMessage {
   return { byteLength: join(...parts).length, pieces: () => parts[Symbol.iterator]() }
 }
 
-describe('a message encoded while it is sent', () => {
+describe('lazily encoded message', () => {
   const PIECES = Array.from({ length: 20 }, (_, at) => numbered(at, 10_000))
 
-  test('is encoded one window ahead of flow control, and no further', async () => {
+  test('is encoded at most one window ahead of flow control', async () => {
     using client = await opened(1)
     let made = 0
     function* pieces(): Generator<Uint8Array> {
@@ -162,7 +162,7 @@ describe('a message encoded while it is sent', () => {
     assert.deepEqual(join(...payloads(client, 1)), message(join(...PIECES)))
   })
 
-  test('yields to the event loop even if flow control allows all of it', async () => {
+  test('yields to the event loop even when flow control does not block', async () => {
     using client = await opened(1)
     const all = 1 << 24
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(all)))
@@ -184,7 +184,7 @@ describe('a message encoded while it is sent', () => {
     expect(Math.max(...madeInTurn.values())).toBeLessThan(PIECES.length / 2)
   })
 
-  test('is refused if its length does not fit in the prefix', async () => {
+  test('is rejected if its size overflows the length prefix', async () => {
     using _ = await opened(1)
     expect(() => calls[0]!.write({ ...long([]), byteLength: 2 ** 32 })).toThrow(
       expect.objectContaining({ code: Code.RESOURCE_EXHAUSTED }),
@@ -195,7 +195,7 @@ describe('a message encoded while it is sent', () => {
     ['REFUSED_STREAM', {}],
     ['INTERNAL_ERROR', { isRepeatable: false }],
   ] as const)(
-    'that fails is reset with %s, without affecting other streams',
+    'resets its stream with %s on failure, without affecting other streams',
     async (code, kind) => {
       using client = await opened(2)
       function* pieces(): Generator<Uint8Array> {
@@ -214,7 +214,7 @@ describe('a message encoded while it is sent', () => {
   )
 })
 
-describe('a call that is cut short', () => {
+describe('interrupted calls', () => {
   const TIMED = requestWith({ ':path': '/test.Test/Open', 'grpc-timeout': '50m' })
   /** A window that fits exactly two 10-byte messages. */
   const WINDOW = frame(FrameType.SETTINGS, 0, 0, setting(4, 30))
@@ -235,15 +235,15 @@ describe('a call that is cut short', () => {
 
   test.each([
     ['a message', [10, 11]],
-    ['the prefix of a message', [10, 8, 10]],
-  ])('by its deadline within %s is reset, without trailers', async (_, lengths) => {
+    ['a length prefix', [10, 8, 10]],
+  ])('a deadline in the middle of %s resets the stream without trailers', async (_, lengths) => {
     await using own = await answering(lengths)
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.CANCEL)
     expect(typesOn(client).slice(-2)).toEqual([FrameType.DATA, FrameType.RST_STREAM])
   })
 
-  test('by its deadline between two messages gets its status', async () => {
+  test('a deadline at a message boundary sends DEADLINE_EXCEEDED trailers', async () => {
     await using own = await answering([10, 10, 10])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
@@ -251,7 +251,7 @@ describe('a call that is cut short', () => {
     expect(blocks.map((each) => client.fields(each)['grpc-status'])).toEqual([undefined, '4'])
   })
 
-  test('by a shutdown within a message ends with its connection, so that it is tried again', async () => {
+  test('a shutdown mid-message closes the connection without RST_STREAM, so the client retries', async () => {
     await using own = await answering([100])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, OPEN)))
     await client.answered()
@@ -260,7 +260,7 @@ describe('a call that is cut short', () => {
   })
 })
 
-describe('a message in parts', () => {
+describe('multi-chunk message', () => {
   const PARTS = [bytes('one'), new Uint8Array(0), numbered(2, 5_000), bytes('three')]
 
   test('arrives as one message', async () => {
@@ -273,7 +273,7 @@ describe('a message in parts', () => {
     )
   })
 
-  test('is the same when sent in any number of fragments', () => {
+  test('produces the same bytes regardless of frame boundaries', () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 8 }), { maxLength: 4 })
     const sizes = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1 })
     fc.assert(

@@ -25,7 +25,7 @@ describe('a PING ACK', () => {
   const acknowledge = (buffer: WriteBuffer): void =>
     buffer.delayed(() => buffer.frame(FrameType.PING, Flag.ACK, 0, new Uint8Array(8)))
 
-  test('is sent in one write with the next response', async () => {
+  test('is coalesced with the next response', async () => {
     const { buffer, writes } = bufferOn()
     acknowledge(buffer)
     await endOfTurn()
@@ -37,7 +37,7 @@ describe('a PING ACK', () => {
     expect(writes).toHaveLength(1)
   })
 
-  test('is sent after a few milliseconds if no response follows, as often as needed', async () => {
+  test('is flushed by a timer if no response follows', async () => {
     const { buffer, writes } = bufferOn()
     for (const count of [1, 2]) {
       acknowledge(buffer)
