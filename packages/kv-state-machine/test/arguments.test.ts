@@ -46,13 +46,13 @@ test.each<[string, string, unknown]>([
   ],
   ['auth', 'must be a string', { type: 'role-add', role: 7 }],
   ['auth', 'must be one of', { type: 'add-role', role: 'r' }],
-])('a malformed %s is not encoded: %s', (type, message, request) => {
+])('encodeCommand rejects a malformed %s: %s', (type, message, request) => {
   const encode = (): unknown => encodeCommand({ type, request } as never)
   expect(encode).toThrow(TypeError)
   expect(encode).toThrow(message)
 })
 
-test('fields that are left out are 0, false or empty', () => {
+test('omitted fields default to 0, false or empty', () => {
   const target = { type: 'version', value: 0 } as const
   const encoded = encodeCommand({
     type: 'txn',
@@ -86,7 +86,7 @@ test('fields that are left out are 0, false or empty', () => {
   })
 })
 
-test('a key is enough to read it and to watch its next changes', () => {
+test('range and watch requests require only a key', () => {
   const store = kvStateMachine()
   const write = (written: Uint8Array): unknown =>
     store.apply([
@@ -110,13 +110,16 @@ test('a key is enough to read it and to watch its next changes', () => {
   })
 })
 
-test.each([ownCommand, attributeCommand, decodeCommand])('%o takes an encoded command', (call) => {
-  expect(() => call(key.buffer as never, { user: 'u', revision: 1 })).toThrow(
-    'must be a Uint8Array',
-  )
-})
+test.each([ownCommand, attributeCommand, decodeCommand])(
+  '%o rejects input that is not a Uint8Array',
+  (call) => {
+    expect(() => call(key.buffer as never, { user: 'u', revision: 1 })).toThrow(
+      'must be a Uint8Array',
+    )
+  },
+)
 
-test('a malformed read, watch or observer is refused at the call', () => {
+test('malformed reads, watches and observers are rejected synchronously', () => {
   const store = kvStateMachine()
   expect(() => store.range({ ...interval, key: 'k' } as never)).toThrow('key must be')
   expect(() => store.readTxn({} as never)).toThrow('compare must be')
@@ -134,11 +137,11 @@ test.each<[string, unknown]>([
   ['onFault must be a function', { onFault: console }],
   ['onCorruption must be a function', { onCorruption: 'exit' }],
   ['throttle must be a function', { throttle: 100 }],
-])('a malformed option is refused at the start, not at its first use: %s', (message, options) => {
+])('options are validated at construction: %s', (message, options) => {
   expect(() => durableKvStateMachine(memoryStateFiles(), options as never)).toThrow(message)
 })
 
-test('text is not taken for bytes', async () => {
+test('strings are rejected where bytes are expected', async () => {
   expect(() => crc32c('text' as never)).toThrow('must be a Uint8Array')
   expect(() => identityOf('text' as never)).toThrow('must be a Uint8Array')
   await expect(kvStateMachine().restore(['text'] as never)).rejects.toThrow('must be a Uint8Array')

@@ -30,7 +30,7 @@ function ann(machine: KvStateMachine) {
   return machine.accessOf({ user: 'ann', revision: machine.auth.revision })
 }
 
-describe('the identity of a command', () => {
+describe('command identity', () => {
   test('is ignored until authentication is enabled', () => {
     const machine = kvStateMachine()
     expect(putAs(machine, '', 'k')).toBeNull()
@@ -59,7 +59,7 @@ describe('the identity of a command', () => {
     expect(code('root')).toBeNull()
   })
 
-  test('is authorized when the command is applied, at the current auth revision only', () => {
+  test('is checked against the auth state at apply time', () => {
     const machine = guarded(['readwrite', 'k'])
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-revoke-role', user: 'ann', role: 'r' })
@@ -69,7 +69,7 @@ describe('the identity of a command', () => {
     expect(machine.keyCount).toBe(0)
   })
 
-  test('a denied command changes nothing', () => {
+  test('a denied command has no effect', () => {
     const machine = guarded(['readwrite', 'k'])
     const before = machine.hash()
     const request = txn({ success: [op.put('k', 'v'), op.put('z', 'v')] })
@@ -78,7 +78,7 @@ describe('the identity of a command', () => {
   })
 })
 
-describe('the union of permissions', () => {
+describe('permission merging', () => {
   /** Use a small key space so that ranges can be checked exhaustively. */
   const key = fc.constantFrom(...letters('a', 'h'))
   const end = fc.constantFrom('', '\0', ...letters('b', 'i'))
@@ -99,7 +99,7 @@ describe('the union of permissions', () => {
     return from <= point && (to === '\0' || point < to)
   }
 
-  test('permits exactly what the separate permissions permit together', () => {
+  test('grants exactly the union of the individual permissions', () => {
     const points = letters('a', 'i').flatMap((letter) => [letter, `${letter}\0`])
     fc.assert(
       fc.property(permissionSet, key, end, (permissions, from, to) => {
@@ -125,7 +125,7 @@ describe('the union of permissions', () => {
     )
   })
 
-  test('comprises all roles of a user, and merges adjacent intervals', () => {
+  test("merges adjacent ranges across all of a user's roles", () => {
     const machine = guarded(['read', 'a', 'c'])
     manageAll(machine, { type: 'role-add', role: 's' }, grant('s', 'read', 'c', 'e'), {
       type: 'user-grant-role',
@@ -136,7 +136,7 @@ describe('the union of permissions', () => {
     expect(ann(machine).read(range('a', 'e\0'))).toBe(DENIED)
   })
 
-  test('treats an end of one zero byte as unbounded', () => {
+  test('treats a zero-byte range end as unbounded', () => {
     const machine = guarded(['readwrite', 'k'])
     expect(ann(machine).read(range('k'))).toBeNull()
     expect(ann(machine).read(range('k', '\0'))).toBe(DENIED)
@@ -150,7 +150,7 @@ describe('the union of permissions', () => {
 describe('required permissions', () => {
   const machine = guarded(['read', 'r', 's'], ['write', 'w', 'x'], ['readwrite', 'b', 'c'])
 
-  test('put: write, and read with prevKv', () => {
+  test('put requires write permission, plus read permission for prevKv', () => {
     expect(putAs(machine, 'ann', 'w1')).toBeNull()
     expect(putAs(machine, 'ann', 'r1')).toBe(DENIED)
     expect(putAs(machine, 'ann', 'w1', '', { prevKv: true })).toBe(DENIED)
@@ -159,7 +159,7 @@ describe('required permissions', () => {
     expect(putAs(machine, 'ann', 'w1', 'v', { ignoreLease: true })).toBeNull()
   })
 
-  test('delete: write for the whole interval, and read with prevKv', () => {
+  test('delete requires write permission on the entire range, plus read permission for prevKv', () => {
     const delAs = (...args: Parameters<typeof del>): string | null =>
       codeOf(applyAs(machine, 'ann', { type: 'delete-range', request: del(...args) }))
     expect(delAs('w', 'x')).toBeNull()
@@ -179,7 +179,7 @@ describe('required permissions', () => {
     'range in the other branch': { failure: [op.range('w')] },
     put: { success: [op.put('r')] },
     'put with prevKv': { success: [op.put('w', '', { prevKv: true })] },
-    'put with a lease of other users': { success: [op.put('w', '', { lease: 9n })] },
+    "put with another user's lease": { success: [op.put('w', '', { lease: 9n })] },
     delete: { failure: [op.del('r')] },
     'delete with prevKv': { failure: [op.del('w', '', { prevKv: true })] },
     'delete beyond': { success: [op.del('w', '\0')] },
@@ -202,7 +202,7 @@ describe('required permissions', () => {
     }
   })
 
-  test('a transaction of permitted operations', () => {
+  test('a transaction succeeds if all its operations are permitted', () => {
     const request = txn({
       compare: [compare('r', 'equal', { type: 'version', value: 0 })],
       success: [op.range('r', 's'), op.put('w'), op.del('b', 'c', { prevKv: true })],
@@ -211,7 +211,7 @@ describe('required permissions', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBeNull()
   })
 
-  test('leases: all users may grant; revoking, renewing and attaching require permission on all attached keys', () => {
+  test('any user can grant a lease, but using it requires permission on all attached keys', () => {
     const leases = guarded(['readwrite', 'k'], ['write', 'w'])
     const grantAs = (user: string, id: bigint): string | null =>
       codeOf(applyAs(leases, user, { type: 'lease-grant', request: { id, ttl: 60 } }))
@@ -238,7 +238,7 @@ describe('required permissions', () => {
     expect(revokeAs('', 2n, leases.lease(2n)!.renewal)).toBeNull()
   })
 
-  test('root only: compaction and management; other users can read themselves and their roles', () => {
+  test('non-root users can view their own account and roles, but cannot compact or manage auth', () => {
     const compact: KvCommand = { type: 'compact', request: { revision: 1 } }
     expect(codeOf(applyAs(machine, 'ann', compact))).toBe(DENIED)
     expect(codeOf(applyAs(machine, '', compact))).toBe('USER_EMPTY')

@@ -47,7 +47,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.revision).toBe(1)
   })
 
-  test('enabling requires the user root with the role root, which need not exist', () => {
+  test('enabling auth requires a root user with the root role', () => {
     const machine = kvStateMachine()
     expect(manage(machine, { type: 'enable' })).toBe('ROOT_USER_NOT_FOUND')
     manageAll(machine, userAdd('root'))
@@ -57,7 +57,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.role('root')).toBeNull()
   })
 
-  test('existing users and roles cannot be added, missing ones cannot be changed or deleted', () => {
+  test('rejects operations on duplicate or missing users and roles', () => {
     const machine = kvStateMachine()
     manageAll(machine, userAdd('ann'), { type: 'role-add', role: 'r' })
     const refused: readonly (readonly [AuthRequest, string])[] = [
@@ -96,7 +96,7 @@ describe('users and roles, as in etcd', () => {
     manageAll(machine, { type: 'disable' }, ...refused)
   })
 
-  test('a permission needs a key, and an end that is empty, unbounded, or greater than the key', () => {
+  test('rejects permissions with an empty key or an invalid range', () => {
     const machine = kvStateMachine()
     manageAll(machine, { type: 'role-add', role: 'r' })
     for (const [key, end] of [
@@ -117,7 +117,7 @@ describe('users and roles, as in etcd', () => {
       expect(manage(machine, grant('r', 'read', key!, end))).toBeNull()
   })
 
-  test('granting the same interval again replaces its type; others are inserted in key order', () => {
+  test('permissions are sorted by key, and regranting a range replaces its type', () => {
     const machine = kvStateMachine()
     manageAll(
       machine,
@@ -161,7 +161,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.user('a')?.roles).toEqual(sorted)
   })
 
-  test('a user without a password does not get one by a password change', () => {
+  test('changing the password of a passwordless user does not set a password', () => {
     const machine = kvStateMachine()
     manageAll(machine, userAdd('cn', true), {
       type: 'user-change-password',
@@ -224,7 +224,7 @@ describe('tokens', () => {
 })
 
 describe('snapshots and hashes', () => {
-  test('contain users and roles, and derived permissions are recomputed', async () => {
+  test('restoring a snapshot restores users and roles, and invalidates cached permissions', async () => {
     const original = guarded(['readwrite', 'k', 'l'])
     const machine = guarded()
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBe(
@@ -236,7 +236,7 @@ describe('snapshots and hashes', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBeNull()
   })
 
-  test('are not affected by later changes, and can span many blocks', async () => {
+  test('a multi-block auth snapshot is isolated from later changes', async () => {
     const machine = guarded(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))
@@ -249,7 +249,7 @@ describe('snapshots and hashes', () => {
     expect(restored.hash()).toBe(hash)
   })
 
-  test('of a version without users and roles can be restored', async () => {
+  test('restores an old snapshot format that has no auth state', async () => {
     const machine = guarded()
     await machine.restore(
       (async function* () {
@@ -271,10 +271,10 @@ describe('snapshots and hashes', () => {
   })
 })
 
-describe('commands with an identity', () => {
+describe('auth command encoding', () => {
   const command: KvCommand = { type: 'put', request: put('k', 'v', { lease: 7n }) }
 
-  test('are decoded with their identity, others without', () => {
+  test('preserves the attached identity', () => {
     const identity = { user: 'Ännchen', revision: 12 }
     const data = attributeCommand(encodeCommand(command), identity)
     expect(identityOf(data)).toEqual(identity)
@@ -282,7 +282,7 @@ describe('commands with an identity', () => {
     expect(identityOf(encodeCommand(command))).toBeNull()
   })
 
-  test('of every type survive encoding and decoding', () => {
+  test('round-trips auth requests and rejects truncated input', () => {
     const requests: readonly AuthRequest[] = [
       { type: 'enable' },
       { type: 'disable' },
@@ -306,7 +306,7 @@ describe('commands with an identity', () => {
     }
   })
 
-  test('are rejected if they are corrupt or have two identities', () => {
+  test('rejects corrupt commands and commands with two identities', () => {
     const data = attributeCommand(encodeCommand(command), { user: 'ann', revision: 1 })
     const twice = attributeCommand(data, { user: 'root', revision: 1 })
     expect(() => decodeCommand(twice)).toThrow(CodecError)

@@ -81,10 +81,10 @@ function stage(policy: AutoCompaction): Stage {
   return staged
 }
 
-describe('in periodic mode', () => {
+describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
-  test('older history is compacted within a tenth of the retention, and nothing earlier', async () => {
+  test('compacts expired history within 10% of the retention period, and never early', async () => {
     using member = stage(policy)
     member.put()
     const old = member.stateMachine.revision
@@ -99,7 +99,7 @@ describe('in periodic mode', () => {
     expect(member.stateMachine.compactRevision).toBe(old + 2)
   })
 
-  test('only the leader compacts, and a new leader continues', async () => {
+  test('only the leader compacts, and compaction continues after a leader change', async () => {
     using member = stage(policy)
     member.leader = 'b'
     member.put()
@@ -114,21 +114,24 @@ describe('in periodic mode', () => {
   test.each([
     { lifeMs: HOUR_MS / 2, downMs: 0 },
     { lifeMs: 0, downMs: HOUR_MS / 2 },
-  ])('with %o, history is bounded, and younger history stays', async ({ lifeMs, downMs }) => {
-    using member = stage(policy)
-    const { stateMachine } = member
-    for (let life = 0; life < 30; life++) {
-      member.put()
-      await member.pass(lifeMs)
-      await member.restart(downMs)
-      // Each revision is half an hour older than the next.
-      if (stateMachine.compactRevision > 0)
-        expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
-      expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
-    }
-  })
+  ])(
+    'frequent restarts neither prevent compaction nor drop recent history (%o)',
+    async ({ lifeMs, downMs }) => {
+      using member = stage(policy)
+      const { stateMachine } = member
+      for (let life = 0; life < 30; life++) {
+        member.put()
+        await member.pass(lifeMs)
+        await member.restart(downMs)
+        // Each revision is half an hour older than the next.
+        if (stateMachine.compactRevision > 0)
+          expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
+        expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
+      }
+    },
+  )
 
-  test('a clock that jumps by the retention drops no younger history', async () => {
+  test('a forward clock jump of one retention period does not drop recent history', async () => {
     using member = stage(policy)
     member.put()
     await member.restart(0)
@@ -137,7 +140,7 @@ describe('in periodic mode', () => {
     expect(member.stateMachine.compactRevision).toBe(-1)
   })
 
-  test('a clock that was set back does not end compaction', async () => {
+  test('compaction continues after a backward clock jump', async () => {
     using member = stage(policy)
     member.put()
     for (const downMs of [0, -1_000 * HOUR_MS, 2 * HOUR_MS]) await member.restart(downMs)
@@ -156,14 +159,14 @@ describe('in periodic mode', () => {
   })
 })
 
-test('in revision mode, that many revisions remain', async () => {
+test('revision mode retains the configured number of revisions', async () => {
   using member = stage({ mode: 'revision', retention: 10 })
   for (let count = 0; count < 30; count++) member.put()
   await member.pass(HOUR_MS / 6)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 10)
 })
 
-test('in revision mode, a new leader compacts at once', async () => {
+test('revision mode compacts immediately after an election', async () => {
   using member = stage({ mode: 'revision', retention: 1 })
   for (let count = 0; count < 3; count++) member.put()
   await member.restart(0)
@@ -174,11 +177,11 @@ test.each([
   { mode: 'periodic', retentionMs: 0 },
   { mode: 'periodic', retentionMs: 1.5 },
   { mode: 'revision', retention: 0 },
-] satisfies AutoCompaction[])('%j is invalid', (policy) => {
+] satisfies AutoCompaction[])('rejects the invalid policy %j', (policy) => {
   expect(() => checkAutoCompaction(policy)).toThrow(RangeError)
 })
 
-test('a cluster that follows another one does not compact by itself', async () => {
+test('auto-compaction is paused while replicating from a migration source', async () => {
   using staged = stage({ mode: 'revision', retention: 1 })
   const request = { id: 'following', name: '', clientUrls: [] }
   staged.stateMachine.apply([
@@ -193,13 +196,16 @@ test.each([
   [{ isFromEtcd: true, unlessFromEtcd: true }, false],
   [{ isFromEtcd: true, unlessFromEtcd: false }, true],
   [{ isFromEtcd: false, unlessFromEtcd: true }, true],
-])('with %o, history is compacted: %s', async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
-  using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
-  staged.put()
-  // The marker is hard-coded to match what released versions store.
-  const request = { id: 'from etcd', name: '', clientUrls: [] }
-  const data = encodeCommand({ type: 'publish-member', request })
-  if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
-  await staged.pass(2 * HOUR_MS)
-  expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
-})
+])(
+  'unlessFromEtcd disables compaction only for data imported from etcd (%o, compacted: %s)',
+  async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
+    using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
+    staged.put()
+    // The marker is hard-coded to match what released versions store.
+    const request = { id: 'from etcd', name: '', clientUrls: [] }
+    const data = encodeCommand({ type: 'publish-member', request })
+    if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
+    await staged.pass(2 * HOUR_MS)
+    expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
+  },
+)

@@ -14,13 +14,13 @@ const check = (request: Partial<TxnRequest>, maxOps = 128): ReturnType<typeof ch
   checkTxn(txn(request), { maxOps })
 
 describe('single requests', () => {
-  test('an empty key is refused', () => {
+  test('an empty key is rejected', () => {
     expect(checkRange(range(''))).toBe('KEY_EMPTY')
     expect(checkPut(put('', 'v', { ignoreValue: true }))).toBe('KEY_EMPTY')
     expect(checkDeleteRange(del('', 'z'))).toBe('KEY_EMPTY')
   })
 
-  test('ignoreValue and ignoreLease exclude a value and a lease, and the value is checked first', () => {
+  test('rejects a value with ignoreValue, and a lease with ignoreLease', () => {
     expect(checkPut(put('a', 'v', { ignoreValue: true }))).toBe('VALUE_PROVIDED')
     expect(checkPut(put('a', '', { ignoreLease: true, lease: 1n }))).toBe('LEASE_PROVIDED')
     const both = { ignoreValue: true, ignoreLease: true, lease: 1n }
@@ -28,18 +28,18 @@ describe('single requests', () => {
     expect(checkPut(put('a', '', { ignoreValue: true, ignoreLease: true }))).toBeNull()
   })
 
-  test('an interval that ends before it starts is valid', () => {
+  test('an inverted range is accepted', () => {
     expect(checkRange(range('b', 'a'))).toBeNull()
     expect(checkDeleteRange(del('b', 'a'))).toBeNull()
   })
 })
 
-describe('the structure of a transaction', () => {
+describe('transaction structure', () => {
   const versions = (count: number): TxnRequest['compare'] =>
     Array.from({ length: count }, () => compare('a', 'equal', { type: 'version', value: 0 }))
   const ranges = (count: number): Operation[] => Array.from({ length: count }, () => op.range('a'))
 
-  test('the longest of the three lists counts towards the limit', () => {
+  test('maxOps applies separately to the compare, success and failure lists', () => {
     const most = { compare: versions(3), success: ranges(3), failure: ranges(3) }
     expect(check(most, 3)).toBeNull()
     expect(check({ ...most, compare: versions(4) }, 3)).toBe('TOO_MANY_OPS')
@@ -47,7 +47,7 @@ describe('the structure of a transaction', () => {
     expect(check({ ...most, failure: ranges(4) }, 3)).toBe('TOO_MANY_OPS')
   })
 
-  test('a nested transaction may use the rest of the limit', () => {
+  test("a nested transaction is limited to its parent's remaining operation budget", () => {
     const nested = (count: number): Operation => op.txn({ success: ranges(count) })
     expect(check({ success: [nested(2)] }, 3)).toBeNull()
     expect(check({ success: [nested(3)] }, 3)).toBe('TOO_MANY_OPS')
@@ -55,7 +55,7 @@ describe('the structure of a transaction', () => {
     expect(check({ success: [...ranges(2), nested(0)] }, 3)).toBeNull()
   })
 
-  test('the number of operations is checked before the keys, and comparisons before operations', () => {
+  test('validates the operation count first, then comparisons, then operations', () => {
     expect(check({ success: [op.put(''), op.put('')] }, 1)).toBe('TOO_MANY_OPS')
     const request = {
       compare: [compare('', 'equal', { type: 'version', value: 0 })],
@@ -73,7 +73,7 @@ describe('the structure of a transaction', () => {
     expect(check({ success: twice })).toBe('DUPLICATE_KEY')
   })
 
-  test('the nesting depth is limited by the encoding, whatever the option', () => {
+  test('nesting is capped at MAX_TXN_DEPTH regardless of maxOps', () => {
     const nest = (levels: number): Operation =>
       op.txn({ success: levels > 1 ? [nest(levels - 1)] : [] })
     const most = { success: [nest(MAX_TXN_DEPTH - 1)] }
@@ -88,7 +88,7 @@ describe('duplicate keys', () => {
     return check({ success }) === 'DUPLICATE_KEY'
   }
 
-  test('two puts of one key are rejected, also across levels', () => {
+  test('rejects two puts to the same key, even across nested transactions', () => {
     expect(duplicate(op.put('a'), op.put('a'))).toBe(true)
     expect(duplicate(op.put('a'), op.txn({ success: [op.put('a')] }))).toBe(true)
     expect(duplicate(op.put('a'), op.txn({ failure: [op.put('a')] }))).toBe(true)
@@ -103,7 +103,7 @@ describe('duplicate keys', () => {
     expect(check({ success: [op.put('a')], failure: [op.put('a')] })).toBeNull()
   })
 
-  test('a put and a delete of one key are rejected in any order, also across levels', () => {
+  test('rejects a put and a delete of the same key, even across nested transactions', () => {
     expect(duplicate(op.del('a'), op.put('a'))).toBe(true)
     expect(duplicate(op.put('b'), op.del('a', 'c'))).toBe(true)
     expect(duplicate(op.put('c'), op.del('a', 'c'))).toBe(false)
@@ -123,13 +123,13 @@ describe('duplicate keys', () => {
     expect(duplicate(op.del('a', '\0'), op.put('b'))).toBe(false)
   })
 
-  test('deletes may overlap, and a branch may read what it writes', () => {
+  test('allows overlapping deletes and reads of written keys', () => {
     expect(duplicate(op.del('a', 'c'), op.del('b', 'd'))).toBe(false)
     expect(duplicate(op.put('a'), op.range('a'), op.range('a', 'z'))).toBe(false)
     expect(duplicate(op.txn({ success: [op.put('a')], failure: [op.del('a')] }))).toBe(false)
   })
 
-  test('keys are compared by their bytes', () => {
+  test('keys are compared bytewise', () => {
     const key = Uint8Array.of(0xc3, 0xa9)
     const puts = [op.put('a'), { type: 'put' as const, request: { ...put(''), key } }]
     expect(duplicate(...puts)).toBe(false)
@@ -138,7 +138,7 @@ describe('duplicate keys', () => {
   })
 })
 
-test('the check of a long transaction does not compare each delete with each put', () => {
+test('validating a large transaction does not take quadratic time', () => {
   const keys = Array.from({ length: 100_000 }, (_, at) => `k${at}`)
   const success = keys.map((key, at) => (at % 2 === 0 ? op.put(key, '') : op.del(key)))
   const options = { maxOps: keys.length + 1 }

@@ -46,7 +46,7 @@ async function restored(from: KvStateMachine): Promise<KvStateMachine> {
 }
 
 describe('alarms', () => {
-  test('are raised once and cleared once, per member and type, and change no revision', () => {
+  test('raising and clearing are idempotent and do not advance the revision', () => {
     const machine = kvStateMachine()
     expect(raise(machine, FULL)).toEqual({ type: 'alarm', changed: [FULL], revision: 1 })
     expect(raise(machine, FULL)).toMatchObject({ changed: [] })
@@ -110,7 +110,7 @@ describe('alarms', () => {
 })
 
 describe('members', () => {
-  test('that are removed lose their attributes and alarms', () => {
+  test('removing a member deletes its attributes and alarms', () => {
     const machine = kvStateMachine()
     publish(machine, 'a')
     publish(machine, 'b')
@@ -122,7 +122,7 @@ describe('members', () => {
   })
 })
 
-test('a snapshot contains alarms and a downgrade, and so does the hash', async () => {
+test('snapshots and hashes include alarms and the downgrade target', async () => {
   const machine = kvStateMachine()
   const hashes = new Set([machine.hash()])
   for (const change of [
@@ -140,7 +140,7 @@ test('a snapshot contains alarms and a downgrade, and so does the hash', async (
   }
 })
 
-describe('a new cluster from existing data', () => {
+describe('new-cluster command', () => {
   function filled(): KvStateMachine {
     const machine = kvStateMachine()
     publish(machine, 'a')
@@ -154,7 +154,7 @@ describe('a new cluster from existing data', () => {
     return machine
   }
 
-  test('has no attributes or alarms of old members', () => {
+  test("clears the old members' attributes and alarms", () => {
     const machine = filled()
     const { revision } = machine
     expect(apply(machine, { type: 'new-cluster', request: { bumpRevision: 0 } })).toEqual({
@@ -166,7 +166,7 @@ describe('a new cluster from existing data', () => {
     expect(pairs(read(machine, 'a', '', { revision: 2 }))).toEqual(['a=1'])
   })
 
-  test('continues at a higher revision, and earlier ones cannot be read or watched', async () => {
+  test('bumps the revision and compacts all earlier history', async () => {
     const machine = filled()
     const { revision } = machine
     const compacted: number[] = []
@@ -189,7 +189,7 @@ describe('a new cluster from existing data', () => {
     expect(copy.hash()).toBe(machine.hash())
   })
 
-  test('rejects a revision beyond the safe integers', () => {
+  test('rejects a bump that overflows the safe integer range', () => {
     const machine = filled()
     const request = { bumpRevision: Number.MAX_SAFE_INTEGER }
     expect(apply(machine, { type: 'new-cluster', request })).toMatchObject({ type: 'failure' })
@@ -215,7 +215,7 @@ test('defragmentation frees memory and does not change readable data', async () 
 })
 
 test.each([0, 131_050, 140_000])(
-  'defragmentation leaves little unused memory: values of %i bytes',
+  'memory utilization exceeds 0.9 after defragmenting %i-byte values',
   (length) => {
     const machine = kvStateMachine()
     const value = 'x'.repeat(length)
@@ -233,12 +233,9 @@ test.each<KvCommand>([
   { type: 'alarm', request: { action: 'clear', alarm: CORRUPT } },
   { type: 'downgrade', request: { target: '3.5.0' } },
   { type: 'new-cluster', request: { bumpRevision: 1_000_000_000 } },
-])(
-  'the command $type survives encoding and decoding, and truncated ones are rejected',
-  (command) => {
-    const bytes = encodeCommand(command)
-    expect(decodeCommand(bytes)).toEqual(command)
-    for (let length = 0; length < bytes.length; length++)
-      expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(CodecError)
-  },
-)
+])('the $type command round-trips and is rejected when truncated', (command) => {
+  const bytes = encodeCommand(command)
+  expect(decodeCommand(bytes)).toEqual(command)
+  for (let length = 0; length < bytes.length; length++)
+    expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(CodecError)
+})

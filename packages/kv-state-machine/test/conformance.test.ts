@@ -90,13 +90,13 @@ function observe(machine: object): unknown {
   ]
 }
 
-describe('the contract of a state machine', () => {
+describe('state machine conformance', () => {
   stateMachineConformance({ test, create: () => kvStateMachine(), commands: encoded, observe })
 })
 
 // Disabling the cache forces reads from disk.
 describe.each([{}, { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }])(
-  'the contract of a durable state machine, with the options %o',
+  'durable state machine conformance with options %o',
   (options) => {
     durableStateMachineConformance<MemoryStateDisk, KvResult>({
       test,

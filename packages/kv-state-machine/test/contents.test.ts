@@ -46,7 +46,7 @@ async function restored(from: KvContents): Promise<KvStateMachine> {
   return machine
 }
 
-test('a state of another program is restored, and can be written on', async () => {
+test('imported contents can be restored and accept new writes', async () => {
   const machine = await restored(contents([change('a', 2, { lease: 5n }), change('b', 4)]))
   expect(pairs(read(machine, ...ALL))).toEqual(['a=a@2', 'b=b@4'])
   expect(machine.lease(5n)).toMatchObject({ ttl: 60, remainingTtl: 30 })
@@ -55,7 +55,7 @@ test('a state of another program is restored, and can be written on', async () =
   expect(machine.revision).toBe(10)
 })
 
-test('the contents of a state machine are its whole history, whatever happens next', async () => {
+test('contents() captures the full history and is isolated from later writes', async () => {
   const machine = kvStateMachine()
   for (let at = 0; at < 5_000; at++) applyPut(machine, `k${at % 700}`, 'x'.repeat(at % 90))
   applyCompact(machine, 3_000)
@@ -87,6 +87,6 @@ test('a key whose lease is missing is kept, as in etcd', async () => {
   expect((await restored(machine.contents())).hash()).toBe(machine.hash())
 })
 
-test('changes that are not in order are rejected', async () => {
+test('out-of-order changes are rejected', async () => {
   await expect(restored(contents([change('a', 4), change('b', 3)]))).rejects.toThrow('not sorted')
 })

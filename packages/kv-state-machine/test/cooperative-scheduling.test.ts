@@ -118,7 +118,7 @@ describe('cooperative scheduling', () => {
     })
   })
 
-  test('a transaction of many operations leaves turns to others', async () => {
+  test('a large transaction yields to the event loop', async () => {
     const loop = new Loop()
     const success = Array.from(
       { length: 20 },
@@ -130,7 +130,7 @@ describe('cooperative scheduling', () => {
     expect(loop.machine.keyCount).toBe(20)
   })
 
-  test('members with different batches reach the same state', async () => {
+  test('batched and synchronous execution produce the same state', async () => {
     const loop = new Loop()
     const other = kvStateMachine()
     const commands: KvCommand[] = [
@@ -163,7 +163,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('the hash of the latest revision is current after a compaction', async () => {
+  test('hashing revision 0 returns the latest hash even after compacting at revision 0', async () => {
     const loop = new Loop()
     applyPut(loop.machine, 'k1', 'before')
     await loop.apply({ type: 'compact', request: { revision: 0 } })
@@ -171,7 +171,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(0))).toEqual(loop.machine.hashKv(0))
   })
 
-  test('a snapshot taken during a command contains the state before it', async () => {
+  test('a snapshot taken mid-command excludes that command', async () => {
     const loop = new Loop()
     for (const key of 'abcdefgh') applyPut(loop.machine, key)
     const hash = loop.machine.hash()
@@ -186,7 +186,7 @@ describe('cooperative scheduling', () => {
     expect(restored.machine.hash()).toBe(hash)
   })
 
-  test('many small commands are executed in batches, like a large one', async () => {
+  test('a long run of small commands yields between batches', async () => {
     const loop = new Loop()
     const commands = Array.from({ length: 10 }, (_, at) => ({
       index: at + 1,
@@ -198,7 +198,7 @@ describe('cooperative scheduling', () => {
     expect(new Set(seen)).toEqual(new Set([2, 4, 6, 8]))
   })
 
-  test('a watcher receives a command of many batches once and completely', async () => {
+  test('a multi-batch command is delivered to watchers atomically and exactly once', async () => {
     const loop = new Loop()
     for (const key of 'abcdefgh') applyPut(loop.machine, key)
     const received: string[][] = []
@@ -223,7 +223,7 @@ describe('cooperative scheduling', () => {
     expect(received).toEqual([all, all])
   })
 
-  describe('events of a large deletion', () => {
+  describe('watch events for a large delete', () => {
     const keys = 'abcdefghijklmnopqrst'
     const everything: KvCommand = { type: 'delete-range', request: del('\0', '\0') }
     const deleted = Array.from(keys, (key) => `${keys.length + 2} -${key}`)
@@ -261,7 +261,7 @@ describe('cooperative scheduling', () => {
         expect(events.map((event) => event.replace(/ \(was .\)/, ''))).toEqual(deleted)
     })
 
-    test('are read from the history in batches, and delivered together', async () => {
+    test('are replayed in batches but delivered atomically', async () => {
       const loop = filled()
       await loop.apply(everything)
       applyPut(loop.machine, 'z', 'later')
@@ -280,7 +280,7 @@ describe('cooperative scheduling', () => {
       }
     })
 
-    test('are no longer read for a watcher that is cancelled', async () => {
+    test('are not delivered to a watcher cancelled during replay', async () => {
       const loop = filled()
       await loop.apply(everything)
       const stream = loop.machine.watchStream(loop)
@@ -293,7 +293,7 @@ describe('cooperative scheduling', () => {
       expect(staying.events).toEqual(deleted)
     })
 
-    test('are delivered once and completely to watchers that start, pause or cancel meanwhile', async () => {
+    test('are delivered exactly once despite concurrent watch, pause and cancel calls', async () => {
       for (let moment = 0; moment < 30; moment++) {
         const loop = filled()
         const stream = loop.machine.watchStream(loop)
@@ -324,7 +324,7 @@ describe('cooperative scheduling', () => {
       }
     })
 
-    test('survive a compaction that follows immediately', async () => {
+    test('are not lost if a compaction immediately follows', async () => {
       const loop = filled()
       const received = watch(loop.machine.watchStream(loop), watchRequest('\0', '\0'))
       const next: KvCommand[] = [
@@ -339,7 +339,7 @@ describe('cooperative scheduling', () => {
     })
   })
 
-  test('a slow reader does not retain compacted data without limit', async () => {
+  test("a slow reader's result expires when it retains too much compacted data", async () => {
     const loop = new Loop()
     for (let at = 0; at < 9; at++) applyPut(loop.machine, `k${at}`, 'v'.repeat(300_000))
     const slow = (await loop.until(loop.cooperative.range(ALL))) as RangeReading
@@ -353,7 +353,7 @@ describe('cooperative scheduling', () => {
     expect(read(loop.machine, 'k1').count).toBe(1)
   })
 
-  test('a cancelled read ends', async () => {
+  test('a cancelled read rejects and schedules no further work', async () => {
     const loop = new Loop()
     for (const key of 'abcdefgh') applyPut(loop.machine, key)
     const reader = { cancelled: false }

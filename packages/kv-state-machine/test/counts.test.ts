@@ -31,12 +31,12 @@ function growth(act: () => unknown): Partial<KvCounts> {
 const exists = compare('a', 'greater', { type: 'version', value: 0 })
 const isNew = compare('a', 'equal', { type: 'version', value: 0 })
 
-describe('single requests', () => {
-  test('a put', () => {
+describe('counters for single requests', () => {
+  test('counts a put and its size', () => {
     expect(growth(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
   })
 
-  test('a put that needs the previous pair', () => {
+  test('counts a range read when a put needs the previous value', () => {
     const looked = { puts: 1, ranges: 1, txns: 1 }
     expect(growth(() => applyPut(machine, 'a', '1', { prevKv: true }))).toEqual({
       ...looked,
@@ -51,11 +51,11 @@ describe('single requests', () => {
     })
   })
 
-  test('nothing for a put that is rejected without a read', () => {
+  test('does not count a put that is rejected before any read', () => {
     expect(growth(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
   })
 
-  test('a delete, whatever it deletes', () => {
+  test('counts one delete regardless of how many keys match', () => {
     expect(growth(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
     applyPut(machine, 'a1')
     expect(growth(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
@@ -63,13 +63,13 @@ describe('single requests', () => {
     expect(growth(() => applyDelete(machine, 'a', 'b', { prevKv: true }))).toEqual(looked)
   })
 
-  test('a range, and one that fails', () => {
+  test('counts both successful and failed range reads', () => {
     expect(growth(() => machine.range(range('a')))).toEqual({ ranges: 1 })
     expect(growth(() => machine.range(range('a', '', { revision: 99 })))).toEqual({ ranges: 1 })
     expect(growth(() => applyPut(machine, 'a'))).toMatchObject({ puts: 1 })
   })
 
-  test('a lease revocation, by its keys', () => {
+  test('counts one delete per key when a lease is revoked', () => {
     apply(machine, { type: 'lease-grant', request: { id: 7n, ttl: 60 } })
     applyPut(machine, 'l1', '', { lease: 7n })
     applyPut(machine, 'l2', '', { lease: 7n })
@@ -80,7 +80,7 @@ describe('single requests', () => {
     })
   })
 
-  test('a compaction, by the changes removed', () => {
+  test('counts the changes removed by a compaction', () => {
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'a')
     applyPut(machine, 'b')
@@ -91,7 +91,7 @@ describe('single requests', () => {
     expect(growth(() => applyCompact(machine, machine.revision))).toEqual({})
   })
 
-  test('changes that a compaction removes later, once', () => {
+  test('counts incrementally compacted changes exactly once', () => {
     machine = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
     for (let at = 0; at < 5; at++) applyPut(machine, 'a')
     applyCompact(machine, machine.revision)
@@ -103,8 +103,8 @@ describe('single requests', () => {
   })
 })
 
-describe('in transactions', () => {
-  test('one operation is not a storage transaction, two are', () => {
+describe('counters for transactions', () => {
+  test('increments txns only for two or more operations', () => {
     expect(growth(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
       puts: 1,
       putBytes: 1,
@@ -118,7 +118,7 @@ describe('in transactions', () => {
     })
   })
 
-  test('comparisons are ranges up to the first that fails', () => {
+  test('counts one range read per comparison, stopping at the first failure', () => {
     const success = [op.put('a')]
     const put = { puts: 1, putBytes: 1 }
     expect(growth(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
@@ -135,7 +135,7 @@ describe('in transactions', () => {
     })
   })
 
-  test('checks and changes are one storage transaction each', () => {
+  test('counts validation and execution as separate storage transactions', () => {
     const ignoring = op.put('a', '', { ignoreValue: true })
     expect(growth(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
       puts: 1,
@@ -158,7 +158,7 @@ describe('in transactions', () => {
     })
   })
 
-  test('read-only transactions are one storage transaction', () => {
+  test('counts a read-only transaction as one storage transaction', () => {
     const request = txn({ compare: [exists], success: [op.range('a')] })
     expect(growth(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
     expect(growth(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
@@ -168,8 +168,8 @@ describe('in transactions', () => {
 describe('snapshots', () => {
   test.each([
     ['snapshots', () => machine.snapshot()],
-    ['the history for other formats', () => machine.contents().changes()],
-  ])('%s count as open while they are read, also if the reader stops early', async (_, open) => {
+    ['history exports', () => machine.contents().changes()],
+  ])('%s count as open only while being read', async (_, open) => {
     applyPut(machine, 'b')
     const chunks: AsyncIterable<unknown> = open()
     expect(machine.counts.openSnapshots).toBe(0)
@@ -180,7 +180,7 @@ describe('snapshots', () => {
     expect(machine.counts.openSnapshots).toBe(0)
   })
 
-  test('that are restored do not change other counters', async () => {
+  test('restoring a snapshot preserves the operation counters', async () => {
     const other = kvStateMachine()
     applyPut(other, 'b')
     const before = { ...machine.counts }

@@ -34,7 +34,7 @@ async function watched() {
   }
 }
 
-test('a bookmark follows the events before its request, although later ones still wait', async () => {
+test('a bookmark waits for earlier events but not for later events', async () => {
   const { seen, change, ask, answerRead } = await watched()
   for (const key of ['k0', 'k1']) {
     await change(key)
@@ -48,7 +48,7 @@ test('a bookmark follows the events before its request, although later ones stil
   expect(seen).toEqual(['events 43', 'bookmark 43', 'events 44'])
 })
 
-test('a bookmark is not older than a watcher that was created after its request', async () => {
+test("a pending bookmark never precedes a newly created watcher's revision", async () => {
   const { stream, seen, change, ask, answerRead } = await watched()
   await change('k0')
   ask()
@@ -59,12 +59,15 @@ test('a bookmark is not older than a watcher that was created after its request'
   expect(seen).toEqual(['events 42', 'events 43', 'bookmark 43'])
 })
 
-test.each(['pause', 'close'] as const)('after %s, no bookmark skips the events', async (end) => {
-  const { stream, change, answerRead } = await watched()
-  const listener = vi.fn()
-  await change('k0')
-  stream.requestBookmark!(listener)
-  stream[end]!()
-  await answerRead()
-  expect(listener).not.toHaveBeenCalled()
-})
+test.each(['pause', 'close'] as const)(
+  'a pending bookmark is dropped after %s, so that no events are skipped',
+  async (end) => {
+    const { stream, change, answerRead } = await watched()
+    const listener = vi.fn()
+    await change('k0')
+    stream.requestBookmark!(listener)
+    stream[end]!()
+    await answerRead()
+    expect(listener).not.toHaveBeenCalled()
+  },
+)

@@ -18,7 +18,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-test('a few keys among them are listed as of one revision, while commands are applied', async () => {
+test('a keys-only scan across many tombstones is isolated from concurrent writes', async () => {
   const machine = filled()
   for (let at = 0; at < KEYS; at += 100) applyDelete(machine, keyAt(at + 1), keyAt(at + 100))
   const request = range('k', 'l', { keysOnly: true })
@@ -35,7 +35,7 @@ test.each([
   { limit: 1, revision: KEYS + 2 },
   { keysOnly: true },
   { keysOnly: true, limit: 1 },
-])('pages without a key are skipped for %o', (options) => {
+])('skips pages that contain only tombstones (%o)', (options) => {
   const machine = filled()
   applyDelete(machine, 'k', keyAt(KEYS - 1))
   applyPut(machine, 'later')

@@ -8,7 +8,7 @@ import { applyDelete, applyPut, pairs, read } from './requests.ts'
 const KEYS = 5_000
 const keyAt = (at: number): string => `k${10_000 + at}${'.'.repeat(60)}`
 
-test('a descending range is the end of the ascending one, at any revision', () => {
+test('a descending range matches the reversed ascending range at any revision', () => {
   const machine = kvStateMachine()
   const place = fc.nat(KEYS)
   for (let at = 0; at < KEYS; at++) applyPut(machine, keyAt((at * 7) % KEYS), `${at}`)

@@ -55,8 +55,8 @@ async function filled() {
   return { files, faults, machine, face, fill, corrupt, shrink }
 }
 
-describe('faults of the disk', () => {
-  test('a failed flush is reported once with its file, and stops the node', async () => {
+describe('disk faults', () => {
+  test('a failed flush is fatal and is reported once with the file name', async () => {
     const { files, faults, machine, fill } = await filled()
     vi.spyOn(files, 'write').mockRejectedValue(EIO)
     fill()
@@ -69,7 +69,7 @@ describe('faults of the disk', () => {
     expect(await machine.disk!.check()).toBe(faults[0])
   })
 
-  test('a broken invariant stops the node before the file is written', async () => {
+  test('an invariant violation stops the node before the file is written', async () => {
     const { files, faults, machine, fill } = await filled()
     const names = await files.names()
     fill()
@@ -80,7 +80,7 @@ describe('faults of the disk', () => {
     expect(await files.names()).toEqual(names)
   })
 
-  test('a failed read fails its request, pins nothing, and shows until the disk has recovered', async () => {
+  test('a read error fails the request, leaks no pins and is reported until the disk recovers', async () => {
     const { files, faults, machine, face, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)
     await expect(face.range(range('a', 'z'))).rejects.toThrow(EIO)
@@ -102,7 +102,7 @@ describe('faults of the disk', () => {
     expect(await files.names()).not.toContain('segments-1')
   })
 
-  test('only the watchers that need an unreadable record fail', async () => {
+  test('an unreadable record fails only the watchers that need it', async () => {
     const { files, machine, face } = await filled()
     files.delay = () => Promise.reject(EIO)
     const stream = machine.watchStream(loop)
@@ -117,7 +117,7 @@ describe('faults of the disk', () => {
     expect(sound.events).toEqual([`${machine.revision} a=next`])
   })
 
-  test('a file that cannot be removed is reported, and removed later', async () => {
+  test('a failed file deletion is reported and retried', async () => {
     const { files, faults, machine } = await filled()
     vi.spyOn(files, 'remove').mockRejectedValueOnce(EIO)
     await machine.persist(metaAt(2), { signal })
@@ -127,7 +127,7 @@ describe('faults of the disk', () => {
   })
 
   test.each(['OLD', 'GONE'])(
-    'the corrupted dead record %s stops neither compaction, transfer nor cleaning',
+    'a corrupt dead record (%s) does not block compaction, transfer or garbage collection',
     async (what) => {
       const { files, faults, machine, face, corrupt } = await filled()
       corrupt(what)
@@ -149,7 +149,7 @@ describe('faults of the disk', () => {
     },
   )
 
-  test('a corrupted live record is fatal, and cleaning does not give it a new checksum', async () => {
+  test('a corrupt live record is fatal and is not masked by garbage collection', async () => {
     const { faults, face, corrupt, shrink } = await filled()
     corrupt('NEW')
     await expect(shrink()).rejects.toThrow('is corrupted')
@@ -158,7 +158,7 @@ describe('faults of the disk', () => {
   })
 })
 
-test('a file goes with its last pin, without another checkpoint', async () => {
+test('an obsolete file is deleted as soon as its last pin is released', async () => {
   const { files, machine, face, shrink } = await filled()
   for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))
   await machine.persist(metaAt(2), { signal })

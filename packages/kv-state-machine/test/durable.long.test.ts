@@ -38,8 +38,8 @@ const step = fc.oneof(
 
 type Step = typeof step extends fc.Arbitrary<infer Each> ? Each : never
 
-describe('the durable store', () => {
-  test('agrees with the store in memory through crashes, compactions and received snapshots', async () => {
+describe('durable store', () => {
+  test('matches the in-memory store across crashes, compactions and snapshot installs', async () => {
     const run = async (steps: readonly Step[], cacheBytes: number): Promise<void> => {
       const disk = memoryStateDisk()
       const options = { sweepAtOnce: 3, sweepPerCommand: 1, cacheBytes }
@@ -96,7 +96,7 @@ describe('the durable store', () => {
     )
   })
 
-  test('files take space in proportion to the live data', async () => {
+  test('disk usage is proportional to live data', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const sizes: number[] = []
@@ -111,7 +111,7 @@ describe('the durable store', () => {
     expect(Math.max(...sizes)).toBeLessThan(60_000)
   })
 
-  test('compaction does not wait for a slow disk', async () => {
+  test('compaction does not block on a slow disk', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const readNow = files.readNow.bind(files)
@@ -120,7 +120,7 @@ describe('the durable store', () => {
       return readNow(name, offset, length)
     })
     vi.spyOn(files, 'readNow').mockImplementation(() => {
-      throw new Error('a read blocks')
+      throw new Error('unexpected blocking read')
     })
     for (let index = 1; index <= 2_000; index++) {
       applyPut(machine, `k${(index * 7) % 50}`, 'v'.repeat(60))
@@ -132,7 +132,7 @@ describe('the durable store', () => {
     expect(machine.size).toBeLessThan(40_000)
   })
 
-  test('frequent checkpoints do not leave many files', async () => {
+  test('frequent checkpoints do not accumulate small files', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let index = 1; index <= 200; index++) {
@@ -142,7 +142,7 @@ describe('the durable store', () => {
     expect((await files.names()).length).toBeLessThan(25)
   })
 
-  test('a result that is read slowly is complete, although its files are removed meanwhile', async () => {
+  test('a slow reader gets a complete result despite concurrent garbage collection', async () => {
     const turns: (() => void)[] = []
     const machine = await open(memoryStateDisk().open())
     for (let at = 0; at < 3_000; at++) applyPut(machine, `k${1_000 + (at % 2_500)}`, `v${at}`)
@@ -195,7 +195,7 @@ describe('the durable store', () => {
     expect(readNow).not.toHaveBeenCalled()
   })
 
-  test('the gets of a transaction wait for the disk at the same time', async () => {
+  test('gets within a transaction read from disk concurrently', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 300; at++) applyPut(machine, `k${at}`, `v${at}`)
@@ -217,7 +217,7 @@ describe('the durable store', () => {
     expect(events).toEqual(['begin', 'begin', 'end', 'end'])
   })
 
-  test('a read fails if the disk does', async () => {
+  test('disk errors propagate to readers', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 300; at++) applyPut(machine, `k${at}`, `v${at}`)
@@ -228,7 +228,7 @@ describe('the durable store', () => {
     await expect(cooperative.hashKv(0)).rejects.toThrow('the disk is gone')
   })
 
-  test('the snapshot of a store in memory is taken over', async () => {
+  test('installs a snapshot from an in-memory store', async () => {
     const released: KvStateMachine = kvStateMachine()
     for (let at = 0; at < 300; at++) applyPut(released, `k${at % 70}`, `v${at}`)
     applyDelete(released, 'k1', 'k2')
@@ -242,7 +242,7 @@ describe('the durable store', () => {
     expect(again.hashKv(250)).toEqual(released.hashKv(250))
   })
 
-  test('a reader keeps only its own files from being removed', async () => {
+  test('a reader pins only the files it needs', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const overwrite = async (index: number): Promise<void> => {
@@ -260,7 +260,7 @@ describe('the durable store', () => {
     expect(restored.hash()).toBe(hash)
   })
 
-  test('a defragmentation lets a large command finish', async () => {
+  test('defragmentation does not deadlock with a large command', async () => {
     const machine = await open(memoryStateDisk().open(), { segmentBytes: 10_000, sweepAtOnce: 0 })
     for (let at = 0; at < 3_000; at++) applyPut(machine, `k${at % 2_900}`, 'v')
     await machine.persist(metaAt(1), { signal })
@@ -273,7 +273,7 @@ describe('the durable store', () => {
     expect(machine.keyCount).toBe(0)
   })
 
-  test('a compaction frees its data without further commands', async () => {
+  test('compaction frees space even when the store is idle', async () => {
     const machine = await open(memoryStateDisk().open())
     for (let at = 0; at < 500; at++) applyPut(machine, 'k', 'v'.repeat(60))
     applyCompact(machine, machine.revision)
@@ -281,7 +281,7 @@ describe('the durable store', () => {
     expect(machine.sizeInUse).toBeLessThan(200)
   })
 
-  test('a compaction reads what was written since the last one, not the whole store', async () => {
+  test('compaction reads only data written since the previous compaction', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 2_000; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
@@ -297,7 +297,7 @@ describe('the durable store', () => {
     expect(await cooperative.hashKvBefore(machine.revision)).toEqual(before)
   })
 
-  test('the hash of the compacted revision is that before the compaction', async () => {
+  test('hashKvBefore returns the pre-compaction hash', async () => {
     const run = async (rounds: readonly (readonly [readonly KvCommand[], number])[]) => {
       const machine = await open(memoryStateDisk().open())
       const cooperative = machine.cooperative({ schedule: queueMicrotask, now: () => 0 })
@@ -314,7 +314,7 @@ describe('the durable store', () => {
     await fc.assert(fc.asyncProperty(fc.array(round), run), { numRuns: 200, seed: 16 })
   })
 
-  test('a flipped bit in any byte of any file is an error that names the file', async () => {
+  test('a bit flip in any file is detected and reported with the file name', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 12; at++) applyPut(machine, `k${at}`, 'v'.repeat(30))
@@ -329,7 +329,7 @@ describe('the durable store', () => {
       }
   })
 
-  test('a missing file is an error that names it', async () => {
+  test('a missing file is reported by name', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     applyPut(machine, 'k', 'v')

@@ -3,12 +3,12 @@ import { kvStateMachine } from '../src/index.ts'
 import { crc32c } from '../src/bytes/crc32c.ts'
 import { apply, applyCompact, applyDelete, applyPut, applyTxn, bytes, op } from './requests.ts'
 
-test('CRC-32C of "123456789" is the published check value, in one piece or in two', () => {
+test('CRC-32C matches the standard check value, including when computed incrementally', () => {
   expect(crc32c(bytes('123456789'))).toBe(0xe3_06_92_83)
   expect(crc32c(bytes('456789'), crc32c(bytes('123')))).toBe(0xe3_06_92_83)
 })
 
-test('hashes what etcd 3.4 hashes, before and after compaction', () => {
+test('HashKV matches etcd 3.4 before and after compaction', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'a', '1')
   applyPut(machine, 'b', '2')
@@ -26,7 +26,7 @@ test('hashes what etcd 3.4 hashes, before and after compaction', () => {
   expect(machine.hashKv(0)).toMatchObject({ hash: 1_037_888_127, compactRevision: 7 })
 })
 
-test('excludes, as etcd does, versions kept by compaction and replaced later', () => {
+test('HashKV excludes versions that survived compaction but were later overwritten, as in etcd', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'a', '1')
   applyPut(machine, 'b', '2')
@@ -41,7 +41,7 @@ test('excludes, as etcd does, versions kept by compaction and replaced later', (
   expect(machine.hashKv(-1)).toMatchObject({ hash: 1_084_519_789, hashRevision: -1 })
 })
 
-test('a hash below the compacted revision or above the latest is rejected', () => {
+test('HashKV rejects compacted and future revisions', () => {
   const machine = kvStateMachine()
   for (const key of ['a', 'b', 'c']) applyPut(machine, key)
   applyCompact(machine, 3)
@@ -50,7 +50,7 @@ test('a hash below the compacted revision or above the latest is rejected', () =
   expect(machine.hashKv(3)).toMatchObject({ type: 'hash', hashRevision: 3 })
 })
 
-test('the progress of sweeping does not affect the hash', () => {
+test('the hash is independent of background compaction progress', () => {
   const slow = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
   const fast = kvStateMachine()
   for (const machine of [slow, fast]) {
@@ -61,7 +61,7 @@ test('the progress of sweeping does not affect the hash', () => {
   expect(slow.hash()).toBe(fast.hash())
 })
 
-test('the full hash includes members and readable data, and nothing else', () => {
+test('the full hash is deterministic and includes member attributes', () => {
   const publish = (name: string): number => {
     const machine = kvStateMachine()
     applyPut(machine, 'a')

@@ -5,7 +5,7 @@ import { metaAt, open, signal } from './on-disk.ts'
 import { apply, applyCompact, applyPut, bytes, read } from './requests.ts'
 import written from './wrapped-revisions.json' with { type: 'json' }
 
-test('cleaning keeps records apart that version 0.1 could not read in one segment', async () => {
+test('garbage collection never creates a segment that spans 2^31 revisions', async () => {
   const machine = await open(memoryStateFiles())
   for (const key of 'abcde') {
     applyPut(machine, key)
@@ -19,7 +19,7 @@ test('cleaning keeps records apart that version 0.1 could not read in one segmen
 })
 
 test.each(Object.entries(written))(
-  'a state that version 0.1 wrote with %s opens',
+  'opens a store written by version 0.1 with %s',
   async (_, state) => {
     const files = memoryStateFiles()
     for (const [name, base64] of Object.entries(state.files))
@@ -33,7 +33,7 @@ test.each(Object.entries(written))(
   },
 )
 
-test('the last revision can be written, compacted and opened, and the next is refused', async () => {
+test('supports the maximum revision and rejects writes beyond it', async () => {
   const files = memoryStateFiles()
   const machine = await open(files)
   apply(machine, { type: 'new-cluster', request: { bumpRevision: 2 ** 53 - 4 } })

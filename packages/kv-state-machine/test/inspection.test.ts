@@ -16,7 +16,7 @@ async function usageOf(machine: KvStateMachine, prefix: string): Promise<string[
   )
 }
 
-test('usage tells live bytes from history, and omits what is compacted but not yet swept', async () => {
+test('usage separates live bytes from history and excludes compacted data', async () => {
   const machine = kvStateMachine({ sweepAtOnce: 1, sweepPerCommand: 1 })
   for (const key of ['/a/1', '/a/1', '/a/1', '/a/x/2', '/a', '/\xff/1', '/\xff/2', '0'])
     applyPut(machine, key, VALUE)
@@ -27,7 +27,7 @@ test('usage tells live bytes from history, and omits what is compacted but not y
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
 })
 
-test('of many children the largest are kept, and writes during the scan are not seen', async () => {
+test('usage returns the largest children and ignores concurrent writes', async () => {
   const machine = kvStateMachine()
   for (let i = 0; i < 9_000; i++) applyPut(machine, `k${i}`, i === 17 ? VALUE : '')
   const usage = inspect(machine).usage(bytes(''), 1, WANTED)
@@ -35,7 +35,7 @@ test('of many children the largest are kept, and writes during the scan are not 
   expect(await usage).toMatchObject({ total: { keys: 9_000 }, children: [{ key: bytes('k17') }] })
 })
 
-test('versions lead across a deletion, back to the compaction', () => {
+test('versions lists puts and deletes back to the compacted revision', () => {
   const machine = kvStateMachine({ sweepAtOnce: 1 })
   for (const key of ['a', 'a', 'b']) applyPut(machine, key)
   applyDelete(machine, 'a')
@@ -52,7 +52,7 @@ test('versions lead across a deletion, back to the compaction', () => {
   expect([upTo(6), upTo(3)]).toEqual([[6, -5, 3], []])
 })
 
-test('deletions are listed while their keys are missing and can be put back', async () => {
+test('deletions excludes recreated keys and compacted revisions', async () => {
   const machine = kvStateMachine()
   for (const key of ['a/1', 'a/2', 'a/3', 'b']) applyPut(machine, key)
   applyDelete(machine, 'a/', 'a0')

@@ -10,7 +10,7 @@ const bounds: fc.Arbitrary<Bounds> = fc.oneof(
   fc.record({ from: key, to: fc.option(key), single: fc.constant(false) }),
 )
 
-test('the interval tree finds the same as a linear search, also after removals', () => {
+test('the interval tree matches a linear search under random inserts and removals', () => {
   const step = fc.record({ bounds, remove: fc.boolean(), which: fc.nat() })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
@@ -42,7 +42,7 @@ test('the interval tree finds the same as a linear search, also after removals',
   )
 })
 
-test('round-robin: members take turns, also when some are added and removed', () => {
+test('RoundRobin preserves its rotation when members are added and removed', () => {
   const circle = new RoundRobin<string>()
   expect(circle.next()).toBeUndefined()
   for (const member of ['a', 'b', 'c']) circle.add(member)

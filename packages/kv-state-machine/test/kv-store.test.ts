@@ -136,7 +136,7 @@ describe('reads and writes', () => {
     [{ modRevision: 4 }, '='],
     [{ value: 'd' }, '!= <'],
     [{ version: 2 }, '!= >'],
-  ])('the comparison %o holds for %s', async (target, expected) => {
+  ])('comparison %o is true only for operators %s', async (target, expected) => {
     const { kv } = await startCluster()
     for (const value of 'abc') await kv.put('k', value)
     const holding: string[] = []
@@ -201,7 +201,7 @@ describe('reads and writes', () => {
     expect(leader.stateMachine.compactRevision).toBeGreaterThan(50)
   })
 
-  test('a retention of a year does not overflow a timer', async () => {
+  test('a one-year retention period does not overflow the timer', async () => {
     const every = vi.spyOn(virtualWorld().environment, 'every')
     await startCluster({ autoCompaction: { mode: 'periodic', retentionMs: 365 * 86_400_000 } })
     expect(Math.max(...every.mock.calls.map(([ms]) => ms))).toBeLessThan(2 ** 31)
@@ -209,7 +209,7 @@ describe('reads and writes', () => {
 })
 
 describe('leases', () => {
-  test('a lease lives while it is renewed, and expires under the next leader', async () => {
+  test('renewals keep a lease alive, and it still expires after a leader change', async () => {
     const { kv, leader } = await startCluster()
     const lease = await kv.leases.grant(1)
     await kv.put('k', '', { lease })
@@ -258,7 +258,7 @@ test.each([
 )
 
 describe('watches', () => {
-  test('a watch starts at its call, and continues across a snapshot installation', async () => {
+  test('a watch starts at the next revision and continues across a snapshot install', async () => {
     const { kv, id, node, leader, isolate, network } = await startCluster()
     await kv.put('a0', '')
     const watch = kv.watch({ prefix: 'a' })
@@ -273,7 +273,7 @@ describe('watches', () => {
     expect(node.status().snapshotIndex).toBeGreaterThan(0)
   })
 
-  test('a slow consumer reads from the history, until that is compacted', async () => {
+  test('a slow consumer catches up from history, or fails if it was compacted', async () => {
     const { kv, stateMachine } = await startCluster(SHORT_HISTORY)
     const [slow, stalled] = [kv.watch({ prefix: '' }), kv.watch({ prefix: '' })]
     await Promise.all([slow.next(), stalled.next(), kv.put('first', '')])
@@ -285,7 +285,7 @@ describe('watches', () => {
     await expect(take(stalled, 20)).rejects.toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('return, abort and close each release a waiting watch', async () => {
+  test('return, abort and close each unblock a pending next()', async () => {
     const { kv, stateMachine } = await startCluster()
     const abort = new AbortController()
     const watches = [kv.watch('k'), kv.watch('k', { signal: abort.signal }), kv.watch('k')]

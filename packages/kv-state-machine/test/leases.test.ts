@@ -53,20 +53,20 @@ function leased(): KvStateMachine {
   return machine
 }
 
-describe('granting', () => {
-  test('does not create a revision', () => {
+describe('lease grant', () => {
+  test('does not advance the revision', () => {
     const machine = kvStateMachine()
     expect(grant(machine, 7n, 30)).toEqual({ type: 'lease-grant', revision: 1 })
     expect(machine.lease(7n)).toEqual({ id: 7n, ttl: 30, remainingTtl: 30, renewal: 1 })
   })
 
-  test('an existing id is rejected, and its lease does not change', () => {
+  test('rejects a duplicate id without modifying the existing lease', () => {
     const machine = leased()
     expect(grant(machine, 1n, 5)).toEqual({ type: 'failure', code: 'LEASE_EXISTS' })
     expect(machine.lease(1n)).toMatchObject({ ttl: 60, renewal: 1 })
   })
 
-  test('accepts every 64-bit id except 0, and no time to live of 0', () => {
+  test('accepts any non-zero 64-bit id and rejects a zero TTL', () => {
     const machine = kvStateMachine()
     for (const id of [-1n, -(2n ** 63n), 2n ** 63n - 1n]) grant(machine, id)
     expect(machine.leases().map(({ id }) => id)).toEqual([-(2n ** 63n), -1n, 2n ** 63n - 1n])
@@ -76,8 +76,8 @@ describe('granting', () => {
   })
 })
 
-describe('attaching', () => {
-  test('a key belongs to the lease of its last put, and to that alone', () => {
+describe('attaching keys to leases', () => {
+  test('a put with a different lease moves the key to that lease', () => {
     const machine = leased()
     expect(keysOf(machine, 1n)).toEqual(['a', 'b'])
     applyPut(machine, 'a', '2', { lease: 2n })
@@ -85,7 +85,7 @@ describe('attaching', () => {
     expect(keysOf(machine, 2n)).toEqual(['a', 'c'])
   })
 
-  test('a put without a lease detaches, one that ignores the lease does not', () => {
+  test('a put without a lease detaches the key unless ignoreLease is set', () => {
     const machine = leased()
     applyPut(machine, 'a', '2', { ignoreLease: true })
     applyPut(machine, 'b', '2')
@@ -93,7 +93,7 @@ describe('attaching', () => {
     expect(read(machine, 'a', 'c').kvs).toMatchObject([{ lease: 1n }, { lease: 0n }])
   })
 
-  test('a deleted key is detached, and stays so when it is created again', () => {
+  test('a deleted key stays detached when it is recreated', () => {
     const machine = leased()
     applyDelete(machine, 'a')
     expect(keysOf(machine, 1n)).toEqual(['b'])
@@ -102,7 +102,7 @@ describe('attaching', () => {
     expect(pairs(read(machine, 'a', 'z'))).toEqual(['a=new', 'c=1'])
   })
 
-  test('transactions attach and detach like the puts and deletes in them', () => {
+  test('puts and deletes in transactions update attachments', () => {
     const machine = leased()
     applyTxn(machine, {
       success: [op.del('a'), op.put('b', '', { lease: 2n }), op.put('d', '', { lease: 1n })],
@@ -111,7 +111,7 @@ describe('attaching', () => {
     expect(keysOf(machine, 2n)).toEqual(['b', 'c'])
   })
 
-  test('an unknown lease is refused before anything has changed, in transactions too', () => {
+  test('a put or transaction with an unknown lease fails without side effects', () => {
     const machine = leased()
     const { revision } = machine
     expect(applyPut(machine, 'a', '2', { lease: 9n })).toEqual(NOT_FOUND)
@@ -121,7 +121,7 @@ describe('attaching', () => {
     expect(keysOf(machine, 1n)).toEqual(['a', 'b'])
   })
 
-  test('old versions and their compaction have no effect', () => {
+  test('compaction does not affect attachments', () => {
     const machine = leased()
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'b')
@@ -131,8 +131,8 @@ describe('attaching', () => {
   })
 })
 
-describe('revoking', () => {
-  test('deletes all attached keys in one revision, in the order of the keys', async () => {
+describe('lease revocation', () => {
+  test('deletes all attached keys in one revision, in key order', async () => {
     const machine = leased()
     expect(revoke(machine, 1n)).toEqual({ type: 'lease-revoke', revoked: true, revision: 5 })
     expect(machine.revision).toBe(5)
@@ -151,7 +151,7 @@ describe('revoking', () => {
     expect(machine.revision).toBe(1)
   })
 
-  test('an unknown or already revoked lease gives LEASE_NOT_FOUND', () => {
+  test('returns LEASE_NOT_FOUND for an unknown or already revoked lease', () => {
     const machine = leased()
     revoke(machine, 1n)
     expect(revoke(machine, 1n)).toEqual(NOT_FOUND)
@@ -159,7 +159,7 @@ describe('revoking', () => {
     expect(applyPut(machine, 'a', '', { lease: 1n })).toEqual(NOT_FOUND)
   })
 
-  test('lease expiry has no effect if the lease was renewed since', () => {
+  test('expiry is a no-op if the lease was renewed in the meantime', () => {
     const machine = leased()
     renew(machine, 1n)
     const { revision } = machine
@@ -178,7 +178,7 @@ describe('revoking', () => {
 })
 
 describe('renewals and checkpoints', () => {
-  test('a renewal returns the granted time, 0 for a missing lease, and creates no revision', () => {
+  test('renewal returns each TTL (0 for a missing lease) without advancing the revision', () => {
     const machine = leased()
     const { revision } = machine
     expect(renew(machine, 2n, 9n, 1n)).toEqual({
@@ -190,7 +190,7 @@ describe('renewals and checkpoints', () => {
     expect(machine.lease(1n)?.renewal).toBe(4)
   })
 
-  test('a checkpoint sets the remaining time until the next renewal, and never increases it', () => {
+  test('a checkpoint can only reduce the remaining TTL, and renewal resets it', () => {
     const machine = leased()
     checkpoint(machine, [1n, 1, 40], [9n, 1, 5])
     expect(machine.lease(1n)).toEqual({ id: 1n, ttl: 60, remainingTtl: 40, renewal: 1 })
@@ -200,7 +200,7 @@ describe('renewals and checkpoints', () => {
     expect(machine.lease(1n)?.remainingTtl).toBe(60)
   })
 
-  test('a checkpoint from before a renewal does not shorten it', () => {
+  test('a stale checkpoint is ignored after a renewal', () => {
     const machine = leased()
     renew(machine, 1n)
     checkpoint(machine, [1n, 1, 10])
@@ -234,7 +234,7 @@ describe('observers', () => {
 })
 
 describe('snapshots', () => {
-  test('contain leases, their remaining times and attached keys', async () => {
+  test('include leases, remaining TTLs and attached keys', async () => {
     const original = leased()
     checkpoint(original, [2n, 2, 33])
     applyPut(original, 'a', '2')
@@ -278,7 +278,7 @@ describe('snapshots', () => {
     expect(copy.leases()).toEqual(machine.leases())
   })
 
-  test('of an unsupported version are rejected', async () => {
+  test('are rejected if the format version is unsupported', async () => {
     const chunks: Uint8Array[] = []
     for await (const chunk of leased().snapshot()) chunks.push(chunk)
     chunks[0] = Uint8Array.of(0x43, 0x4b, 0x56, 0x53, 1)
@@ -294,7 +294,7 @@ describe('snapshots', () => {
   })
 })
 
-test('the memory of leases and attached keys is counted, and released', () => {
+test('a lease counts towards the store size until it is revoked', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'a')
   const { size } = machine
@@ -304,7 +304,7 @@ test('the memory of leases and attached keys is counted, and released', () => {
   expect(machine.size).toBe(size)
 })
 
-test('an impossible number of leases is rejected before memory is allocated', () => {
+test('the decoder rejects an oversized lease count before allocating memory', () => {
   const data = encodeCommand({ type: 'lease-renew', request: { ids: [1n] } }).slice()
   data.set([0xff, 0xff, 0xff, 0xff], 2)
   expect(() => decodeCommand(data)).toThrow(CodecError)

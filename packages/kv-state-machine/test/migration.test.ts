@@ -47,7 +47,7 @@ const held = (machine: KvStateMachine): bigint[] =>
     .filter((lease) => isLeaseHeld(migrationOf(machine), lease))
     .map(({ id }) => id)
 
-test('one command makes many revisions, once', () => {
+test('a replay command applies multiple revisions exactly once', () => {
   const machine = following()
   const entries = replay({ revisions: [[op.put('a', '1'), op.put('b', '2')], [deletion('a')]] })
   expect([succeeds(machine, entries), succeeds(machine, entries)]).toEqual([true, false])
@@ -56,13 +56,13 @@ test('one command makes many revisions, once', () => {
   expect(pairs(read(machine, 'a', 'z'))).toEqual(['b=2'])
 })
 
-test('a replay stops at a revision that changes nothing here', () => {
+test('replay stops if a source revision is a no-op on the target', () => {
   const machine = following()
   expect(succeeds(machine, replay({ revisions: [[deletion('a')], [op.put('b')]] }))).toBe(false)
   expect(machine.revision).toBe(1)
 })
 
-test('a revision of many entries is applied whole, also across a snapshot', async () => {
+test('applies a multi-entry revision atomically, even across a snapshot', async () => {
   const machine = following()
   const puts = Array.from({ length: 3_000 }, (_, i) => op.put(`k${i}`, '\u00ef\u00bb\u00bf\0'))
   const entries = replay({ revisions: [puts] }, 10_000)
@@ -81,7 +81,7 @@ test('a revision of many entries is applied whole, also across a snapshot', asyn
   expect(restored.hash()).toBe(machine.hash())
 })
 
-test('a transition needs the current epoch and revision, and the switch ends the replay', () => {
+test('cutover requires the current epoch and revision, and blocks further replay', () => {
   const machine = following()
   expect(succeeds(machine, enter('switched', 0))).toBe(false)
   expect(succeeds(machine, enter('switched', 1, 2))).toBe(false)
@@ -94,7 +94,7 @@ test('a transition needs the current epoch and revision, and the switch ends the
   expect(succeeds(machine, replay({ revisions: [[op.put('a')]] }))).toBe(false)
 })
 
-test('copied leases are held until they are renewed here, or the migration finishes', () => {
+test('imported leases cannot expire until they are renewed locally or the migration finishes', () => {
   const machine = following()
   const granted = [1n, 2n, 3n].map((id) => ({ id, ttl: 5 }))
   succeeds(
@@ -118,7 +118,7 @@ test('copied leases are held until they are renewed here, or the migration finis
   ])
 })
 
-test('a copy holds its leases until its first write', async () => {
+test('a copied cluster suspends lease expiry until its first write', async () => {
   const source = kvStateMachine()
   apply(source, { type: 'lease-grant', request: { id: 1n, ttl: 5 } })
   const contents = source.cooperative({ schedule: queueMicrotask, now: () => 0 }).contents()

@@ -15,8 +15,8 @@ const step = fc.oneof(
 // Compaction sweep rates, from immediate to as slow as possible.
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
-describe('the store compared with a simple model', () => {
-  test('all results agree at any revision, through compactions, snapshots and restores', async () => {
+describe('model-based tests', () => {
+  test('matches the reference model across compactions, snapshots and restores', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { maxLength: 60, size: 'max' }),
@@ -47,7 +47,7 @@ describe('the store compared with a simple model', () => {
     )
   })
 
-  test('commands survive encoding and decoding', () => {
+  test('commands round-trip through the codec', () => {
     fc.assert(
       fc.property(command, (original) => {
         expect(decodeCommand(encodeCommand(original))).toEqual(original)
@@ -56,7 +56,7 @@ describe('the store compared with a simple model', () => {
     )
   })
 
-  test('a corrupt command is rejected or applied as another one, and never throws', () => {
+  test('applying a corrupt command never throws', () => {
     fc.assert(
       fc.property(command, fc.nat(), fc.nat(255), fc.nat(), (original, at, byte, cut) => {
         const data = encodeCommand(original).slice()

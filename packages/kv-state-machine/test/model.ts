@@ -90,7 +90,7 @@ export class Model {
       case 'publish-member':
         return { type: 'publish-member', revision: this.revision }
       case 'auth':
-        throw new TypeError('the model knows neither users nor roles')
+        throw new TypeError('the model does not support auth commands')
       case 'lease-grant': {
         const { id, ttl } = command.request
         if (this.#lease(id) !== undefined) return fail('LEASE_EXISTS')
@@ -133,7 +133,7 @@ export class Model {
       case 'forget-members':
       case 'alarm':
       case 'downgrade':
-        throw new Error(`${command.type} is not about keys: it has tests of its own`)
+        throw new Error(`the model does not support ${command.type}`)
     }
   }
 

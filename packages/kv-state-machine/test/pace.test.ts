@@ -22,8 +22,8 @@ async function send(machine: DurableKvStateMachine, client: () => unknown): Prom
   for await (const _ of snapshot!.chunks) client()
 }
 
-describe('a transfer', () => {
-  test('waits for the throttle if there are clients', async () => {
+describe('snapshot transfer', () => {
+  test('is throttled while clients are active', async () => {
     const { machine, throttle } = await filled()
     let resume = (): void => {}
     throttle.mockReturnValueOnce(new Promise((resolve) => (resume = resolve)))
@@ -36,7 +36,7 @@ describe('a transfer', () => {
     expect(throttle).toHaveBeenCalledTimes(client.mock.calls.length)
   })
 
-  test('reads the next segment while one is sent, and ends only after that read', async () => {
+  test('prefetches the next segment and waits for that read before closing', async () => {
     const files = memoryStateFiles()
     await (await filled(files)).machine[Symbol.asyncDispose]()
     const machine = await open(files)
@@ -58,20 +58,20 @@ describe('a transfer', () => {
     await ending
   })
 
-  test('does not rest without clients', async () => {
+  test('is not throttled when there is no client activity', async () => {
     const { machine, throttle } = await filled()
     await send(machine, () => {})
     expect(throttle).not.toHaveBeenCalled()
   })
 
-  test('does not rest unless it is far ahead of the puts', async () => {
+  test('is not throttled unless it is far outpacing writes', async () => {
     const { machine, throttle } = await filled()
     await send(machine, () => applyPut(machine, 'more', 'v'.repeat(20)))
     expect(throttle).not.toHaveBeenCalled()
   })
 })
 
-test('cleaning asks the throttle if there are clients', async () => {
+test('garbage collection is throttled while clients are active', async () => {
   const { machine, throttle } = await filled()
   fill(machine, 4)
   applyCompact(machine, machine.revision)
@@ -81,13 +81,13 @@ test('cleaning asks the throttle if there are clients', async () => {
   expect(throttle).toHaveBeenCalled()
 })
 
-test('the cost of a checkpoint grows with its segments, even if the index does not', async () => {
+test('checkpoint cost grows with the segment count, even if the index size is constant', async () => {
   const { machine, cost } = await filled()
   for (let round = 0; round < 9; round++) fill(machine)
   expect((await machine.persist(metaAt(2), { signal })) / cost).toBeGreaterThan(9)
 })
 
-test('new segments are stored while old files are removed', async () => {
+test('deleting old files does not block flushes', async () => {
   const files = memoryStateFiles()
   const { machine } = await filled(files)
   const remove = vi.spyOn(files, 'remove').mockReturnValue(new Promise(() => {}))

@@ -18,7 +18,7 @@ import { watch, watchRequest } from './watchers.ts'
 const KEYS = 6_000
 const HISTORY_BYTES = KEYS * 230
 
-describe('what a request reads from the disk', () => {
+describe('read amplification', () => {
   const files = new SlowFiles()
   let machine: DurableKvStateMachine
   let face: CooperativeKvStateMachine
@@ -44,12 +44,12 @@ describe('what a request reads from the disk', () => {
     { keysOnly: true, revision: 3_000 },
     { keysOnly: true, minCreateRevision: 9, sortTarget: 'version', sortOrder: 'descend' },
     { countOnly: true, revision: 3_000 },
-  ] as const)('nothing for %o', async (options) => {
+  ] as const)('a range with %o needs no disk reads', async (options) => {
     expect(await fetched(await face.range(range('k', 'l', options)))).toHaveProperty('count')
     expect(files.reads).toBe(0)
   })
 
-  test('one record for the newest of all', async () => {
+  test('finding the most recently created key reads only one record', async () => {
     const newest = { sortTarget: 'create', sortOrder: 'descend', limit: 1 } as const
     expect(await face.range(range('k', 'k6', newest))).toMatchObject({
       kvs: [{ createRevision: 5_001 }],
@@ -57,13 +57,13 @@ describe('what a request reads from the disk', () => {
     expect(files.readBytes).toBeLessThan(230)
   })
 
-  test('neighbours together, and each once', async () => {
+  test('a full scan coalesces adjacent records and reads each once', async () => {
     expect(await fetched(await face.range(range('k', 'l')))).toHaveProperty('kvs.length', KEYS)
     expect(files.reads).toBeLessThan(40)
     expect(files.readBytes).toBeLessThan(HISTORY_BYTES)
   })
 
-  test('a page in the past does not visit all keys to count them', async () => {
+  test('a paginated historical read computes count without a full scan', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const page = await face.range(range('k', 'l', { limit: 10, revision: KEYS - 9 }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
@@ -71,15 +71,18 @@ describe('what a request reads from the disk', () => {
     expect(page).toMatchObject({ count: KEYS - 10 })
   })
 
-  test.each([0, KEYS - 9])('the last page at revision %i visits few keys', async (revision) => {
-    const visits = vi.spyOn(Page.prototype, 'ref')
-    const page = await face.range(range('k', 'l', { limit: 10, sortOrder: 'descend', revision }))
-    expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
-    visits.mockRestore()
-    expect(page).toMatchObject({ more: true, count: revision === 0 ? KEYS : KEYS - 10 })
-  })
+  test.each([0, KEYS - 9])(
+    'a descending read with a limit avoids a full scan at revision %i',
+    async (revision) => {
+      const visits = vi.spyOn(Page.prototype, 'ref')
+      const page = await face.range(range('k', 'l', { limit: 10, sortOrder: 'descend', revision }))
+      expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
+      visits.mockRestore()
+      expect(page).toMatchObject({ more: true, count: revision === 0 ? KEYS : KEYS - 10 })
+    },
+  )
 
-  test('the plan of a list of keys visits pages, not keys', async () => {
+  test('planning a keys-only read visits pages rather than individual keys', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const list = await face.range(range('k', 'l', { keysOnly: true }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 10)
@@ -87,7 +90,7 @@ describe('what a request reads from the disk', () => {
     expect(list).toHaveProperty('kvs.length', KEYS)
   })
 
-  test('only its events for the watcher of a quiet prefix', async () => {
+  test('a watcher on a low-traffic prefix reads only its own events', async () => {
     using stream = machine.watchStream(loop)
     const { events } = watch(stream, watchRequest('k300', 'k301', { startRevision: 1 }))
     await until(() => stream.bookmark !== null)
@@ -95,7 +98,7 @@ describe('what a request reads from the disk', () => {
     expect(files.readBytes).toBeLessThan(10 * 230)
   })
 
-  test('about two passes for watchers of busy prefixes, wherever each resumes', async () => {
+  test('watchers with different start revisions share history scans', async () => {
     using stream = machine.watchStream(loop)
     const counts = Array.from({ length: 30 }, () => 0)
     for (const at of counts.keys())
@@ -108,7 +111,7 @@ describe('what a request reads from the disk', () => {
     expect(files.readBytes).toBeLessThan(3 * HISTORY_BYTES)
   })
 
-  test('nothing for pairs that a command returns, unless this member answers', async () => {
+  test('deferred results cause no disk reads until they are fetched', async () => {
     const request = txn({
       compare: [compare('k', 'greater', { type: 'version', value: 0 }, 'l')],
       success: [
@@ -122,7 +125,7 @@ describe('what a request reads from the disk', () => {
     expect(await fetched(result)).toHaveProperty('results.2.prevKvs.length', 1_000)
   })
 
-  test('commands go on while the previous pairs for a watcher are read', async () => {
+  test('reading prevKv for a watcher does not block commands', async () => {
     using stream = machine.watchStream(loop)
     const { events } = watch(stream, watchRequest('k', 'l', { prevKv: true }))
     let answer = (): void => {}

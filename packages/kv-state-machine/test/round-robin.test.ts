@@ -2,7 +2,7 @@ import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { RoundRobin } from '../src/watch/round-robin.ts'
 
-test('short-lived members do not accumulate in memory or change the order', () => {
+test('adding and removing members does not leak memory or change the order', () => {
   const members = new RoundRobin<string | number>()
   for (const member of 'abc') members.add(member)
   members.next()

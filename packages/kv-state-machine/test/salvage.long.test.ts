@@ -79,7 +79,7 @@ const flipIn =
     text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
 const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
 
-test('after any damage to one file, every readable pair is right or named as lost', async () => {
+test('after corruption of any one data file, every key is either recovered or reported as lost', async () => {
   const history = fc.record({
     before: fc.array(command, { minLength: 60, maxLength: 200 }),
     after: fc.array(command, { maxLength: 8 }),
@@ -131,7 +131,7 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
     { lost: [], left: ['a=LAST', 'b=OTHER'], compacted: 5 },
   ],
   [
-    'a value that the log still has',
+    'a value that is still in the log',
     { before, keepsLog: true },
     flipIn('NEW'),
     { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
@@ -148,7 +148,7 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
     (name, content) => (name.startsWith('index') ? null : content),
     { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
   ],
-])('damage to %s costs no more than it must', async (_, history, how, wanted) => {
+])('minimizes data loss after corruption of %s', async (_, history, how, wanted) => {
   const { restored, lost, damage } = await salvage(history, how)
   expect({
     lost,
@@ -158,7 +158,7 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
   expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
 })
 
-test('a transaction that compares a lost value is named', async () => {
+test('warns about a transaction that compares a lost value', async () => {
   const request = txn({
     compare: [compare('a', 'equal', { type: 'value', value: bytes('NEW') })],
     success: [op.put('c')],
@@ -167,7 +167,7 @@ test('a transaction that compares a lost value is named', async () => {
   expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
 })
 
-test('without its checkpoint and after damage to another file, every key is right or named as lost', async () => {
+test('with a lost checkpoint and a corrupt segment, every key is either recovered or reported as lost', async () => {
   const commands = fc.array(command, { minLength: 60, maxLength: 200 })
   const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
     const found = await salvage({ before: all }, (name, content, names) => {
@@ -189,7 +189,7 @@ test('without its checkpoint and after damage to another file, every key is righ
   await fc.assert(property, { seed: 1, numRuns: 25 })
 })
 
-test('a state without its checkpoint and its index is not taken for an empty one', async () => {
+test('reports a store as unrecoverable, not empty, if both checkpoint and index are corrupt', async () => {
   const found = await salvage({ before }, (name, content) =>
     name.startsWith('segments') ? content : flipped(content, -1),
   )

@@ -9,7 +9,7 @@ const name = (at: number): string => `key/${String(at).padStart(6, '0')}`
 
 // Large enough for a three-level tree and many segments, which compactions rewrite while snapshots
 // still reference them.
-test('a large store reads correctly at every revision, through compactions and snapshots', async () => {
+test('a large store serves correct historical reads across compactions and snapshots', async () => {
   const next = seededRandom(7)
   const machine = kvStateMachine({ sweepAtOnce: 500, sweepPerCommand: 3 })
   const expected = new Map<string, string>()
@@ -61,7 +61,7 @@ test('a large store reads correctly at every revision, through compactions and s
   }
 })
 
-test('old versions of a frequently changed key are found in a logarithmic number of steps', () => {
+test('historical lookups on a hot key take logarithmic time', () => {
   const machine = kvStateMachine()
   for (let at = 0; at < 20_000; at++) applyPut(machine, 'hot', `${at}`)
   using steps = vi.spyOn(Segment.prototype, 'jump')
@@ -96,7 +96,7 @@ test('deleted and compacted keys take no memory', () => {
   expect(machine.sizeInUse).toBeLessThan(empty + 1_000)
 })
 
-test('small values do not retain the large buffers that they were received in', () => {
+test('small values do not retain large buffers', () => {
   const machine = kvStateMachine()
   for (let at = 0; at < 64; at++) applyPut(machine, name(at), 'small')
   expect(read(machine, '\0', '\0').kvs[0]?.value.buffer.byteLength).toBeLessThan(300_000)

@@ -39,14 +39,14 @@ describe('revisions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('a put increases the version, keeps the create revision, and is a change even with the same value', () => {
+  test('a put increments the version and keeps the create revision, even if the value is unchanged', () => {
     const machine = filled('a', 'a', 'a')
     expect(read(machine, 'a').kvs).toMatchObject([
       { createRevision: 2, modRevision: 4, version: 3, lease: 0n },
     ])
   })
 
-  test('a key created again after a delete has version 1 and a new create revision', () => {
+  test('a recreated key has version 1 and a new create revision', () => {
     const machine = filled('a', 'a')
     applyDelete(machine, 'a')
     applyPut(machine, 'a')
@@ -84,7 +84,7 @@ describe('revisions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('a command that cannot be decoded gives UNKNOWN_COMMAND', () => {
+  test('an undecodable command returns UNKNOWN_COMMAND', () => {
     const unknown = { type: 'failure', code: 'UNKNOWN_COMMAND' }
     const machine = kvStateMachine()
     for (const data of [new Uint8Array(0), bytes('\x02\x00'), bytes('\x01\xff')]) {
@@ -94,7 +94,7 @@ describe('revisions', () => {
 })
 
 describe('range', () => {
-  test('an empty end selects the single key, a zero byte is unbounded, an end at or before the key selects nothing', () => {
+  test('supports single-key, bounded, unbounded and empty ranges', () => {
     const machine = filled('a', 'aa', 'b', 'c')
     expect(keys(read(machine, 'a'))).toBe('a')
     expect(keys(read(machine, 'aa', '\0'))).toBe('aa b c')
@@ -104,17 +104,17 @@ describe('range', () => {
     expect(keys(read(machine, '\0', '\0'))).toBe('a aa b c')
   })
 
-  test('keys are ordered by their bytes, not as text', () => {
+  test('keys are ordered bytewise', () => {
     const machine = filled('\xff', '\x7f', '\x80', 'Z', 'a', '\xc3\xa9')
     expect(keys(read(machine, '\0', '\0'))).toBe('Z a \x7f \x80 \xc3\xa9 \xff')
   })
 
-  test('the key that is a single zero byte can be read alone', () => {
+  test('a single zero byte is a valid key', () => {
     const machine = filled('\0', 'a')
     expect(keys(read(machine, '\0'))).toBe('\0')
   })
 
-  test('a limit truncates the result and sets more; count is that of the whole interval', () => {
+  test('limit truncates the result and sets the more flag without affecting count', () => {
     const machine = filled('a', 'b', 'c')
     expect(read(machine, 'a', 'z', { limit: 2 })).toMatchObject({ more: true, count: 3 })
     expect(keys(read(machine, 'a', 'z', { limit: 2 }))).toBe('a b')
@@ -130,7 +130,7 @@ describe('range', () => {
     expect(read(machine, 'a', 'z', { limit: 1, revision: 3 }).count).toBe(2)
   })
 
-  test('countOnly returns no pairs and never sets more', () => {
+  test('countOnly returns no pairs and never sets the more flag', () => {
     const machine = filled('a', 'b')
     expect(read(machine, 'a', 'z', { countOnly: true, limit: 1 })).toEqual({
       type: 'range',
@@ -141,7 +141,7 @@ describe('range', () => {
     })
   })
 
-  test('keysOnly omits the values, also when sorted by them', () => {
+  test('keysOnly omits values even when sorting by value', () => {
     const machine = kvStateMachine()
     applyPut(machine, 'a', '2')
     applyPut(machine, 'b', '1')
@@ -149,7 +149,7 @@ describe('range', () => {
     expect(pairs(read(machine, 'a', 'z', options))).toEqual(['b=', 'a='])
   })
 
-  test('reads any revision that is not compacted, and the header has the latest revision', () => {
+  test('a historical read returns old data but reports the latest revision', () => {
     const machine = filled('a', 'b')
     applyPut(machine, 'a', 'new')
     applyDelete(machine, 'b')
@@ -190,7 +190,7 @@ describe('range', () => {
     expect(keys(read(machine, 'a', 'z', { sortOrder: 'descend', limit: 2 }))).toBe('c b')
   })
 
-  test('a sort target without an order sorts only the first pairs by key, ascending', () => {
+  test('without a sort order, only the first limit + 1 keys are sorted by the target', () => {
     const machine = filled('c', 'b', 'a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create' }))).toBe('c b a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create', limit: 1 }))).toBe('b')
@@ -227,7 +227,7 @@ describe('put', () => {
     })
   })
 
-  test('ignoreValue keeps the value and is a change; ignoreLease keeps the lease', () => {
+  test('ignoreValue and ignoreLease create a new version with the same value and lease', () => {
     const machine = filled('a')
     const options = { ignoreValue: true, ignoreLease: true }
     expect(applyPut(machine, 'a', '', options)).toMatchObject({ revision: 3 })
@@ -241,7 +241,7 @@ describe('put', () => {
     expect(applyPut(machine, 'a', '', { ignoreLease: true })).toEqual(KEY_NOT_FOUND)
   })
 
-  test('an unknown lease is rejected, and checked before the key', () => {
+  test('LEASE_NOT_FOUND takes precedence over KEY_NOT_FOUND', () => {
     const machine = kvStateMachine()
     expect(applyPut(machine, 'a', '', { lease: 7n })).toEqual(LEASE_NOT_FOUND)
     expect(applyPut(machine, 'a', '', { lease: 7n, ignoreValue: true })).toEqual(LEASE_NOT_FOUND)
@@ -255,7 +255,7 @@ describe('transactions', () => {
     return result.type === 'txn' && result.succeeded
   }
 
-  test('without comparisons a transaction succeeds, and several must all hold', () => {
+  test('comparisons are ANDed, and an empty list succeeds', () => {
     const machine = filled('a')
     const yes = compare('a', 'equal', { type: 'version', value: 1 })
     const no = compare('a', 'equal', { type: 'version', value: 2 })
@@ -264,7 +264,7 @@ describe('transactions', () => {
     expect(applyTxn(machine, { compare: [yes, no] })).toMatchObject({ succeeded: false })
   })
 
-  test('each operator on each target compares what is stored with what is given', () => {
+  test('supports every comparison operator and target', () => {
     const machine = filled('x', 'a', 'a')
     const targets = [
       ['version', 2],
@@ -287,7 +287,7 @@ describe('transactions', () => {
     expect(branch(machine, 'a', 'less', { type: 'lease', value: 2n ** 62n })).toBe(true)
   })
 
-  test('on a missing key a value comparison is false whatever the operator, and numbers are 0', () => {
+  test('a missing key fails all value comparisons, and its numeric fields compare as 0', () => {
     const machine = kvStateMachine()
     for (const operator of ['equal', 'not-equal', 'greater', 'less'] as const) {
       expect(branch(machine, 'a', operator, { type: 'value', value: bytes('') })).toBe(false)
@@ -300,7 +300,7 @@ describe('transactions', () => {
     expect(branch(machine, 'a', 'not-equal', { type: 'lease', value: 3n })).toBe(true)
   })
 
-  test('a comparison over an interval must hold for every key, and an empty one is a missing key', () => {
+  test('a range comparison must hold for every key, and an empty range acts as a missing key', () => {
     const machine = filled('a', 'b', 'b')
     const version = (value: number) => ({ type: 'version', value }) as const
     expect(branch(machine, 'a', 'greater', version(0), 'z')).toBe(true)
@@ -310,14 +310,14 @@ describe('transactions', () => {
     expect(branch(machine, 'x', 'greater', version(0), 'z')).toBe(false)
   })
 
-  test('all changes of a transaction share one revision', () => {
+  test('all writes in a transaction share one revision', () => {
     const machine = filled('x')
     applyTxn(machine, { success: [op.put('a'), op.put('b'), op.del('x')] })
     expect(machine.revision).toBe(3)
     expect(read(machine, 'a', 'c').kvs).toMatchObject([{ modRevision: 3 }, { modRevision: 3 }])
   })
 
-  test('a transaction without changes creates no revision, also with a delete that matches nothing', () => {
+  test('a transaction that modifies no keys does not advance the revision', () => {
     const machine = filled('a')
     expect(applyTxn(machine, { success: [op.del('x'), op.range('a')] })).toMatchObject({
       revision: 2,
@@ -327,7 +327,7 @@ describe('transactions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('operations see the effects of previous ones, and each returns its own revision', () => {
+  test('each operation sees earlier writes in the transaction and reports its own revision', () => {
     const machine = filled('a', 'b')
     const result = applyTxn(machine, {
       success: [
@@ -370,7 +370,7 @@ describe('transactions', () => {
     expect(pairs(read(machine, 'a', 'z'))).toEqual(['a=first', 'b=yes'])
   })
 
-  test('errors are detected before the first change, in the order of the operations', () => {
+  test('operations are validated in order before any write is applied', () => {
     const machine = filled('a', 'b', 'c')
     applyCompact(machine, 3)
     const before = machine.hash()
@@ -394,7 +394,7 @@ describe('transactions', () => {
     expect(applyTxn(machine, { success: [op.put('a')], failure })).toMatchObject({ revision: 2 })
   })
 
-  test('a revision below 0 inside a transaction counts as compacted, as in etcd', () => {
+  test('a negative revision inside a transaction fails with COMPACTED after a compaction, as in etcd', () => {
     const machine = filled('a', 'b')
     const request = { success: [op.range('a', '', { revision: -1 })] }
     expect(applyTxn(machine, request)).toMatchObject({ results: [{ count: 1 }] })
@@ -403,7 +403,7 @@ describe('transactions', () => {
     expect(machine.readTxn(txn(request))).toEqual(COMPACTED)
   })
 
-  test('only a read-only transaction can be executed locally', () => {
+  test('readTxn accepts only read-only transactions', () => {
     const machine = filled('a', 'b')
     expect(machine.readTxn(txn({ success: [op.range('a'), op.range('b')] }))).toMatchObject({
       type: 'txn',
@@ -426,7 +426,7 @@ describe('compaction', () => {
     expect(machine.compactRevision).toBe(0)
   })
 
-  test('gives COMPACTED up to the compacted revision, and FUTURE_REVISION above the latest', () => {
+  test('rejects already compacted and future revisions', () => {
     const machine = filled('a', 'b', 'c')
     expect(applyCompact(machine, 5)).toEqual(FUTURE)
     expect(applyCompact(machine, 3)).toEqual({ type: 'compact', revision: 4 })
@@ -435,7 +435,7 @@ describe('compaction', () => {
     expect(applyCompact(machine, 4)).toEqual({ type: 'compact', revision: 4 })
   })
 
-  test('reading at the compacted revision works and below it does not', () => {
+  test('the compacted revision is readable, but earlier revisions are not', () => {
     const machine = filled('a', 'a', 'b', 'a')
     applyCompact(machine, 3)
     expect(machine.range(range('a', '', { revision: 2 }))).toEqual(COMPACTED)
@@ -444,7 +444,7 @@ describe('compaction', () => {
     expect(read(machine, 'a').kvs).toMatchObject([{ version: 3, createRevision: 2 }])
   })
 
-  test('keeps the latest version of each key up to the revision, unless it is an earlier tombstone', () => {
+  test('keeps the latest version of each key and drops old tombstones', () => {
     const machine = filled('a', 'a', 'b', 'c')
     applyDelete(machine, 'b')
     applyPut(machine, 'd')
@@ -455,7 +455,7 @@ describe('compaction', () => {
     expect(machine.sizeInUse - other.sizeInUse).toBeLessThan(250)
   })
 
-  test('versions and create revisions continue after the earlier history is compacted', () => {
+  test("preserves each key's version and create revision", () => {
     const machine = filled('a', 'a', 'a')
     applyCompact(machine, 4)
     applyPut(machine, 'a')
@@ -480,7 +480,7 @@ describe('compaction', () => {
 })
 
 describe('members', () => {
-  test('the last published attributes are returned, ordered by id, and publishing creates no revision', () => {
+  test("returns each member's latest published attributes, sorted by id", () => {
     const machine = kvStateMachine()
     const publish = (id: string, name: string): unknown =>
       apply(machine, {

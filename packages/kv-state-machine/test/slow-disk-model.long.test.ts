@@ -70,7 +70,7 @@ function shifted<Request>(request: Request, base: number): Request {
   return Object.fromEntries(fields) as Request
 }
 
-test('on a slow disk and with huge numbers, all agrees with the model and no read blocks', async () => {
+test('matches the model without blocking reads, using a slow disk and very large revisions', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 120, size: 'max' }),
     setting,

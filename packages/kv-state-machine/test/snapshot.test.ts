@@ -36,7 +36,7 @@ function filled(options?: Parameters<typeof kvStateMachine>[0]): KvStateMachine 
 }
 
 describe('snapshots', () => {
-  test('contain all history that is not compacted, the compacted revision and the members', async () => {
+  test('include uncompacted history, the compacted revision and member attributes', async () => {
     const original = filled()
     const machine = kvStateMachine()
     await machine.restore(original.snapshot())
@@ -52,7 +52,7 @@ describe('snapshots', () => {
     )
   })
 
-  test('of equal states have equal bytes, whatever the progress of sweeping', async () => {
+  test('are byte-identical regardless of background compaction progress', async () => {
     const slow = await collect(filled({ sweepAtOnce: 0, sweepPerCommand: 1 }).snapshot())
     const fast = await collect(filled().snapshot())
     expect(slow).toEqual(fast)
@@ -71,7 +71,7 @@ describe('snapshots', () => {
     expect(await collect(snapshot)).toEqual(before)
   })
 
-  test('a tombstone at the compacted revision is removed by the next compaction, also after a restore', async () => {
+  test('a restored tombstone at the compacted revision is removed by the next compaction', async () => {
     const original = kvStateMachine()
     applyPut(original, 'a')
     applyDelete(original, 'a')
@@ -96,7 +96,7 @@ describe('snapshots', () => {
   })
 })
 
-describe('a corrupt snapshot is rejected without changing the state', () => {
+describe('failed restore', () => {
   let whole = new Uint8Array(0)
   beforeAll(async () => {
     whole = new Uint8Array(await collect(filled().snapshot()))
@@ -110,13 +110,13 @@ describe('a corrupt snapshot is rejected without changing the state', () => {
     expect(machine.revision).toBe(2)
   }
 
-  test('truncated anywhere', async () => {
+  test('rejects a snapshot truncated at any offset', async () => {
     for (let length = 0; length < whole.length; length++) {
       await expectRefused(whole.subarray(0, length))
     }
   })
 
-  test('with any byte changed', async () => {
+  test('rejects a snapshot with any corrupt byte', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.nat(whole.length - 1),
@@ -131,11 +131,11 @@ describe('a corrupt snapshot is rejected without changing the state', () => {
     )
   })
 
-  test('with bytes after its end', async () => {
+  test('rejects a snapshot with trailing bytes', async () => {
     await expectRefused(whole, Uint8Array.of(0))
   })
 
-  test('when reading it fails', async () => {
+  test('leaves the state unchanged if the snapshot stream fails', async () => {
     const machine = filled()
     const before = machine.hash()
     const failing = async function* (): AsyncGenerator<Uint8Array, void, undefined> {

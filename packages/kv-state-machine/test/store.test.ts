@@ -41,7 +41,7 @@ function del(store: Store, from: string, to: string): void {
 }
 
 describe('the change log', () => {
-  test('returns all changes between two revisions in order, numbered within each', () => {
+  test('returns the changes between two revisions in order, with sub-revisions', () => {
     const store = new Store(PACE)
     put(store, 'a', 'b')
     put(store, 'a')
@@ -71,7 +71,7 @@ describe('the change log', () => {
     expect(changes(store, 0, 99)).toEqual(['4/0 put b', '5/0 put b'])
   })
 
-  test('removes a tombstone before the compacted revision, also if the key was created again', () => {
+  test('removes a tombstone older than the compacted revision, even if the key was recreated', () => {
     const store = new Store(PACE)
     put(store, 'a')
     del(store, 'a', '')
@@ -83,7 +83,7 @@ describe('the change log', () => {
     expect(changes(store, 0, 99)).toEqual(['4/0 put b', '5/0 put a'])
   })
 
-  test('keeps the newest version at or before the compacted revision, however old', () => {
+  test("keeps each key's latest version as of the compacted revision", () => {
     const store = new Store(PACE)
     put(store, 'old')
     for (let at = 0; at < 5; at++) put(store, 'b')

@@ -53,8 +53,8 @@ beforeEach(() => {
   keep([tokenOf('ann'), tokenOf('bob')])
 })
 
-describe('a replicated token is valid', () => {
-  test('until the password changes or the user is deleted, whatever happens to other users', () => {
+describe('replicated tokens', () => {
+  test('are revoked when their user is deleted or changes password', () => {
     asRoot(userAdd('eve'))
     expect(kept()).toEqual(['ann', 'bob'])
     asRoot({ type: 'user-change-password', user: 'ann', passwordHash: 'y' })
@@ -63,7 +63,7 @@ describe('a replicated token is valid', () => {
     expect(kept()).toEqual([])
   })
 
-  test('until authentication is disabled, or a new cluster starts from the data', () => {
+  test('are revoked when auth is disabled or the data is restored into a new cluster', () => {
     asRoot({ type: 'disable' })
     expect(kept()).toEqual([])
     manageAll(machine, { type: 'enable' })
@@ -73,21 +73,21 @@ describe('a replicated token is valid', () => {
     expect(kept()).toEqual([])
   })
 
-  test('until it expires, and its expiry is never reduced', () => {
+  test('are deleted on expiry, and their lifetime is never shortened', () => {
     keep([tokenOf('ann', 2_000)])
     keep([tokenOf('ann', 500)], { now: 1_000 })
     expect(machine.auth.keptToken('of ann')).toEqual(tokenOf('ann', 2_000))
     expect(kept()).toEqual(['ann'])
   })
 
-  test('only if it was proposed at the current auth revision', () => {
+  test('are rejected if proposed at a stale auth revision', () => {
     const { revision } = machine.auth
     asRoot({ type: 'user-change-password', user: 'ann', passwordHash: 'y' })
     expect(keep([tokenOf('ann')], { revision })).toBe('AUTH_REVISION_OLD')
     expect(kept()).toEqual(['bob'])
   })
 
-  test('only if a member proposed it', () => {
+  test('cannot be stored by a regular user', () => {
     const request = {
       type: 'keep-tokens',
       revision: machine.auth.revision,
@@ -98,7 +98,7 @@ describe('a replicated token is valid', () => {
     expect(codeOf(answer)).toBe('PERMISSION_DENIED')
   })
 
-  test('unless there are too many: those with the earliest expiry are deleted, on every member alike', async () => {
+  test('are evicted deterministically, earliest expiry first, when over the limit', async () => {
     const other = await restored(machine)
     const many = Array.from({ length: 10_001 }, (_, i) => ({
       digest: `${i}`,
@@ -117,7 +117,7 @@ describe('a replicated token is valid', () => {
 })
 
 describe('a snapshot', () => {
-  test('contains the tokens, which are not visible as members', async () => {
+  test('includes tokens without exposing them as members', async () => {
     const copy = await restored(await restored(machine))
     expect(kept(copy)).toEqual(['ann', 'bob'])
     expect(copy.auth.keptToken('of ann')).toEqual(tokenOf('ann'))

@@ -52,7 +52,7 @@ async function filled(): Promise<DurableKvStateMachine> {
   return machine
 }
 
-test('a member that was away gets only what it lacks, and learns of compacted deletions', async () => {
+test('a lagging member receives an incremental snapshot that reflects compacted deletes', async () => {
   const disk = memoryStateDisk()
   const [leader, away] = [await filled(), await open(disk.open())]
   const whole = await transfer(leader, away)
@@ -65,7 +65,7 @@ test('a member that was away gets only what it lacks, and learns of compacted de
   expectSame(await open(disk.open()), leader)
 })
 
-test('a truncated transfer is rejected, and leaves no file', async () => {
+test('a truncated transfer is rejected and leaves no files behind', async () => {
   const files = memoryStateDisk().open()
   const receiver = await open(files)
   const bytes = await snapshotFor(await filled(), receiver)
@@ -77,7 +77,7 @@ test('a truncated transfer is rejected, and leaves no file', async () => {
 })
 
 test.each([undefined, Uint8Array.of(), Uint8Array.of(99)])(
-  'a member of another version (base %s) gets the released format',
+  "falls back to a full snapshot if the receiver's base is missing or incompatible (%s)",
   async (base) => {
     const [leader, other] = [await filled(), kvStateMachine()]
     await leader.persist(metaAt(1), { signal })
@@ -94,7 +94,7 @@ const step = fc.record({
   wait: fc.nat(40),
 })
 
-test('members agree, whichever lags, cleans, or has numbered its changes anew', async () => {
+test('members converge despite lag, garbage collection and renumbered logs', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 25, size: 'max' }),
     async (steps) => {

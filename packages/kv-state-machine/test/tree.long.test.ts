@@ -43,8 +43,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('freeze') }) },
 )
 
-describe('the index', () => {
-  test('is loaded from its pages, which a write then need not copy', () => {
+describe('B+tree index', () => {
+  test('bulk-loads pages and updates them without copying', () => {
     const version = (ref: number): Newest => ({ ref, createRevision: 2, version: 1, lease: 0n })
     const keys = Array.from({ length: 600 }, (_, at) => `${at}/${'x'.repeat(1_500)}`)
     const [original, loaded] = [new Tree(), new Tree()]
@@ -59,7 +59,7 @@ describe('the index', () => {
     expect([...walkPages(loaded.root)].every((page) => pages.has(page))).toBe(true)
   })
 
-  test('contains what was set and not removed, in order, also in frozen versions', () => {
+  test('matches a sorted map under random writes, and frozen views stay unchanged', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         const tree = new Tree()
@@ -94,7 +94,7 @@ describe('the index', () => {
     )
   })
 
-  test('packs ascending keys tightly', () => {
+  test('fills pages densely on sequential inserts', () => {
     const tree = new Tree()
     const version = { createRevision: 2, version: 1, lease: 0n }
     for (let at = 1; at <= 20_000; at++)

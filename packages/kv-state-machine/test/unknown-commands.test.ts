@@ -19,21 +19,21 @@ describe('stopAtUnknownCommand', () => {
     ['flag, in a long command', longPut.with(2, 0x80)],
     ['kind of auth request', enable.with(2, 200)],
     ['kind of migration command', Uint8Array.of(4, 200)],
-  ])('stops at an unknown %s, which is skipped by default', (_, data) => {
+  ])('throws on an unknown %s instead of skipping the command', (_, data) => {
     expect(() => apply(data)).toThrow(/entry 7 .* later release .* upgrade this member/)
     expect(apply(data, false)).toEqual(skipped)
   })
 
   test.each([
     ['is empty', new Uint8Array(0)],
-    ['is cut short', put.slice(0, -1)],
+    ['is truncated', put.slice(0, -1)],
     ['has two envelopes', ownCommand(ownCommand(put))],
     ['grants an invalid lease', Uint8Array.of(1, 5, ...new Uint8Array(16))],
-  ])('skips a command that %s, as every release does', (_, data) => {
+  ])('still skips a malformed command that %s', (_, data) => {
     expect(apply(data)).toEqual(skipped)
   })
 
-  test('does not stop at what the parts of a migration add up to', () => {
+  test('does not throw on an unknown command reassembled from migration chunks', () => {
     const revisions = [[{ type: 'put', request: { key, value: new Uint8Array(200) } } as const]]
     const replay = { type: 'replay', granted: [], after: 1, revisions, ended: [] } as const
     const [first, ...rest] = encodeMigrationCommand(replay, 100)

@@ -317,7 +317,7 @@ const options = fc.constantFrom(
 )
 
 test(
-  'every guarantee holds for every watcher through commands, pauses, compactions and restores',
+  'watch guarantees hold under random commands, pauses, compactions and restores',
   { timeout: 180_000 },
   async () => {
     await fc.assert(

@@ -13,8 +13,8 @@ function filled(options: KvStateMachineOptions = {}): KvStateMachine {
   return machine
 }
 
-describe('events of a watcher', () => {
-  test('only of its key, while the command is applied', () => {
+describe('watch events', () => {
+  test('are delivered synchronously, and only for the watched key', () => {
     const machine = kvStateMachine()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
@@ -27,10 +27,10 @@ describe('events of a watcher', () => {
   })
 
   test.each([
-    ['an interval, its end excluded', 'a', 'c', ['2 a=1', '3 b=1', '4 a=2', '5 -a']],
-    ['everything from a key on', 'aa', '\0', ['3 b=1', '6 c=1']],
-    ['an interval that ends where it starts', 'a', 'a', []],
-  ])('of %s', (_, key, end, expected) => {
+    ['a half-open range', 'a', 'c', ['2 a=1', '3 b=1', '4 a=2', '5 -a']],
+    ['an unbounded range', 'aa', '\0', ['3 b=1', '6 c=1']],
+    ['an empty range', 'a', 'a', []],
+  ])('are the same whether live or replayed, for %s', (_, key, end, expected) => {
     const live = kvStateMachine()
     const { stream, turns } = opened(live)
     const received = watch(stream, watchRequest(key, end))
@@ -45,7 +45,7 @@ describe('events of a watcher', () => {
     expect(late.events).toEqual(expected)
   })
 
-  test('Atomic: all changes of a transaction together, in order', () => {
+  test('are delivered atomically and in order for a transaction', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const all = watch(stream, watchRequest('\0', '\0'))
@@ -57,7 +57,7 @@ describe('events of a watcher', () => {
     expect(late.batches).toEqual(all.batches)
   })
 
-  test('stream by stream, whatever the order in which watchers were created', () => {
+  test('are grouped by stream regardless of watcher creation order', () => {
     const machine = kvStateMachine()
     const [x, y] = [opened(machine).stream, opened(machine).stream]
     const order: string[] = []
@@ -71,7 +71,7 @@ describe('events of a watcher', () => {
     expect(order).toEqual([2, 3].flatMap((revision) => each.map((name) => `${revision} ${name}`)))
   })
 
-  test('Filter: noPut, noDelete, or both', () => {
+  test('can be filtered with noPut and noDelete', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const noPut = watch(stream, watchRequest('\0', '\0', { startRevision: 1, noPut: true }))
@@ -85,7 +85,7 @@ describe('events of a watcher', () => {
     expect(neither.events).toEqual([])
   })
 
-  test('prev_kv: the pair of the previous revision, or nothing for a new key', () => {
+  test('include prev_kv on request, except for new keys', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const live = watch(stream, watchRequest('\0', '\0', { prevKv: true }))
@@ -99,7 +99,7 @@ describe('events of a watcher', () => {
     expect(late.events).toEqual(['2 a=1', '3 b=1', '4 a=2 (was 1)', '5 -a (was 2)', ...since])
   })
 
-  test('prev_kv is omitted if compacted, whatever the progress of sweeping', () => {
+  test('omit prev_kv if the previous revision is compacted', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
       applyCompact(machine, 4)
@@ -112,7 +112,7 @@ describe('events of a watcher', () => {
 })
 
 describe('start revision', () => {
-  test('0 starts with the next revision', () => {
+  test('revision 0 watches from the next revision', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const received = watch(stream, watchRequest('a'))
@@ -122,7 +122,7 @@ describe('start revision', () => {
     expect(received.events).toEqual(['6 a=3'])
   })
 
-  test('a watcher waits for a future revision, without a bookmark', () => {
+  test('a watcher gets no events or bookmarks until its future start revision', () => {
     const machine = filled()
     const { stream } = opened(machine)
     const received = watch(stream, watchRequest('a', '', { startRevision: 7 }))
@@ -134,7 +134,7 @@ describe('start revision', () => {
     expect([received.watcher.bookmark, stream.bookmark]).toEqual([7, 7])
   })
 
-  test('a compacted revision cancels the watcher, with the lowest revision that can be watched', () => {
+  test('starting before the compacted revision cancels the watcher and reports that revision', () => {
     const machine = filled()
     applyCompact(machine, 4)
     const { stream, turns } = opened(machine)
@@ -147,7 +147,7 @@ describe('start revision', () => {
   })
 
   // Regression test for etcd issues #18089 and #19179.
-  test('the compacted revision itself can be watched, also if it is a delete', () => {
+  test('a watch can start at the compacted revision, even if it is a delete', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
       applyPut(machine, 'b', '2')
@@ -164,7 +164,7 @@ describe('start revision', () => {
 })
 
 describe('a paused stream', () => {
-  test('misses no events, and buffers none in memory', () => {
+  test('replays missed events from history on resume', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
@@ -184,7 +184,7 @@ describe('a paused stream', () => {
     expect(a.events).toEqual(['6 a=3', '7 a=4', '8 a=5'])
   })
 
-  test('can be paused by a sink: the events of that revision for other watchers follow later, together', () => {
+  test("defers the remaining watchers' events if paused during delivery", () => {
     const machine = kvStateMachine()
     const { stream, turns } = opened(machine)
     const first = watch(stream, watchRequest('\0', '\0'), () => stream.pause())
@@ -213,8 +213,8 @@ describe('a paused stream', () => {
   })
 })
 
-describe('reading the history', () => {
-  test('is done in limited batches, round-robin for all watchers', () => {
+describe('history replay', () => {
+  test('serves watchers round-robin in bounded batches', () => {
     const machine = kvStateMachine({ replayPerTurn: 10 })
     for (let at = 0; at < 100; at++) applyPut(machine, at % 2 === 0 ? 'a' : 'b', `${at}`)
     const { stream, turns } = opened(machine)
@@ -235,7 +235,7 @@ describe('reading the history', () => {
     expect(stream.bookmark).toBe(101)
   })
 
-  test('a batch has at most 1000 revisions, and about the configured size', () => {
+  test('limits batches to 1000 revisions and roughly the configured size', () => {
     const machine = kvStateMachine({ replayPerTurn: 100_000, replayBatchBytes: 100_000 })
     for (let at = 0; at < 1_500; at++) applyPut(machine, 'a')
     for (let at = 0; at < 5; at++) applyPut(machine, 'a', 'v'.repeat(60_000))
@@ -250,7 +250,7 @@ describe('reading the history', () => {
 })
 
 describe('cancellation', () => {
-  test('a cancelled watcher receives nothing more, even while it reads history', () => {
+  test('a watcher cancelled during replay receives no further events', () => {
     const machine = filled({ replayPerTurn: 1 })
     const { stream, turns } = opened(machine)
     const received = watch(stream, watchRequest('\0', '\0', { startRevision: 1 }))
@@ -276,12 +276,12 @@ describe('cancellation', () => {
   })
 })
 
-describe('a restored snapshot', () => {
+describe('snapshot restore', () => {
   async function copyOf(machine: KvStateMachine): Promise<AsyncIterable<Uint8Array>> {
     return machine.snapshot()
   }
 
-  test('ahead of the watchers: they read the missed events', async () => {
+  test('watchers catch up after a newer snapshot is restored', async () => {
     const ahead = filled()
     const machine = kvStateMachine({ replayPerTurn: 1 })
     applyPut(machine, 'a', '1')
@@ -303,7 +303,7 @@ describe('a restored snapshot', () => {
     expect(stream.bookmark).toBe(7)
   })
 
-  test('compacted beyond the watchers: they are cancelled, with the lowest revision that can be watched', async () => {
+  test('watchers are cancelled if the snapshot has compacted their next revision', async () => {
     const ahead = filled()
     applyCompact(ahead, 4)
     const machine = kvStateMachine()
@@ -317,7 +317,7 @@ describe('a restored snapshot', () => {
     expect(future).toMatchObject({ compacted: null, events: ['4 a=2', '5 -a'] })
   })
 
-  test('behind the watchers: events are not repeated when they are applied again', async () => {
+  test('events are not redelivered after an older snapshot is restored', async () => {
     const behind = kvStateMachine()
     applyPut(behind, 'a', '1')
     const machine = filled()
