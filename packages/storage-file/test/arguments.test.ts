@@ -18,20 +18,23 @@ beforeEach(async () => {
   return () => rm(location, { recursive: true })
 })
 
-test.each([fileStorage, fileStateFiles])('%o refuses malformed options by name', (open) => {
-  expect(() => open(location as never)).toThrow('options must be an object, not string')
-  expect(() => open({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
-  expect(() => open({ location, waitForSpace: true as never })).toThrow('waitForSpace must be')
-})
+test.each([fileStorage, fileStateFiles])(
+  '%o rejects invalid options and names them in the error',
+  (open) => {
+    expect(() => open(location as never)).toThrow('options must be an object, not string')
+    expect(() => open({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
+    expect(() => open({ location, waitForSpace: true as never })).toThrow('waitForSpace must be')
+  },
+)
 
-test('a question about something that is no path is not answered with no', async () => {
+test('directory helpers reject invalid arguments instead of returning false', async () => {
   const options = { location } as never
   await expect(isDirectoryInUse(options)).rejects.toThrow('location must be')
   await expect(isFileStorage(options)).rejects.toThrow('location must be')
   await expect(salvageEntries(location, 5 as never)).rejects.toThrow('position must be')
 })
 
-test('state files take bytes and ranges only, and work on', async () => {
+test('state files reject invalid chunks and ranges, and remain usable', async () => {
   await using files = fileStateFiles({ location })
   for (const chunk of ['text', new ArrayBuffer(1), 7])
     await expect(files.write('a', Readable.from([chunk]))).rejects.toThrow('must be a Uint8Array')
@@ -41,7 +44,7 @@ test('state files take bytes and ranges only, and work on', async () => {
   expect(files.readNow('a', 0, Infinity)).toEqual(Uint8Array.of(7))
 })
 
-test('anything but bytes is refused, and the storage works on', async () => {
+test('rejects non-Uint8Array data and remains usable', async () => {
   await using storage = fileStorage({ location })
   await storage.load()
   const append = async (data: unknown): Promise<void> =>
@@ -60,7 +63,7 @@ test('anything but bytes is refused, and the storage works on', async () => {
   expect(entry?.data[0]).toBe(7)
 })
 
-test('a storage that is closed while it loads gives its directory back', async () => {
+test('closing during load releases the directory lock', async () => {
   const first = fileStorage({ location })
   await Promise.all([first.load(), first.close(), first.close()])
   await using second = fileStorage({ location })

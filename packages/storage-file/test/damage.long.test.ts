@@ -68,8 +68,8 @@ async function eachFlip(
   }
 }
 
-describe('a power cut during the last write', () => {
-  test('at any byte leaves the records before it, and the next write takes its place', async () => {
+describe('power loss during the last write', () => {
+  test('a torn record is discarded at any offset and overwritten by the next append', async () => {
     const image = await crashedImage()
     const [, , begin = 0, end = 0] = boundsIn(image)
     const log = image.get('log-1') ?? Buffer.alloc(0)
@@ -89,7 +89,7 @@ describe('a power cut during the last write', () => {
     }
   })
 
-  test('is no damage if the entry holds a copy of older records', async () => {
+  test('a torn record containing copies of older records is not reported as corruption', async () => {
     const copied = await crashedImage()
     const data = copied.get('log-1')?.subarray(0, boundsIn(copied).at(-1)) ?? Buffer.alloc(0)
     await using storage = smallStorage(directory.data)
@@ -108,7 +108,7 @@ describe('a power cut during the last write', () => {
     expect((await load()).lastIndex).toBe(6)
   })
 
-  test('may keep any of its sectors and lose the others', async () => {
+  test('recovery succeeds regardless of which sectors were persisted', async () => {
     await using storage = smallStorage(directory.data, {
       sizes: { firstBytes: 16_384, bytes: 16_384 },
     })
@@ -131,8 +131,8 @@ describe('a power cut during the last write', () => {
   })
 })
 
-describe('one flipped bit', () => {
-  test('in any byte of a record with others behind it is CORRUPT, and the error says where', async () => {
+describe('bit flip detection', () => {
+  test('reports CORRUPT with the offset for a record in the middle of the log', async () => {
     const image = await crashedImage()
     const [, begin = 0, end = 0] = boundsIn(image)
     await eachFlip(image, 'log-1', [begin, end], async () => {
@@ -143,7 +143,7 @@ describe('one flipped bit', () => {
     })
   })
 
-  test('in any byte of the last record is CORRUPT after a disposal', async () => {
+  test('reports CORRUPT for the last record after a clean shutdown', async () => {
     const crashed = await crashedImage()
     const [, , begin = 0, end = 0] = boundsIn(crashed)
     const image = await imageOf()
@@ -154,7 +154,7 @@ describe('one flipped bit', () => {
     expect((await load()).lastIndex).toBe(6)
   })
 
-  test('in any byte of the manifest is CORRUPT', async () => {
+  test('reports CORRUPT for any byte of the manifest', async () => {
     await crashedImage()
     const image = await imageOf()
     const { length } = image.get('manifest') ?? ''
@@ -164,7 +164,7 @@ describe('one flipped bit', () => {
     })
   })
 
-  test('in an entry that is read later is CORRUPT, too', async () => {
+  test('reports CORRUPT when reading an entry that was corrupted after load', async () => {
     await using storage = smallStorage(directory.data)
     await storage.load()
     await storage.append(batchOf(1, 3, 1))
@@ -176,7 +176,7 @@ describe('one flipped bit', () => {
   })
 })
 
-describe('a file that is not as it was', () => {
+describe('missing or modified files', () => {
   /** Writes three segments and a snapshot. */
   async function writeMore(): Promise<void> {
     await using storage = smallStorage(directory.data)
@@ -203,7 +203,7 @@ describe('a file that is not as it was', () => {
   }
 
   test.each(['log-1', 'log-2', 'log-3', 'snapshot-1', 'manifest'])(
-    '%s that is missing or cut short is CORRUPT, and the error names it',
+    'reports CORRUPT with the file name if %s is missing or truncated',
     async (name) => {
       await writeMore()
       const image = await imageOf()
@@ -223,13 +223,13 @@ describe('a file that is not as it was', () => {
     },
   )
 
-  test.each(['log-1', 'log-2', 'log-3'])('%s with nothing but zeros is CORRUPT', async (name) => {
+  test.each(['log-1', 'log-2', 'log-3'])('reports CORRUPT if %s is zeroed', async (name) => {
     await writeMore()
     await writeFile(join(directory.data, name), Buffer.alloc(4_096))
     await expect(load()).rejects.toMatchObject({ code: 'CORRUPT' })
   })
 
-  test('a directory that was emptied is CORRUPT for a node that has run before', async () => {
+  test('reports CORRUPT for a wiped directory if createIfMissing is false', async () => {
     await writeMore()
     for (const name of await filesIn(directory.data)) await rm(join(directory.data, name))
     await using storage = smallStorage(directory.data, { createIfMissing: false })

@@ -7,9 +7,9 @@ import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 
-describe('a directory that is not the storage’s', () => {
+describe('directory validation', () => {
   test.each(['notes.txt', 'CURRENT', '000005.log', 'log-1.txt'])(
-    'with %s in it is refused, and left as it is',
+    'rejects a directory containing %s without modifying it',
     async (name) => {
       await mkdir(directory.data)
       await writeFile(join(directory.data, name), 'something')
@@ -23,7 +23,7 @@ describe('a directory that is not the storage’s', () => {
     },
   )
 
-  test('may be a volume, with what file systems leave there', async () => {
+  test('ignores lost+found and hidden files at a volume root', async () => {
     await mkdir(join(directory.data, 'lost+found'), { recursive: true })
     await writeFile(join(directory.data, '.snapshot'), '')
     await using storage = fileStorage({ location: directory.data })
@@ -31,14 +31,14 @@ describe('a directory that is not the storage’s', () => {
     expect(await isFileStorage(directory.data)).toBe(true)
   })
 
-  test('is refused if a file has its name', async () => {
+  test('rejects a path that is a regular file', async () => {
     await writeFile(directory.data, '')
     await using storage = fileStorage({ location: directory.data })
     await expect(storage.load()).rejects.toMatchObject({ code: 'IO_FAILED' })
   })
 })
 
-test('a directory of a newer format is refused, and left as it is', async () => {
+test('rejects a newer format version without modifying the directory', async () => {
   {
     await using storage = smallStorage(directory.data)
     await storage.load()
@@ -56,14 +56,14 @@ test('a directory of a newer format is refused, and left as it is', async () => 
   expect(await readFile(path)).toEqual(manifest)
 })
 
-test('a directory that must be there is not created', async () => {
+test('does not create the directory if createIfMissing is false', async () => {
   await using storage = fileStorage({ location: directory.data, createIfMissing: false })
   await expect(storage.load()).rejects.toMatchObject({ code: 'CORRUPT' })
   expect(await filesIn(directory.root)).toEqual([])
 })
 
-describe('the lock', () => {
-  test('admits one storage at most, however many open the directory at once', async () => {
+describe('directory lock', () => {
+  test('allows at most one of several concurrent opens to succeed', async () => {
     for (let round = 0; round < 10; round++) {
       const storages = Array.from({ length: 8 }, () => smallStorage(directory.data))
       const results = await Promise.allSettled(storages.map((storage) => storage.load()))
@@ -77,7 +77,7 @@ describe('the lock', () => {
     await storage.load()
   })
 
-  test('holds for a path too long for a socket, and by every path to the directory', async () => {
+  test('works with long paths and through symlinks', async () => {
     const location = join(directory.data, 'long'.repeat(50))
     await using storage = smallStorage(location)
     await storage.load()
@@ -86,7 +86,7 @@ describe('the lock', () => {
     await expect(other.load()).rejects.toMatchObject({ code: 'LOCKED' })
   })
 
-  test('of a process that was killed before it created other files is ignored', async () => {
+  test('ignores a stale lock left by a crash during initialization', async () => {
     await mkdir(directory.data)
     await writeFile(join(directory.data, 'lock-0123456789abcdef'), '')
     expect(await isFileStorage(directory.data)).toBe(true)
@@ -94,7 +94,7 @@ describe('the lock', () => {
     await storage.load()
   })
 
-  test('is free again after a load that failed', async () => {
+  test('is released after a failed load', async () => {
     {
       await using storage = smallStorage(directory.data)
       await storage.load()
@@ -111,7 +111,7 @@ describe('the lock', () => {
   })
 })
 
-test('a relative location stays where it was when the working directory changes', async () => {
+test('a relative location is unaffected by later changes to the working directory', async () => {
   const before = process.cwd()
   onTestFinished(() => process.chdir(before))
   process.chdir(directory.root)

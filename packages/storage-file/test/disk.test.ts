@@ -35,18 +35,18 @@ function timedDisk(options: { readonly blocking: boolean }): {
   }
 }
 
-describe('where a record is synced', () => {
-  test('on the event loop while the disk answers quickly', async () => {
+describe('adaptive fsync', () => {
+  test('runs on the event loop while the disk is fast', async () => {
     const disk = timedDisk({ blocking: true })
     for (let i = 0; i < 100; i++) expect(await disk.write(0.4)).toBe('event loop')
   })
 
-  test('on the event loop if only some syncs take long, because other processes use the processor', async () => {
+  test('stays on the event loop despite occasional latency spikes', async () => {
     const disk = timedDisk({ blocking: true })
     for (let i = 0; i < 100; i++) expect(await disk.write(i % 4 === 0 ? 5 : 0.2)).toBe('event loop')
   })
 
-  test('in the thread pool while it takes over 1 ms, but for one sync in 16', async () => {
+  test('uses the thread pool above 1 ms latency, probing on every 16th call', async () => {
     const disk = timedDisk({ blocking: true })
     for (let i = 0; i < 100; i++) await disk.write(3)
     const places = []
@@ -56,7 +56,7 @@ describe('where a record is synced', () => {
     expect(await disk.write(0.1)).toBe('event loop')
   })
 
-  test('in the thread pool for 10 seconds after a stall', async () => {
+  test('uses the thread pool for 10 seconds after a stall', async () => {
     const disk = timedDisk({ blocking: true })
     expect(await disk.write(60)).toBe('event loop')
     for (let i = 0; i < 50; i++) expect(await disk.write(0.1)).toBe('thread pool')
@@ -65,7 +65,7 @@ describe('where a record is synced', () => {
     expect(await disk.write(0.1)).toBe('event loop')
   })
 
-  test('always in the thread pool if it may not block', async () => {
+  test('always uses the thread pool if blocking is false', async () => {
     const disk = timedDisk({ blocking: false })
     expect(await disk.write(0)).toBe('thread pool')
   })
@@ -109,8 +109,8 @@ describe.each([
     { blocking: false, calls: { fdatasync: failing(SYSTEM_CALLS.fdatasync, broken) } },
     broken,
   ],
-])('%s that fails', (_, options, cause) => {
-  test('fails the append and all later ones, and loses nothing that was acknowledged', async () => {
+])('when %s fails', (_, options, cause) => {
+  test('rejects all further writes and preserves acknowledged entries', async () => {
     // Freeze the clock so that every fsync is measured as fast.
     const calls = { now: () => 0, ...options.calls }
     const storage = smallStorage(directory.data, { fsync: true, ...options, calls })
@@ -133,7 +133,7 @@ describe.each([
   })
 })
 
-test('a start after a crash makes the last record durable, which may be in the system’s cache only', async () => {
+test('crash recovery rewrites the last record in case it was never synced', async () => {
   const written: number[] = []
   const calls: Partial<DiskCalls> = {
     writeSync(file, bytes, from, position) {
@@ -156,7 +156,7 @@ test('a start after a crash makes the last record durable, which may be in the s
   }
 })
 
-test('a write that the system takes in parts is whole', async () => {
+test('handles short writes', async () => {
   for (const blocking of [true, false]) {
     const calls: Partial<DiskCalls> = {
       writeSync: (file, bytes, from, position) =>

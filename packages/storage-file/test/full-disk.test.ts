@@ -31,7 +31,7 @@ async function onFullDisk() {
   return { storage, appending, onSpace, stop, makeSpace: () => allocate.mockRestore() }
 }
 
-test('an append waits for space, and the log stays readable meanwhile', async () => {
+test('an append waits for disk space without blocking reads', async () => {
   const { storage, appending, onSpace, makeSpace } = await onFullDisk()
   expect(await storage.entries(1, 2, ALL)).toHaveLength(1)
   expect(onSpace).not.toHaveBeenCalled()
@@ -43,14 +43,14 @@ test('an append waits for space, and the log stays readable meanwhile', async ()
   expect(await reopened.load()).toMatchObject({ lastIndex: 2 })
 })
 
-test('the signal ends the waiting with the error of the disk', async () => {
+test('aborting the signal fails a waiting append with the original error', async () => {
   const { storage, appending, stop } = await onFullDisk()
   stop.abort()
   await expect(appending).rejects.toThrow('no space left on device')
   await storage[Symbol.asyncDispose]()
 })
 
-test('a record waits for space within its segment, too', async () => {
+test('retries ENOSPC when writing to an already allocated segment', async () => {
   const writeSync = vi.fn(SYSTEM_CALLS.writeSync)
   const onFull = (): (() => void) => {
     writeSync.mockReset()
@@ -71,7 +71,7 @@ test.each([
   { recordBytes: 1 << 20, freeBytes: 2 ** 30, isReserved: true },
   { recordBytes: 1 << 16, freeBytes: 2 ** 33, isReserved: true },
 ])(
-  'space is reserved for records of $recordBytes bytes with $freeBytes free: $isReserved',
+  'skips preallocation only for large records with ample space ($recordBytes bytes, $freeBytes free, preallocated: $isReserved)',
   async ({ recordBytes, freeBytes, isReserved }) => {
     vi.mocked(statfs).mockResolvedValue({ bavail: freeBytes, bsize: 1 } as StatsFs)
     const sizes = { firstBytes: 8 * recordBytes, bytes: 8 * recordBytes }
@@ -87,7 +87,7 @@ test.each([
   },
 )
 
-test.each(['EMFILE', 'ENFILE'])('%s in the background does not end the log', async (code) => {
+test.each(['EMFILE', 'ENFILE'])('%s during background preallocation is not fatal', async (code) => {
   const onError = vi.fn()
   await using storage = smallStorage(directory.data, { onError })
   await storage.load()
@@ -98,28 +98,31 @@ test.each(['EMFILE', 'ENFILE'])('%s in the background does not end the log', asy
   expect(await storage.entries(1, 3, ALL)).toHaveLength(2)
 })
 
-test.each(['ENOSPC', 'EMFILE', 'ENFILE'])('every kind of file waits out %s', async (code) => {
-  const shortage = Object.assign(new Error('a shortage'), { code })
-  const onFull = vi.fn(() => () => {})
-  const waitForSpace = { onFull, signal: new AbortController().signal, retryMs: 1 }
-  await using storage = smallStorage(directory.data, { waitForSpace })
-  await using files = fileStateFiles({ location: `${directory.root}/state`, waitForSpace })
-  await Promise.all([storage.load(), files.names()])
-  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
-  const content = Buffer.from('content')
-  const steps = [
-    () => storage.writeSnapshot(meta, Readable.from([content])),
-    async () => expect(await buffer((await storage.readSnapshot())!.chunks)).toEqual(content),
-    () => files.write('file', Readable.from([content])),
-    () => storage.append(batchOf(1, 2, 1, 5_000)),
-  ]
-  for (const step of steps) {
-    vi.mocked(open).mockRejectedValueOnce(shortage)
-    await step()
-  }
-  expect(onFull).toHaveBeenCalledTimes(steps.length)
-  vi.mocked(openSync).mockImplementationOnce(() => {
-    throw shortage
-  })
-  expect(Buffer.from(await files.read('file', 0, Infinity))).toEqual(content)
-})
+test.each(['ENOSPC', 'EMFILE', 'ENFILE'])(
+  'log, snapshot and state file operations retry after %s',
+  async (code) => {
+    const shortage = Object.assign(new Error('a shortage'), { code })
+    const onFull = vi.fn(() => () => {})
+    const waitForSpace = { onFull, signal: new AbortController().signal, retryMs: 1 }
+    await using storage = smallStorage(directory.data, { waitForSpace })
+    await using files = fileStateFiles({ location: `${directory.root}/state`, waitForSpace })
+    await Promise.all([storage.load(), files.names()])
+    const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+    const content = Buffer.from('content')
+    const steps = [
+      () => storage.writeSnapshot(meta, Readable.from([content])),
+      async () => expect(await buffer((await storage.readSnapshot())!.chunks)).toEqual(content),
+      () => files.write('file', Readable.from([content])),
+      () => storage.append(batchOf(1, 2, 1, 5_000)),
+    ]
+    for (const step of steps) {
+      vi.mocked(open).mockRejectedValueOnce(shortage)
+      await step()
+    }
+    expect(onFull).toHaveBeenCalledTimes(steps.length)
+    vi.mocked(openSync).mockImplementationOnce(() => {
+      throw shortage
+    })
+    expect(Buffer.from(await files.read('file', 0, Infinity))).toEqual(content)
+  },
+)

@@ -28,7 +28,7 @@ async function writeLog(location: string, number: number): Promise<void> {
 }
 
 test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])(
-  'records and files are numbered across %d',
+  'record and file numbers can exceed %d',
   async (limit) => {
     await writeLog(directory.data, limit - 2)
     for (let index = 2; index <= 5; index++) {

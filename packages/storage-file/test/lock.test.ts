@@ -42,7 +42,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
     vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
   })
 
-  test('a directory with a long path is locked', async () => {
+  test('locks a directory whose path exceeds the socket path limit', async () => {
     refuseSockets((path) => {
       if (platform === 'darwin' && path.startsWith('/proc')) return 'ENOENT'
       return Buffer.byteLength(path) > 103 ? 'ENAMETOOLONG' : null
@@ -50,7 +50,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
     await expectExclusive(join(directory.data, 'ä'.repeat(40)))
   })
 
-  test('a directory on a file system without sockets is locked', async () => {
+  test('locks a directory on a file system without socket support', async () => {
     refuseSockets((path) =>
       [directory.root, '/proc'].some((start) => path.startsWith(start)) ? 'ENOTSUP' : null,
     )
@@ -58,7 +58,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
   })
 })
 
-test('after a stale lock is removed, Node still resolves modules through links', async () => {
+test("removing a stale lock does not break Node's module resolution through symlinks", async () => {
   await mkdir(directory.data)
   const killed = `net.createServer().listen('lock-${'0'.repeat(16)}', () => process.kill(process.pid, 9))`
   spawnSync(process.execPath, ['-e', killed], { cwd: directory.data })

@@ -74,7 +74,7 @@ async function everySync(): Promise<readonly number[]> {
   return Array.from({ length }, (_, at) => at + 1)
 }
 
-test('a power loss loses nothing, whichever fsync a kill has prevented before', async () => {
+test('acknowledged entries survive a power loss after an earlier crash at any fsync', async () => {
   for (const killedAt of await everySync()) {
     const disk = new StrictDisk(`killed-${killedAt}`)
     disk.fails = (nth) => nth >= killedAt
@@ -88,7 +88,7 @@ test('a power loss loses nothing, whichever fsync a kill has prevented before', 
   }
 })
 
-test('one failed fsync ends all writing; in the background, it is reported with its file', async () => {
+test('any fsync failure is fatal, and background failures report the file name', async () => {
   const reported = new Set<string | undefined>()
   const onError: OnError = ({ message }, { isFatal }) =>
     isFatal && reported.add(/\((.*)\)$/.exec(message)?.[1])

@@ -22,7 +22,7 @@ async function compacted() {
   return { storage, resume: await removing }
 }
 
-test('appends get new segments while old ones are removed', async () => {
+test('deleting old segments does not block segment rotation', async () => {
   const { storage, resume } = await compacted()
   await using _ = storage
   for (let index = 61; index <= 65; index++)
@@ -32,7 +32,7 @@ test('appends get new segments while old ones are removed', async () => {
   expect((await filesIn(directory.data)).length).toBeLessThan(10)
 })
 
-test('a shutdown leaves their removal to the next start', async () => {
+test('shutdown defers pending deletions to the next startup', async () => {
   const { storage, resume } = await compacted()
   const disposed = storage[Symbol.asyncDispose]()
   resume()
@@ -43,7 +43,7 @@ test('a shutdown leaves their removal to the next start', async () => {
   expect((await filesIn(directory.data)).length).toBeLessThan(5)
 })
 
-test('a defragmentation fails if it cannot remove a file', async () => {
+test('defragment rejects if a file cannot be deleted', async () => {
   await using storage = smallStorage(directory.data)
   await storage.load()
   for (let index = 1; index <= 8; index++) await storage.append(batchOf(index, index + 1, 1, 3_000))

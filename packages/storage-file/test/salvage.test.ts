@@ -27,7 +27,7 @@ async function indexesAfter(position: Position): Promise<readonly number[]> {
   return (await salvageEntries(directory.data, position)).map(({ index }) => index)
 }
 
-test('entries are read up to a damaged one, and past one that the state has', async () => {
+test('salvage stops at a corrupt entry unless it was already applied', async () => {
   const indexes = Array.from({ length: 200 }, (_, at) => at + 1)
   await damagedAt(
     4,
@@ -38,7 +38,7 @@ test('entries are read up to a damaged one, and past one that the state has', as
   expect(await indexesAfter({ index: 9, term: 2 })).toEqual([])
 })
 
-test('entries that a damaged record may have replaced are left out', async () => {
+test('salvage drops entries that a corrupt record may have overwritten', async () => {
   const first = { ...batchOf(1, 5, 1), hardState: { term: 1, votedFor: null, commitIndex: 2 } }
   await damagedAt(4, [first, batchOf(3, 5, 2), batchOf(5, 6, 2)])
   expect(await indexesAfter(ORIGIN)).toEqual([1, 2])

@@ -8,7 +8,7 @@ import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts
 
 const directory = testDirectory()
 
-test('the next segment is prepared while records go into this one', async () => {
+test('preallocates the next segment in the background', async () => {
   await using storage = smallStorage(directory.data)
   await storage.load()
   await storage.append(batchOf(1, 2, 1, 1_000))
@@ -22,7 +22,7 @@ test('the next segment is prepared while records go into this one', async () => 
   expect(await storage.entries(1, 60, ALL)).toHaveLength(59)
 })
 
-test('segments without entries that count are used again, with no trace of what was in them', async () => {
+test('recycles compacted segments without exposing stale records', async () => {
   const storage = smallStorage(directory.data)
   await storage.load()
   for (let index = 1; index <= 200; index++) {
@@ -41,7 +41,7 @@ test('segments without entries that count are used again, with no trace of what 
   expect(await reopened.load()).toMatchObject({ compacted: { index: 198 }, lastIndex: 200 })
 })
 
-test('a batch that is larger than a segment gets one of its size', async () => {
+test('an oversized batch gets its own segment', async () => {
   const large = batchOf(2, 5, 1, 50_000)
   {
     await using storage = smallStorage(directory.data)
@@ -55,7 +55,7 @@ test('a batch that is larger than a segment gets one of its size', async () => {
   expect(await storage.entries(2, 5, ALL)).toEqual(large.entries)
 })
 
-test('defragmenting removes the files that are kept to be used again', async () => {
+test('defragment deletes files kept for recycling', async () => {
   await using storage = smallStorage(directory.data)
   await storage.load()
   for (let index = 1; index <= 40; index++) await storage.append(batchOf(index, index + 1, 1, 900))
@@ -67,7 +67,7 @@ test('defragmenting removes the files that are kept to be used again', async () 
   expect(await storage.entries(41, 42, ALL)).toHaveLength(1)
 })
 
-test('entries can be read while their segment is freed: the answer is one from before or after', async () => {
+test('a read that races with compaction returns all entries or fails with COMPACTED', async () => {
   await using storage = smallStorage(directory.data)
   await storage.load()
   for (let round = 0; round < 30; round++) {
@@ -84,7 +84,7 @@ test('entries can be read while their segment is freed: the answer is one from b
   }
 })
 
-test('a new directory takes 1 MiB, and only its user can read it', async () => {
+test('a new directory has a 1 MiB segment and owner-only permissions', async () => {
   await using storage = fileStorage({ location: join(directory.data, 'a/b') })
   await storage.load()
   await storage.append(batchOf(1, 2, 1))
@@ -95,7 +95,7 @@ test('a new directory takes 1 MiB, and only its user can read it', async () => {
   expect((await stat(join(location, 'log-1'))).size).toBe(1 << 20)
 })
 
-test('what a crash left of a file before the manifest named it is removed', async () => {
+test('deletes orphaned files that are not in the manifest', async () => {
   {
     await using storage = smallStorage(directory.data)
     await storage.load()
@@ -108,7 +108,7 @@ test('what a crash left of a file before the manifest named it is removed', asyn
   expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest'])
 })
 
-test('a creation that a crash interrupted begins again', async () => {
+test('reinitializes a directory after a crash during creation', async () => {
   await mkdir(directory.data)
   await writeFile(join(directory.data, 'log-1'), new Uint8Array(1_000))
   await using storage = smallStorage(directory.data)

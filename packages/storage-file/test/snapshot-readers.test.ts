@@ -7,7 +7,7 @@ import { smallStorage, testDirectory } from './support.ts'
 const directory = testDirectory()
 const membership = bootstrapMembership([{ id: 'a', address: '' }])
 
-test('a reader that outlives its storage leaves the old snapshot to the next owner of the directory', async () => {
+test('a snapshot reader does not delete files after the storage is closed', async () => {
   const storage = smallStorage(directory.data)
   const write = (index: number) =>
     storage.writeSnapshot(

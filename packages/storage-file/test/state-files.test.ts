@@ -49,7 +49,7 @@ async function* chunks(text: string): AsyncGenerator<Uint8Array> {
   yield new TextEncoder().encode(text)
 }
 
-test('a directory is used by one process at a time', async () => {
+test('locks the directory for exclusive use', async () => {
   await using first = fileStateFiles({ location: directory.data })
   await first.names()
   await using second = fileStateFiles({ location: directory.data })
@@ -59,7 +59,7 @@ test('a directory is used by one process at a time', async () => {
   expect(await third.names()).toEqual([])
 })
 
-test('other files in the directory are ignored, and unfinished ones removed', async () => {
+test('ignores unrelated files and deletes leftover temporary files', async () => {
   {
     await using files = fileStateFiles({ location: directory.data })
     await files.write('a', chunks('one'))
@@ -71,7 +71,7 @@ test('other files in the directory are ignored, and unfinished ones removed', as
   expect(existsSync(join(directory.data, 'b.new'))).toBe(false)
 })
 
-test('a file that was truncated while in use is an error, not shorter data', async () => {
+test('throws instead of returning partial data if an open file is truncated', async () => {
   await using files = fileStateFiles({ location: directory.data })
   await files.write('a', chunks('one two three'))
   expect(files.readNow('a', 0, 3)).toHaveLength(3)
@@ -80,7 +80,7 @@ test('a file that was truncated while in use is an error, not shorter data', asy
   expect(() => files.readNow('a', 0, 13)).toThrow(expect.objectContaining({ message }))
 })
 
-test('an error of the file system names the directory', async () => {
+test('file system errors include the directory path', async () => {
   await writeFile(directory.data, '')
   await using files = fileStateFiles({ location: directory.data })
   await expect(files.names()).rejects.toMatchObject({
