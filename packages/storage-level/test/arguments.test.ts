@@ -12,7 +12,7 @@ beforeEach(async () => {
   return () => rm(location, { recursive: true })
 })
 
-test('malformed options are refused by name', () => {
+test('rejects invalid options and names them in the error', () => {
   expect(() => levelStorage(location as never)).toThrow('options must be an object, not string')
   expect(() => levelStorage({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
 })
@@ -26,7 +26,7 @@ test.each([null, true, 'rocksdb', {}, { RocksDatabase: Object }])(
   },
 )
 
-test('anything but bytes is refused, and the storage works on', async () => {
+test('rejects non-Uint8Array data and remains usable', async () => {
   await using storage = levelStorage({ location })
   await storage.load()
   const append = async (data: unknown): Promise<void> =>
@@ -45,14 +45,14 @@ test('anything but bytes is refused, and the storage works on', async () => {
   expect(entry?.data[0]).toBe(7)
 })
 
-test('a storage that is closed while it loads gives its directory back', async () => {
+test('closing during load releases the directory lock', async () => {
   const first = levelStorage({ location })
   await Promise.all([first.load(), first.close(), first.close()])
   await using second = levelStorage({ location })
   expect((await second.load()).lastIndex).toBe(0)
 })
 
-test('a relative location stays where it was when the working directory changes', async () => {
+test('a relative location is unaffected by later changes to the working directory', async () => {
   const before = process.cwd()
   onTestFinished(() => process.chdir(before))
   process.chdir(location)

@@ -67,7 +67,7 @@ async function copy(source: Open, target: Open): Promise<void> {
 }
 
 describe.each(KINDS)('copyStorage with %s storage', (kind) => {
-  test.each(KINDS)('preserves everything in a copy to %s storage', async (targetKind) => {
+  test.each(KINDS)('copies all data to %s storage', async (targetKind) => {
     const [source, target] = [await createFilled(kind), await createEmpty(targetKind)]
     const before = await contentOf(source)
     await copy(source, target)
@@ -76,7 +76,7 @@ describe.each(KINDS)('copyStorage with %s storage', (kind) => {
   })
 
   test.each(['readSnapshot', 'entries'] as const)(
-    'rejects a reopened target after a failure in %s',
+    'detects an incomplete copy after %s fails',
     async (method) => {
       const [source, target] = [await createFilled('memory'), await createEmpty(kind)]
       const failing = source()

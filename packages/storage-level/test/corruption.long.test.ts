@@ -92,7 +92,7 @@ async function journal(): Promise<string> {
   return join(location, name ?? '')
 }
 
-describe('a corrupted record', () => {
+describe('record corruption', () => {
   test.each([
     ['e/7', entryKey(7)],
     ['h', HARD_STATE_KEY],
@@ -100,7 +100,7 @@ describe('a corrupted record', () => {
     ['m', MEMBERSHIPS_KEY],
     ['b/3', boundsKey(3)],
     ['f', FORMAT_KEY],
-  ])('%s: any flipped bit is CORRUPT, and the error names the key', async (name, key) => {
+  ])('reports CORRUPT with the key name for a bit flip in %s', async (name, key) => {
     await writeSome()
     const value = (await tamper((engine) => engine.get(key))) ?? new Uint8Array()
     for (const at of [0, 4, value.length >> 1, value.length - 1]) {
@@ -114,14 +114,14 @@ describe('a corrupted record', () => {
   })
 
   test.each([
-    ['a record of entries', entryKey(7), 'entry 4'],
-    ['what a truncation left of one', entryKey(3), 'entry 1'],
-    ['a record with a membership', entryKey(9), 'entry 8'],
+    ['an entry record', entryKey(7), 'entry 4'],
+    ['a partially truncated record', entryKey(3), 'entry 1'],
+    ['a membership entry record', entryKey(9), 'entry 8'],
     ['the hard state', HARD_STATE_KEY, 'record h'],
     ['the term runs', TERM_RUNS_KEY, 'record t'],
     ['the memberships', MEMBERSHIPS_KEY, 'record m'],
     ['the bounds', boundsKey(3), 'header'],
-  ])('if %s is missing, load fails with CORRUPT', async (_, key, name) => {
+  ])('reports CORRUPT if %s is missing', async (_, key, name) => {
     await writeSome()
     await tamper((engine) => engine.del(key))
     const { code, message } = await failure()
@@ -129,7 +129,7 @@ describe('a corrupted record', () => {
     expect(message).toContain(name)
   })
 
-  test('a value under a wrong key is CORRUPT', async () => {
+  test('reports CORRUPT for a value stored under the wrong key', async () => {
     await writeSome()
     await tamper(async (engine) => {
       await engine.put(entryKey(7), (await engine.get(entryKey(3))) ?? new Uint8Array())
@@ -138,10 +138,10 @@ describe('a corrupted record', () => {
   })
 
   test.each([
-    ['a record of entries', entryKey(5)],
+    ['an entry record', entryKey(5)],
     ['the hard state', HARD_STATE_KEY],
     ['the term runs', TERM_RUNS_KEY],
-  ])('an outdated version of %s is CORRUPT: a lost write', async (_, key) => {
+  ])('reports CORRUPT for a stale version of %s', async (_, key) => {
     await using storage = levelStorage({ location })
     await storage.load()
     await storage.append(batch(1, 6, 1))
@@ -160,7 +160,7 @@ describe('a corrupted record', () => {
     expect(message).toContain('outdated')
   })
 
-  test('a lost write between others is CORRUPT', async () => {
+  test('reports CORRUPT if an intermediate write was lost', async () => {
     await writeSome()
     await tamper((engine) => engine.put(boundsKey(1), new Uint8Array()))
     const { code, message } = await failure()
@@ -169,8 +169,8 @@ describe('a corrupted record', () => {
   })
 })
 
-describe('the write-ahead log', () => {
-  test('truncated at any byte, contains each batch completely or not at all', async () => {
+describe('write-ahead log recovery', () => {
+  test('batches stay atomic when the log is truncated at any offset', async () => {
     await writeSome()
     const whole = await readFile(await journal())
     const outcomes = new Set<number>()
@@ -194,7 +194,7 @@ describe('the write-ahead log', () => {
     expect([...outcomes].sort((a, b) => a - b)).toEqual([0, 5, 7, 9])
   })
 
-  test('with a torn last write is opened without that write', async () => {
+  test('discards a torn last write', async () => {
     await writeSome()
     await using storage = levelStorage({ location })
     await storage.load()
@@ -216,7 +216,7 @@ describe('the write-ahead log', () => {
     }
   })
 
-  test('with padding at the end of a block is valid', async () => {
+  test('accepts padding at the end of a block', async () => {
     await using storage = levelStorage({ location })
     await storage.load()
     let index = 1
@@ -237,7 +237,7 @@ describe('the write-ahead log', () => {
     expect((await readAll()).lastIndex).toBe(6)
   })
 
-  test('without any readable data is CORRUPT, not an empty storage', async () => {
+  test('reports an entirely unreadable log as CORRUPT rather than empty', async () => {
     await writeSome()
     await truncate(await journal(), 10)
     const { code, message } = await failure()
@@ -245,7 +245,7 @@ describe('the write-ahead log', () => {
     expect(message).toContain('all its data is missing')
   })
 
-  test('with a flipped bit before its last write is CORRUPT, and loses no acknowledged write silently', async () => {
+  test('reports CORRUPT for a bit flip before the last write', async () => {
     await writeSome()
     const path = await journal()
     const whole = await readFile(path)
@@ -263,7 +263,7 @@ describe('the write-ahead log', () => {
   })
 })
 
-describe('several write-ahead log files', () => {
+describe('multiple write-ahead log files', () => {
   /** Splits the first log file's writes across new log files with the given numbers. */
   async function spread(numbers: readonly number[]): Promise<readonly string[]> {
     await writeSome()
@@ -285,7 +285,7 @@ describe('several write-ahead log files', () => {
     await writeFile(path, bytes)
   }
 
-  test('are read in numeric order, not in the order of their names', async () => {
+  test('are read in numeric rather than lexicographic order', async () => {
     const [, last = ''] = await spread([999_999, 1_000_000])
     expect((await readAll()).lastIndex).toBe(9)
     await rm(location, { recursive: true })
@@ -294,7 +294,7 @@ describe('several write-ahead log files', () => {
     expect((await readAll()).lastIndex).toBe(7)
   })
 
-  test('with a flipped bit at the end of any but the last one are CORRUPT', async () => {
+  test('are reported as CORRUPT if a non-final file has a corrupt tail', async () => {
     const [first = ''] = await spread([999_999, 1_000_000])
     await flipBit(first)
     const { code, message } = await failure()
@@ -302,7 +302,7 @@ describe('several write-ahead log files', () => {
     expect(message).toContain(first)
   })
 
-  test('are rejected if one of them cannot be opened', async () => {
+  test('are rejected with IO_FAILED if any file cannot be opened', async () => {
     const [first = ''] = await spread([999_999, 1_000_000])
     await rm(first)
     await symlink(first, first)
@@ -311,7 +311,7 @@ describe('several write-ahead log files', () => {
   })
 })
 
-describe('a directory with missing files', () => {
+describe('missing files', () => {
   const kinds = /^(?:CURRENT|MANIFEST|\d+\.log|\d+\.ldb)/
   /** Returns all non-empty proper subsets. */
   function setsOf(names: readonly string[]): readonly (readonly string[])[] {
@@ -322,7 +322,7 @@ describe('a directory with missing files', () => {
   }
 
   test.each([false, true])(
-    'is CORRUPT, never a new beginning (opened again: %s)',
+    'reports CORRUPT instead of reinitializing (reopened: %s)',
     async (again) => {
       await writeSome()
       if (again) await readAll()
@@ -340,7 +340,7 @@ describe('a directory with missing files', () => {
     },
   )
 
-  test('is CORRUPT if it has been used, whichever files are missing', async () => {
+  test('reports CORRUPT for a missing or wiped directory if createIfMissing is false', async () => {
     const open = (): Promise<Stored> => levelStorage({ location, createIfMissing: false }).load()
     const lost = { code: 'CORRUPT', message: expect.stringContaining('replace this member') }
     await expect(open()).rejects.toMatchObject(lost)
@@ -353,8 +353,8 @@ describe('a directory with missing files', () => {
   })
 })
 
-describe('an invalid directory', () => {
-  test.each(['CURRENT', 'MANIFEST'])('without a valid %s file is CORRUPT', async (name) => {
+describe('directory validation', () => {
+  test.each(['CURRENT', 'MANIFEST'])('reports CORRUPT if the %s file is invalid', async (name) => {
     await writeSome()
     const file = (await readdir(location)).find((found) => found.startsWith(name)) ?? ''
     await writeFile(join(location, file), 'garbage')
@@ -364,7 +364,7 @@ describe('an invalid directory', () => {
     expect((await readdir(location)).some((found) => /\.(?:log|ldb)$/.test(found))).toBe(true)
   })
 
-  test('of a newer format is rejected with its version, and not changed', async () => {
+  test('rejects a newer format and reports its version', async () => {
     await writeSome()
     const key = FORMAT_KEY
     await tamper(async (engine) => {
@@ -379,7 +379,7 @@ describe('an invalid directory', () => {
     expect(message).toContain('has format 2, but this program supports only 1')
   })
 
-  test('with other files is NOT_A_STORAGE, and not changed', async () => {
+  test('rejects a directory with unrelated files without modifying it', async () => {
     await mkdir(location)
     await writeFile(join(location, 'thesis.tex'), 'years of work')
     const { code, message } = await failure()
@@ -388,34 +388,34 @@ describe('an invalid directory', () => {
     expect(await readdir(location)).toEqual(['thesis.tex'])
   })
 
-  test('at the root of a volume may contain lost+found and hidden files', async () => {
+  test('ignores lost+found and hidden files at a volume root', async () => {
     await mkdir(join(location, 'lost+found'), { recursive: true })
     await writeFile(join(location, '.snapshot'), '')
     await writeSome()
     expect((await readAll()).lastIndex).toBe(9)
   })
 
-  test('is created with permissions for its owner only', async () => {
+  test('creates the directory with owner-only permissions', async () => {
     await writeSome()
     expect((await stat(location)).mode & 0o777).toBe(0o700)
   })
 
-  test('with a LevelDB database of another program is NOT_A_STORAGE', async () => {
+  test("rejects another application's LevelDB database with NOT_A_STORAGE", async () => {
     await tamper((engine) => engine.put(Uint8Array.of(1), Uint8Array.of(2)))
     expect((await failure()).code).toBe('NOT_A_STORAGE')
   })
 
-  test('that is a file is IO_FAILED', async () => {
+  test('reports IO_FAILED if the path is a regular file', async () => {
     await writeFile(location, 'a file')
     expect((await failure()).code).toBe('IO_FAILED')
   })
 
-  test('whose creation was interrupted is created again', async () => {
+  test('reinitializes a directory whose creation was interrupted', async () => {
     await tamper(async () => {})
     expect((await readAll()).lastIndex).toBe(0)
   })
 
-  test('can be used after the process that used it has ended', async () => {
+  test('load can be retried after the lock holder closes', async () => {
     const first = levelStorage({ location })
     await first.load()
     await using second = levelStorage({ location })
@@ -425,7 +425,7 @@ describe('an invalid directory', () => {
   })
 })
 
-describe('a failed write', () => {
+describe('write failures', () => {
   /** Creates a storage whose writes fail with a disk-full error after `break` is called. */
   function fragile(): { readonly storage: LevelStorage; break(): void } {
     let broken = false
@@ -448,7 +448,7 @@ describe('a failed write', () => {
     }
   }
 
-  test('rejects the append and all later ones with the cause', async () => {
+  test('a failed append causes all later writes to fail with the same error', async () => {
     const { storage, break: breakDisk } = fragile()
     await storage.load()
     await storage.append(batch(1, 4, 1))
@@ -462,7 +462,7 @@ describe('a failed write', () => {
     expect((await readAll()).lastIndex).toBe(3)
   })
 
-  test('rejects writeSnapshot, and the old snapshot stays', async () => {
+  test('a failed snapshot write preserves the previous snapshot', async () => {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield Uint8Array.of(1, 2, 3)
     }
@@ -480,7 +480,7 @@ describe('a failed write', () => {
     expect((await readAll()).snapshot?.position.index).toBe(1)
   })
 
-  test('changes nothing if a value cannot be encoded', async () => {
+  test('an encoding error leaves the storage usable', async () => {
     await using storage = levelStorage({ location })
     await storage.load()
     const tooLong = { term: 1, votedFor: 'x'.repeat(256), commitIndex: 0 }
@@ -492,8 +492,8 @@ describe('a failed write', () => {
   })
 })
 
-describe('the use of a storage', () => {
-  test('starts with one load and ends with dispose', async () => {
+describe('storage lifecycle', () => {
+  test('rejects a second load, and any use before load or after disposal', async () => {
     const storage = levelStorage({ location })
     await expect(storage.append(batch(1, 2, 1))).rejects.toThrow(TypeError)
     await storage.load()
@@ -513,7 +513,7 @@ describe('the use of a storage', () => {
     expect(() => levelStorage({ location: '' })).toThrow(TypeError)
   })
 
-  test('the portable checksum is that of zlib', () => {
+  test('the portable CRC-32 matches zlib', () => {
     const bytes = new TextEncoder().encode('the same, in a browser and on Node')
     expect(crc32(bytes)).toBe(zlibCrc32(bytes))
   })

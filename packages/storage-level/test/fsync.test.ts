@@ -9,7 +9,7 @@ import { levelStorage } from '../src/index.ts'
 test.each([
   [{}, true],
   [{ fsync: false }, false],
-])('with the options %j, an append is one batch with sync: %s', async (options, sync) => {
+])('with options %j, an append writes one batch with sync=%s', async (options, sync) => {
   const location = await mkdtemp(join(tmpdir(), 'storage-level-'))
   onTestFinished(() => rm(location, { recursive: true }))
   await using storage = levelStorage({ location, ...options })

@@ -76,7 +76,7 @@ test('compacted entries are deleted in the background', async () => {
   await eventually(async () => expect(await lastIndexes()).toEqual([]))
 })
 
-test('replaced entries and those before a reset are deleted', async () => {
+test('deletes entries discarded by a truncation or reset', async () => {
   await using storage = open()
   await storage.load()
   await storage.append(batch(1, 21))
@@ -86,7 +86,7 @@ test('replaced entries and those before a reset are deleted', async () => {
   await eventually(async () => expect(await lastIndexes()).toEqual([7]))
 })
 
-test('a truncation keeps the remaining entries of a record, also after a restart', async () => {
+test('truncating mid-record preserves the earlier entries across a restart', async () => {
   await using storage = open()
   await storage.load()
   await appendByTen(storage, 1, 31)
@@ -102,7 +102,7 @@ test('a truncation keeps the remaining entries of a record, also after a restart
   expect(await indexes(again)).toEqual([15, 16, 17, 18, 19])
 })
 
-test('large entries have their own records', async () => {
+test('large entries are stored in separate records', async () => {
   await using storage = open()
   await storage.load()
   const { entries } = batch(1, 6)
@@ -112,7 +112,7 @@ test('large entries have their own records', async () => {
   expect(await storage.entries(2, 6, { maxBytes: 80_000 })).toHaveLength(2)
 })
 
-test('a log that is reset to an earlier position keeps its new entries', async () => {
+test('garbage collection does not delete new entries after a reset to an earlier index', async () => {
   await using storage = open()
   await storage.load()
   await appendByTen(storage, 1, 3_001)
@@ -124,7 +124,7 @@ test('a log that is reset to an earlier position keeps its new entries', async (
   expect(await again.entries(11, 21, { maxBytes: 1_000 })).toHaveLength(10)
 })
 
-test('a deletion interrupted by a stop is completed after a restart', async () => {
+test('interrupted garbage collection resumes after a restart', async () => {
   await using storage = open()
   await storage.load()
   await appendByTen(storage, 1, 3_001)
@@ -135,7 +135,7 @@ test('a deletion interrupted by a stop is completed after a restart', async () =
   await eventually(async () => expect((await lastIndexes())[0]).toBe(3_000))
 })
 
-test('the chunks of a replaced snapshot are deleted when it has no more readers', async () => {
+test('an old snapshot is deleted after its last reader finishes', async () => {
   await using storage = open()
   await storage.load()
   await writeSnapshot(storage, 1, 600_000)
@@ -150,7 +150,7 @@ test('the chunks of a replaced snapshot are deleted when it has no more readers'
   await eventually(async () => expect(await generations()).toHaveLength(1))
 })
 
-test('the chunks of an interrupted snapshot are deleted when it is not resumed', async () => {
+test('dropUnfinished deletes a partially written snapshot', async () => {
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield new Uint8Array(600_000)
     throw new Error('the stream broke')
@@ -165,7 +165,7 @@ test('the chunks of an interrupted snapshot are deleted when it is not resumed',
   await eventually(async () => expect(await generations()).toEqual([]))
 })
 
-test('the chunks of an unfinished snapshot are deleted after a crash', async () => {
+test('orphaned snapshot chunks are deleted after a crash', async () => {
   await using storage = open()
   await storage.load()
   await writeSnapshot(storage, 1, 10)
@@ -179,7 +179,7 @@ test('the chunks of an unfinished snapshot are deleted after a crash', async () 
   await eventually(async () => expect(await generations()).toEqual([kept + 8]))
 })
 
-test('defragment releases the space of deleted data, and changes nothing else', async () => {
+test('defragment reclaims disk space and preserves live entries', async () => {
   await using storage = open()
   await storage.load()
   const size = async (): Promise<number> => {

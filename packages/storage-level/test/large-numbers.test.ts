@@ -7,23 +7,26 @@ import { Database } from '../src/database.ts'
 import { BOUNDS_KEYS, boundsKey, HARD_STATE_KEY, numberIn } from '../src/keys.ts'
 import { WriteSequence } from '../src/write-sequence.ts'
 
-test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])('writes are numbered across %d', async (limit) => {
-  const location = await mkdtemp(join(tmpdir(), 'storage-level-'))
-  const engine = new ClassicLevel<Uint8Array, Uint8Array>(location, {
-    keyEncoding: 'view',
-    valueEncoding: 'view',
-  })
-  onTestFinished(() => engine.close().then(() => rm(location, { recursive: true })))
-  await engine.open()
-  const database = new Database(location, engine, { sync: false })
-  await database.write((batch) =>
-    WriteSequence.create({ ...batch, put: (_, fill) => batch.put(boundsKey(limit - 2), fill) }),
-  )
-  for (const number of [limit - 1, limit, limit + 1]) {
-    const writes = await WriteSequence.open(database)
-    await writes.write((batch) => batch.putRecord(HARD_STATE_KEY, (writer) => writer.u64(number)))
-    const reopened = await WriteSequence.open(database)
-    expect(await reopened.readRecord(HARD_STATE_KEY, (reader) => reader.u64())).toBe(number)
-    expect((await database.keys(BOUNDS_KEYS)).map(numberIn)).toEqual([number])
-  }
-})
+test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])(
+  'write sequence numbers can exceed %d',
+  async (limit) => {
+    const location = await mkdtemp(join(tmpdir(), 'storage-level-'))
+    const engine = new ClassicLevel<Uint8Array, Uint8Array>(location, {
+      keyEncoding: 'view',
+      valueEncoding: 'view',
+    })
+    onTestFinished(() => engine.close().then(() => rm(location, { recursive: true })))
+    await engine.open()
+    const database = new Database(location, engine, { sync: false })
+    await database.write((batch) =>
+      WriteSequence.create({ ...batch, put: (_, fill) => batch.put(boundsKey(limit - 2), fill) }),
+    )
+    for (const number of [limit - 1, limit, limit + 1]) {
+      const writes = await WriteSequence.open(database)
+      await writes.write((batch) => batch.putRecord(HARD_STATE_KEY, (writer) => writer.u64(number)))
+      const reopened = await WriteSequence.open(database)
+      expect(await reopened.readRecord(HARD_STATE_KEY, (reader) => reader.u64())).toBe(number)
+      expect((await database.keys(BOUNDS_KEYS)).map(numberIn)).toEqual([number])
+    }
+  },
+)

@@ -50,7 +50,7 @@ async function tear(path: string, from: number, pick: (below: number) => number)
 }
 
 test.each(Array.from({ length: 25 }, (_, seed) => seed))(
-  'nothing acknowledged is lost, and nothing is called damaged, by power cuts (seed %i)',
+  'power loss never loses acknowledged writes or causes false corruption errors (seed %i)',
   async (seed) => {
     const pick = seededRandom(seed)
     const before = join(root, 'before')

@@ -101,7 +101,7 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
     })
   })
 
-  test('a missing first write-ahead log is CORRUPT, not an empty storage', async () => {
+  test('reports CORRUPT instead of reinitializing if the first write-ahead log is missing', async () => {
     await writeAndCrash(1)
     await rm(await findFile('.log'))
     await expect(countEntries()).rejects.toMatchObject({ code: 'CORRUPT' })
@@ -149,7 +149,7 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
     await expect.poll(async () => (await readdir(location)).join()).not.toContain('.blob')
   })
 
-  test('a key scan closes its exhausted iterator, which would pin obsolete files', async () => {
+  test('a key scan closes its iterator so that obsolete files are not pinned', async () => {
     const engine = new RocksDbEngine(loadBinding(), root, 1 << 20)
     await engine.open()
     const rows = Object.assign([].values(), { return: vi.fn() })
@@ -163,19 +163,22 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
   test.each([
     ['LevelDB', levelStorage, rocksStorage],
     ['RocksDB', rocksStorage, levelStorage],
-  ])('the other engine rejects a %s directory, but accepts a copy', async (name, own, other) => {
-    await writeAndCrash(2, own)
-    const files = await readdir(location)
-    await expect(countEntries(other)).rejects.toMatchObject({
-      code: 'NOT_A_STORAGE',
-      message: expect.stringContaining(`contains a ${name} database`),
-    })
-    expect(await readdir(location)).toEqual(files)
-    {
-      await using from = own({ location })
-      await using to = other({ location: join(root, 'copy') })
-      await copyStorage(from, to)
-    }
-    expect(await countEntries(other, join(root, 'copy'))).toBe(6)
-  })
+  ])(
+    'a %s directory is rejected by the other engine but can be migrated with copyStorage',
+    async (name, own, other) => {
+      await writeAndCrash(2, own)
+      const files = await readdir(location)
+      await expect(countEntries(other)).rejects.toMatchObject({
+        code: 'NOT_A_STORAGE',
+        message: expect.stringContaining(`contains a ${name} database`),
+      })
+      expect(await readdir(location)).toEqual(files)
+      {
+        await using from = own({ location })
+        await using to = other({ location: join(root, 'copy') })
+        await copyStorage(from, to)
+      }
+      expect(await countEntries(other, join(root, 'copy'))).toBe(6)
+    },
+  )
 })

@@ -102,7 +102,7 @@ test.each([
   ['level', 'file', false],
   ['file', 'level', true],
 ] as const)(
-  'rolling change from %s to %s storage (durable state: %s)',
+  'supports a rolling migration from %s to %s storage (durable state: %s)',
   async (old, storage, durable) => {
     await startCluster({ storage: old, durable })
     for (const id of IDS) {
@@ -120,7 +120,7 @@ test.each([
   },
 )
 
-test('rolling change from the in-memory to the on-disk state machine', async () => {
+test('supports a rolling migration from the in-memory to the on-disk state machine', async () => {
   await startCluster()
   for (const id of IDS) {
     await stop(id)
@@ -130,7 +130,7 @@ test('rolling change from the in-memory to the on-disk state machine', async () 
   }
 })
 
-test('rolling change from the on-disk to the in-memory state machine', async () => {
+test('supports a rolling migration from the on-disk to the in-memory state machine', async () => {
   await startCluster({ durable: true })
   for (const id of IDS) {
     await stop(id)
@@ -155,11 +155,14 @@ test('rolling change from the on-disk to the in-memory state machine', async () 
 test.each([
   ['tcp', 'grpc'],
   ['grpc', 'tcp'],
-] as const)('rolling change from the %s to the %s transport', async (old, transport) => {
-  await startCluster({ transport: old })
-  for (const [id, majority] of Object.entries({ a: ['b', 'c'], b: ['a', 'b'], c: IDS })) {
-    await stop(id)
-    await start(id, { transport })
-    await verify(majority)
-  }
-})
+] as const)(
+  'supports a rolling migration from the %s to the %s transport',
+  async (old, transport) => {
+    await startCluster({ transport: old })
+    for (const [id, majority] of Object.entries({ a: ['b', 'c'], b: ['a', 'b'], c: IDS })) {
+      await stop(id)
+      await start(id, { transport })
+      await verify(majority)
+    }
+  },
+)

@@ -20,7 +20,7 @@ function answering(code: string): { readonly asked: () => number } {
 }
 
 test.each(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'])(
-  '%s: fsync of directories is not supported, which is no error',
+  'ignores %s, which means directory fsync is unsupported',
   async (code) => {
     const system = answering(code)
     await syncDirectory(tmpdir())
@@ -28,12 +28,12 @@ test.each(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'])(
   },
 )
 
-test.each(['EIO', 'ENOSPC'])('%s: an I/O error rejects', async (code) => {
+test.each(['EIO', 'ENOSPC'])('propagates %s', async (code) => {
   answering(code)
   await expect(syncDirectory(tmpdir())).rejects.toMatchObject({ code })
 })
 
-test('a missing directory rejects', async () => {
+test('rejects if the directory does not exist', async () => {
   await expect(syncDirectory(join(tmpdir(), 'coracle', 'nowhere'))).rejects.toMatchObject({
     code: 'ENOENT',
   })
