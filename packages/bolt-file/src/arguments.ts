@@ -10,5 +10,5 @@ export function checkSize(name: string, value: number): void {
   if (typeof value !== 'number')
     throw new TypeError(`${name} must be a number, not ${typeof value}`)
   if (!Number.isSafeInteger(value) || value < 0)
-    throw new RangeError(`${name} must be a whole number from 0, not ${value}`)
+    throw new RangeError(`${name} must be a non-negative integer, not ${value}`)
 }

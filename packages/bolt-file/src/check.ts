@@ -21,7 +21,10 @@ export async function checkBolt(source: BoltSource, options: BoltFileOptions): P
   if (meta.freeList === null) return
   for (const page of freePages(await pages.read(meta.freeList, 0)))
     if (page < 2 || page >= meta.highWater || !used.add(page))
-      throw new BoltFileError(`page ${page} cannot be free`, meta.freeList * meta.pageSize)
+      throw new BoltFileError(
+        `invalid free list entry: page ${page}`,
+        meta.freeList * meta.pageSize,
+      )
   for (let page = 2; page < meta.highWater; page++)
     if (used.add(page))
       throw new BoltFileError(`page ${page} is neither used nor free`, page * meta.pageSize)
@@ -33,13 +36,14 @@ async function checkBucket(bucket: BoltBucket): Promise<void> {
 }
 
 function* freePages({ id, flags, count, bytes, offset }: Page): Generator<number, void, undefined> {
-  if (flags !== FREE_LIST_PAGE) throw new BoltFileError(`page ${id} is no free list`, offset)
+  if (flags !== FREE_LIST_PAGE)
+    throw new BoltFileError(`page ${id} is not a free list page`, offset)
   const view = viewOf(bytes)
   const first = PAGE_HEADER_BYTES + (count === MANY_FREE_PAGES ? 8 : 0)
   const length =
     count === MANY_FREE_PAGES ? Number(view.getBigUint64(PAGE_HEADER_BYTES, true)) : count
   if (first + length * 8 > bytes.length)
-    throw new BoltFileError(`page ${id} has no room for ${length} free pages`, offset)
+    throw new BoltFileError(`page ${id} is too small for ${length} free list entries`, offset)
   for (let i = 0; i < length; i++) yield Number(view.getBigUint64(first + i * 8, true))
 }
 

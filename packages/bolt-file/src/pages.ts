@@ -70,10 +70,14 @@ export class Pages {
     if (id < 2 || id >= highWater) throw new BoltFileError(`reference to missing page ${id}`, from)
     const offset = id * pageSize
     const header = readPageHeader(viewOf(await this.#bytes(offset, PAGE_HEADER_BYTES)))
-    if (header.id !== id) throw new BoltFileError(`page ${id} says that it is ${header.id}`, offset)
+    if (header.id !== id)
+      throw new BoltFileError(`page ${id} has id ${header.id} in its header`, offset)
     const length = (header.overflow + 1) * pageSize
     if (id + header.overflow >= highWater || length > MAX_BYTES_AT_ONCE)
-      throw new BoltFileError(`page ${id} continues on ${header.overflow} more pages`, offset)
+      throw new BoltFileError(
+        `page ${id} has an invalid overflow count of ${header.overflow}`,
+        offset,
+      )
     const bytes = await this.#bytes(offset, length)
     const page = { id, flags: header.flags, count: header.count, bytes, offset }
     this.#onRead(page)
@@ -133,7 +137,7 @@ async function readFully(source: BoltSource, offset: number, length: number): Pr
   const bytes = new Uint8Array(length)
   for (let at = 0; at < length;) {
     const { bytesRead } = await source.read(bytes, at, length - at, offset + at)
-    if (bytesRead === 0) throw new BoltFileError('the file has become shorter', offset + at)
+    if (bytesRead === 0) throw new BoltFileError('unexpected end of file', offset + at)
     at += bytesRead
   }
   return bytes

@@ -186,7 +186,7 @@ function checkDepth(page: Page, depth: number): void {
 
 function checkCount({ id, count, bytes, offset }: Page): void {
   if (PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.length)
-    throw new BoltFileError(`page ${id} has no room for ${count} elements`, offset)
+    throw new BoltFileError(`page ${id} is too small for ${count} elements`, offset)
 }
 
 function keyIn(

@@ -109,7 +109,8 @@ class Stage {
   }
 
   checkInBucket(): void {
-    if (this.#stage !== 'bucket') throw new TypeError('add belongs between startBucket and finish')
+    if (this.#stage !== 'bucket')
+      throw new TypeError('add must be called after startBucket and before finish')
   }
 }
 
@@ -192,7 +193,7 @@ class Writer implements BoltWriter {
     const { nextPage } = this.#layout
     if (root !== this.#size.root || nextPage !== this.#size.pages)
       throw new RangeError(
-        `the content was measured as ${this.#size.pages} pages, and has ${nextPage}`,
+        `the content was measured as ${this.#size.pages} pages, but ${nextPage} were written`,
       )
   }
 
@@ -273,7 +274,8 @@ function checkKey(key: Uint8Array, last: Uint8Array | null): void {
   checkBytes('a key or name', key)
   if (key.length === 0 || key.length > MAX_KEY_BYTES)
     throw new RangeError(`a key must have 1 to ${MAX_KEY_BYTES} bytes: ${key.length}`)
-  if (last !== null && compareKeys(last, key) >= 0) throw new RangeError('keys must ascend')
+  if (last !== null && compareKeys(last, key) >= 0)
+    throw new RangeError('keys must be in ascending order')
 }
 
 function checkPageSize(bytes: number): void {

@@ -31,7 +31,7 @@ test.each<[string, () => unknown]>([
   ['size must be the result of', () => boltWriter(boltMeter() as never)],
   ['a key or name must be a Uint8Array', () => writer().add('k' as never, one)],
   ['a value must be a Uint8Array', () => writer().add(one, 'v' as never)],
-  ['add belongs between', () => writer({ inBucket: false }).add(one, one)],
+  ['add must be called after startBucket', () => writer({ inBucket: false }).add(one, one)],
 ])('rejects an invalid argument: %s', async (message, call) => {
   await expect(async () => call()).rejects.toThrow(message)
 })

@@ -176,7 +176,7 @@ describe('corruption handling', () => {
     [
       'overflow pages past the end of the file',
       () => damaged((view) => view.setUint32(2 * 4_096 + 12, 0xffff_ffff, true)),
-      'page 2 continues on 4294967295 more pages, at byte 8192',
+      'page 2 has an invalid overflow count of 4294967295, at byte 8192',
     ],
     [
       'a self-referencing bucket',
@@ -195,7 +195,7 @@ describe('corruption handling', () => {
           view.setUint16(4 * 4_096 + 10, 1, true)
           view.setBigUint64(4 * 4_096 + 16, 2n, true)
         }),
-      'page 2 cannot be free, at byte 16384',
+      'invalid free list entry: page 2, at byte 16384',
     ],
   ])('checkBolt rejects %s', async (_, file, reason) => {
     const source = file()
@@ -217,15 +217,15 @@ describe('boltWriter', () => {
     const writer = boltWriter(size)
     writer.startBucket(a)
     writer.add(b, b)
-    expect(() => writer.add(b, b)).toThrow('keys must ascend')
+    expect(() => writer.add(b, b)).toThrow('keys must be in ascending order')
     expect(() => writer.add(new Uint8Array(0), b)).toThrow('a key must have 1 to 32768 bytes: 0')
-    expect(() => writer.startBucket(a)).toThrow('keys must ascend')
+    expect(() => writer.startBucket(a)).toThrow('keys must be in ascending order')
   })
 
   test('rejects content that does not match the measured size', () => {
     const writer = boltWriter(size)
     writer.startBucket(a)
     writer.add(a, new Uint8Array(9_000))
-    expect(() => writer.finish()).toThrow('measured as 5 pages, and has 7')
+    expect(() => writer.finish()).toThrow('measured as 5 pages, but 7 were written')
   })
 })
