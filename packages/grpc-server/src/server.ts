@@ -104,7 +104,7 @@ class Server implements GrpcServer {
   }
 
   accept(socket: Socket): void {
-    if (typeof socket?.write !== 'function') throw new TypeError('accept takes a socket')
+    if (typeof socket?.write !== 'function') throw new TypeError('accept requires a socket')
     this.#track(socket)
     if (this.#stopped !== null) {
       socket.destroy()

@@ -295,7 +295,7 @@ describe('node:http2 client', () => {
     second.write(start)
     expect(await answerOf(second)).toMatchObject({
       code: '8',
-      text: 'grpc: receive buffer of the connection exhausted by incomplete messages',
+      text: 'grpc: connection receive buffer exhausted by incomplete messages',
     })
     first.end(new Uint8Array(30_005))
     expect((await answerOf(first)).body).toHaveLength(90_005)

@@ -155,10 +155,7 @@ export class IncomingFrames {
    */
   #countReceived(bytes: number): void {
     if (!this.#window.take(bytes))
-      throw new Http2Error(
-        ErrorCode.FLOW_CONTROL_ERROR,
-        'flow-control window of the connection exceeded',
-      )
+      throw new Http2Error(ErrorCode.FLOW_CONTROL_ERROR, 'connection flow-control window exceeded')
     const isDue =
       bytes >= MIN_UPLOAD_FRAME_BYTES && performance.now() - this.#creditedAt >= CREDIT_INTERVAL_MS
     const credit = isDue ? this.#window.credit(0) : this.#window.credit()

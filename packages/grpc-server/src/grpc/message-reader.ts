@@ -108,7 +108,7 @@ export class MessageReader {
     if (!this.#reserveBuffer(capacity - (body?.length ?? 0)))
       throw new GrpcError(
         Code.RESOURCE_EXHAUSTED,
-        'grpc: receive buffer of the connection exhausted by incomplete messages',
+        'grpc: connection receive buffer exhausted by incomplete messages',
       )
     // Uninitialized memory is safe here, because only received bytes are exposed.
     const grown = new Uint8Array(Buffer.allocUnsafeSlow(capacity).buffer)

@@ -203,7 +203,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (!this.#connection.reserveBuffer(message.length))
       throw new GrpcError(
         Code.RESOURCE_EXHAUSTED,
-        'grpc: receive buffer of the connection exhausted by undelivered messages',
+        'grpc: connection receive buffer exhausted by undelivered messages',
       )
     this.#undeliveredBytes += message.length
     ;(this.#undelivered ??= []).push(message)
