@@ -21,11 +21,11 @@ const comparing = (operator: string, target: object): object => ({
 })
 
 test.each<[string, string, unknown]>([
-  ['set', 'the type of a command must be one of put', put],
+  ['set', 'the command type must be one of put', put],
   ['put', 'key must be a Uint8Array, not string', { ...put, key: 'k' }],
   ['put', 'value must be a Uint8Array, not ArrayBuffer', { ...put, value: key.buffer }],
   ['put', 'value must be a Uint8Array, not undefined', { key }],
-  ['put', 'a lease must be a bigint', { ...put, lease: 0 }],
+  ['put', 'a lease id must be a bigint', { ...put, lease: 0 }],
   ['delete-range', 'rangeEnd must be', { key, rangeEnd: null }],
   ['txn', 'failure must be an array', { compare: [], success: [] }],
   ['txn', 'operator must be one of', comparing('==', { type: 'mod', value: 1 })],
@@ -37,7 +37,7 @@ test.each<[string, string, unknown]>([
   ],
   ['compact', 'request must be an object', 5],
   ['compact', 'revision must be a number', { revision: null }],
-  ['lease-revoke', 'a lease must be a bigint', { id: '7', renewal: 0 }],
+  ['lease-revoke', 'a lease id must be a bigint', { id: '7', renewal: 0 }],
   ['forget-members', 'must be an array', { ids: 'abc' }],
   [
     'alarm',

@@ -164,7 +164,7 @@ test('warns about a transaction that compares a lost value', async () => {
     success: [op.put('c')],
   })
   const { damage } = await salvage({ before, after: [{ type: 'txn', request }] }, flipIn('NEW'))
-  expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
+  expect(damage[1]).toContain('a transaction after revision 4 compares a corrupt key')
 })
 
 test('with a lost checkpoint and a corrupt segment, every key is either recovered or reported as lost', async () => {

@@ -11,7 +11,7 @@ export class ByteQueue {
 
   /** Appends a chunk, which must not be modified until it is fully consumed. */
   push(chunk: Uint8Array): void {
-    checkBytes('a chunk of a snapshot', chunk)
+    checkBytes('a snapshot chunk', chunk)
     if (chunk.byteLength === 0) return
     this.#chunks.push(chunk)
     this.#length += chunk.byteLength

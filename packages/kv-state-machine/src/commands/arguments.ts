@@ -116,7 +116,7 @@ export function completeNumber(name: string, value: number = 0): number {
 }
 
 export function requireLease(id: bigint): void {
-  if (typeof id !== 'bigint') throw wrongType('the id of a lease', 'a bigint (0n for none)', id)
+  if (typeof id !== 'bigint') throw wrongType('a lease id', 'a bigint (0n for none)', id)
 }
 
 export function requireNumber(name: string, value: number): void {
@@ -135,7 +135,7 @@ export function requireOneOf<Name extends string>(
 }
 
 function completeOperation(operation: OperationInit, depth: number): Operation {
-  requireOneOf('the type of an operation', operation?.type, OPERATIONS)
+  requireOneOf('the operation type', operation?.type, OPERATIONS)
   switch (operation.type) {
     case 'range':
       return { type: 'range', request: completeRange(operation.request) }

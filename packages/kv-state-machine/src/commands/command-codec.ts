@@ -82,7 +82,7 @@ export function encodeCommand(command: CommandInit): Uint8Array {
   if (command?.type === 'put') return encodePut(completePut(command.request))
   const writer = new Writer(128)
   writer.u8(FORMAT)
-  writer.u8(requireOneOf('the type of a command', command?.type, COMMANDS))
+  writer.u8(requireOneOf('the command type', command?.type, COMMANDS))
   checkObject('request', command.request)
   switch (command.type) {
     case 'delete-range':
@@ -161,7 +161,7 @@ export function decodeCommand(bytes: Uint8Array): KvCommand {
     readIdentity(reader)
     format = reader.u8()
   } else if (format === OWN) format = reader.u8()
-  if (format > MIGRATION) throw unknownCode('format version of a command')
+  if (format > MIGRATION) throw unknownCode('command format version')
   if (format !== FORMAT) throw new CodecError('a command has a misplaced format version')
   const command = readCommand(reader)
   reader.end()
@@ -435,7 +435,7 @@ export function readStrings(reader: Reader): readonly string[] {
 
 export function writeAlarm(writer: Writer, { memberId, type }: Alarm): void {
   writer.string(memberId)
-  writer.u8(requireOneOf('the type of an alarm', type, ALARM_TYPES))
+  writer.u8(requireOneOf('the alarm type', type, ALARM_TYPES))
 }
 
 export function readAlarm(reader: Reader): Alarm {
@@ -450,7 +450,7 @@ export function writeLeaseGrant(writer: Writer, { id, ttl }: LeaseGrantRequest):
 export function readLeaseGrant(reader: Reader): LeaseGrantRequest {
   const id = readLease(reader)
   const ttl = reader.u64()
-  if (id === 0n || ttl === 0) throw new CodecError('a lease with id 0 or time to live 0')
+  if (id === 0n || ttl === 0) throw new CodecError('lease id and TTL must be non-zero')
   return { id, ttl }
 }
 

@@ -102,7 +102,7 @@ export function encodeMigrationCommand(
 /** Throws a CodecError unless the input is exactly one migration command. */
 export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand {
   const reader = new Reader(bytes)
-  if (reader.u8() !== MIGRATION) throw new CodecError('not a command of a migration')
+  if (reader.u8() !== MIGRATION) throw new CodecError('not a migration command')
   const command = read(reader)
   reader.end()
   return command

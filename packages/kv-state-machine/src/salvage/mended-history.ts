@@ -76,7 +76,7 @@ export async function* mendedHistory(
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (isDead(segment, slot) || damaged.has(columns.sequence(slot))) continue
       // This record has no placeholder, so skipping it would resurrect an older version.
-      if (record === null) throw segment.file.corrupted('could be read once, but not again')
+      if (record === null) throw segment.file.corrupted('became unreadable during recovery')
       addStandInsBefore(columns.sequence(slot))
       add(
         columns.isTombstone(slot)

@@ -119,7 +119,7 @@ async function fromCheckpoint(
   await replay(meta.position, options, ({ data }) => {
     if (standIns.length > 0 && comparesLost(data, scratch, undated))
       report(
-        `a transaction after revision ${scratch.revision} compares a damaged key, and may have had another outcome`,
+        `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
   })
   // Compact only after replay, because logged transactions would fail if they read a compacted

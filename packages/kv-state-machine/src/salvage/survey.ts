@@ -78,7 +78,7 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
   if (orphans === null) report(`${index.name} is missing or corrupted`)
   if (isBlind)
     report(
-      'without the index, the keys of damaged records are unknown: they are missing, or have an older value',
+      'corrupt records cannot be matched to keys without the index: affected keys are missing or have stale values',
     )
   return {
     checkpoint,

@@ -333,7 +333,7 @@ export class Loader {
     const isOurs = HEADER.subarray(0, 4).every((byte, at) => header[at] === byte)
     const version = header[4] ?? 0
     if (!isOurs || version < OLDEST_VERSION || version > (HEADER[4] ?? 0))
-      throw new CodecError('not a snapshot, or of an unsupported format version')
+      throw new CodecError('not a snapshot, or an unsupported format version')
     this.#checksum = crc32c(header)
     return true
   }

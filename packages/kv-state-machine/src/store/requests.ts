@@ -110,7 +110,7 @@ export function toTxn(txn: KvTxn): TxnRequest {
     checkTxn(request, { maxOps: MAX_TXN_ITEMS }) === 'DUPLICATE_KEY' ||
     [request.success, request.failure].some(overlapsUnboundedDelete)
   )
-    throw new RangeError('a branch of a transaction must not write a key twice')
+    throw new RangeError('a transaction branch must not write a key twice')
   return request
 }
 

@@ -109,7 +109,7 @@ export class Replay implements TurnWork {
 
   /** Reads a batch for a watcher, and returns the cost. */
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
-    assert(watch.isReading, 'only a watcher that is behind and not paused reads the history')
+    assert(watch.isReading, 'only unsynced, unpaused watchers replay history')
     const { store, published } = this.#hub
     // As in etcd, a watch may start exactly at the compacted revision.
     if (watch.next < store.compactRevision) {

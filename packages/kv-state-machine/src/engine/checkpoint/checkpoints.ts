@@ -127,7 +127,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const content = block(await scheduler.run(encodeCheckpoint(checkpoint)))
     assert(
       files.every((file) => !file.isRemoved && !this.#directory.obsolete.has(file)),
-      'a checkpoint names no file that is being removed',
+      'a checkpoint references no obsolete files',
     )
     // Commit point. Recovery uses the previous checkpoint until this file exists.
     const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
@@ -226,7 +226,7 @@ function* describeSegments(log: LogView): Task<{
   const files = new Map<StoredFile, number>()
   const segments = yield* mapped(yield* listParts(log), (part): SegmentInfo => {
     const extent = findExtent(part)
-    assert(extent !== null, 'a checkpoint names segments that are in files')
+    assert(extent !== null, 'a checkpoint references only flushed segments')
     const file = files.get(extent.file) ?? files.size
     files.set(extent.file, file)
     return { file, at: extent.at, count: part.count, dead: part.segment.dead }

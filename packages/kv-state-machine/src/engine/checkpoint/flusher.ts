@@ -57,7 +57,7 @@ export class Flusher {
       const file = await this.#directory.create('segments', chunks, signal, layout)
       for (const [at, part] of parts.entries()) {
         const offset = layout.offsets[at]
-        assert(offset !== undefined, 'every part has been written to the file')
+        assert(offset !== undefined, 'every segment slice was written to the file')
         part.segment.records.storedAt({ file, at, offset, length: countBytes(part) })
       }
     }

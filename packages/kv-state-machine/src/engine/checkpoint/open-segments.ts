@@ -29,7 +29,7 @@ export async function openSegments(
   for (const { file: fileAt, at, count, dead } of infos.toReversed()) {
     const [file, stored] = [files[fileAt], inFiles[fileAt]?.[at]]
     if (file === undefined || stored === undefined)
-      throw new CodecError('a checkpoint names a segment that does not exist')
+      throw new CodecError('the checkpoint references a missing segment')
     const { offset } = stored
     const next = segments.at(-1)
     // Ignore records written after the checkpoint. They are replayed from the Raft log.

@@ -65,7 +65,7 @@ export class CleaningPass {
    * segments, then rejects with the first read error.
    */
   async clean(maxDeadShare: number): Promise<void> {
-    assert(this.#state.name === 'choosing', 'a pass of cleaning runs once')
+    assert(this.#state.name === 'choosing', 'a garbage collection pass runs only once')
     try {
       // Finish the sweep first, or compacted records would be copied as if they were live.
       await this.#parts.machine.finishSweep(this.#run)

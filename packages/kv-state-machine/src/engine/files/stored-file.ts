@@ -47,7 +47,7 @@ export class StoredFile implements FileInfo {
   /** Reports a corrupt record. The fault is fatal unless the record is already compacted. */
   corruptedRecord(offset: number, sequence: Sequence): Pick<DiskFault, 'error' | 'isFatal'> {
     if (!this.#disk.isCompacted(sequence)) return { error: this.corruptedAt(offset), isFatal: true }
-    const how = `cannot be read at byte ${offset}, in a record that is compacted`
+    const how = `cannot be read at byte ${offset}, in a compacted record`
     return { error: this.corrupted(how, false), isFatal: false }
   }
 

@@ -23,7 +23,7 @@ export async function* indexFile(
   let lastKey: Key | null = null
   let live = 0
   for (const page of walkPages(root)) {
-    assert(lastKey === null || lastKey < page.key(0), 'the pages of the index are in order')
+    assert(lastKey === null || lastKey < page.key(0), 'index pages are in key order')
     lastKey = page.key(page.count - 1)
     live += page.live
     page.write(writer)
@@ -32,7 +32,7 @@ export async function* indexFile(
     writer = new Writer(BLOCK_BYTES + BLOCK_BYTES / 8)
     await scheduler.run(pause())
   }
-  assert(live === root.live, 'the index counts the keys of its pages')
+  assert(live === root.live, 'the index key count matches its pages')
   if (writer.length > 0) yield block(writer.finish())
 }
 

@@ -12,13 +12,16 @@ export function assertColumns(columns: Columns, count: number): void {
   for (let slot = 0; slot < count; slot++) {
     assert(columns.sequence(slot) > sequence, 'sequence numbers increase within a segment')
     assert(columns.main(slot) >= main, 'revisions do not decrease within a segment')
-    assert(columns.offset(slot + 1) > columns.offset(slot), 'records follow each other')
+    assert(columns.offset(slot + 1) > columns.offset(slot), 'record offsets increase')
     sequence = columns.sequence(slot)
     main = columns.main(slot)
     assert(columns.previous(slot) < 2 * sequence, 'the previous version is an earlier change')
     assert(columns.jump(slot) <= columns.previous(slot), 'a jump does not lead to a later version')
   }
-  assert(Number.isSafeInteger(2 * sequence + 1) && Number.isSafeInteger(main), 'numbers are exact')
+  assert(
+    Number.isSafeInteger(2 * sequence + 1) && Number.isSafeInteger(main),
+    'sequence numbers and revisions are safe integers',
+  )
 }
 
 /** Asserts that the last row, which has the largest deltas, matches its record. */
@@ -47,7 +50,7 @@ export function* assertLog({ segments, end }: LogView, revision: number): Task<v
     const count = segment.slotFrom(end)
     if (count === 0) return
     assert(segment.sequenceAt(0) > sequence, 'segments do not overlap')
-    assert(segment.main(0) >= main, 'segments are in the order of revisions')
+    assert(segment.main(0) >= main, 'segments are in revision order')
     sequence = segment.sequenceAt(count - 1)
     main = segment.main(count - 1)
   })

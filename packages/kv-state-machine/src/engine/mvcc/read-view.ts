@@ -198,6 +198,6 @@ class ViewOfRecords extends View<Selection> {
 
 function expired(): PairsGoneError {
   return new PairsGoneError(
-    'the result has expired, because it retained too much compacted data: repeat the request',
+    'the result has expired, because it retained too much compacted data: retry the request',
   )
 }
