@@ -28,7 +28,7 @@ export function diskSpace(log: ShortageLog, stop?: AbortSignal): DiskSpace {
   const descriptors = {
     waiting: 0,
     began: 'the process has run out of file descriptors',
-    ended: 'the process has file descriptors again',
+    ended: 'file descriptors are available again',
   }
   return {
     signal,

@@ -80,7 +80,7 @@ export class SnapshotFiles {
     const { location, manifest, waitForSpace } = this.#parts
     const aside = this.#unfinished?.bytes ?? 0
     if (after !== 0 && after !== aside)
-      throw new RangeError(`${aside} bytes were kept, not ${after}`)
+      throw new RangeError(`cannot resume after ${after} bytes: ${aside} bytes were kept`)
     if (after === 0) await this.dropUnfinished()
     this.#unfinished ??= await attempt(location, () => Draft.create(this.#parts, this.#nextFile++))
     const draft = this.#unfinished
