@@ -121,7 +121,7 @@ async function checkFormat(
     throw newerFormatError(location, { found: version, supported: FORMAT_VERSION })
   const all = { gte: new Uint8Array(), lt: Uint8Array.of(0xff, 0xff) }
   if ((await database.keys(all, { limit: 1 })).length > 0)
-    throw new StorageError('NOT_A_STORAGE', 'contains a database of another program', {
+    throw new StorageError('NOT_A_STORAGE', "contains another application's database", {
       location,
     })
   if (before.hasData || !createIfMissing) throw lostDataError(location)
