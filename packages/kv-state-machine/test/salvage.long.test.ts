@@ -97,7 +97,7 @@ test('after corruption of any one data file, every key is either recovered or re
         const at = byte % content.length
         return { flip: flipped(content, at), cut: content.slice(0, at), remove: null }[how]
       })
-      fc.pre(!damage.join().includes('another outcome'))
+      fc.pre(!damage.join().includes('outcome may differ'))
       expect(restored.revision).toBe(truth.revision)
       expect(restored.leases()).toEqual(truth.leases())
       for (

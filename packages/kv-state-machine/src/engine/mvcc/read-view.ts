@@ -138,7 +138,7 @@ class ViewOfRecords extends View<Selection> {
     return unpin
   }
 
-  // oxlint-disable-next-line require-yield -- the columns know the size
+  // oxlint-disable-next-line require-yield -- the size is already known
   *measure(): Task<number> {
     return this.plan.bytes
   }
