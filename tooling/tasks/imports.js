@@ -22,7 +22,7 @@ const ORDERS = {
     'engine/log',
     'engine/mvcc',
     'engine/checkpoint',
-    'engine/cleaning',
+    'engine/gc',
     'engine/transfer',
     'commands',
     'cluster',

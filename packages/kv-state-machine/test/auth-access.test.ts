@@ -7,7 +7,7 @@ import {
   type PermissionType,
   type TxnRequest,
 } from '../src/index.ts'
-import { applyAs, codeOf, grant, guarded, manageAll, userAdd } from './auth-requests.ts'
+import { applyAs, codeOf, grant, storeWithAuth, manageAll, userAdd } from './auth-requests.ts'
 import { apply, bytes, compare, del, op, put, range, txn } from './requests.ts'
 
 const DENIED = 'PERMISSION_DENIED'
@@ -45,7 +45,7 @@ describe('command identity', () => {
   })
 
   test('must be an existing user, authenticated at the current auth revision', () => {
-    const machine = guarded(['readwrite', 'k'])
+    const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     const command: KvCommand = { type: 'put', request: put('k') }
     const code = (user: string, at = revision): string | null =>
@@ -60,7 +60,7 @@ describe('command identity', () => {
   })
 
   test('is checked against the auth state at apply time', () => {
-    const machine = guarded(['readwrite', 'k'])
+    const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-revoke-role', user: 'ann', role: 'r' })
     const command: KvCommand = { type: 'put', request: put('k') }
@@ -70,7 +70,7 @@ describe('command identity', () => {
   })
 
   test('a denied command has no effect', () => {
-    const machine = guarded(['readwrite', 'k'])
+    const machine = storeWithAuth(['readwrite', 'k'])
     const before = machine.hash()
     const request = txn({ success: [op.put('k', 'v'), op.put('z', 'v')] })
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBe(DENIED)
@@ -104,7 +104,7 @@ describe('permission merging', () => {
     fc.assert(
       fc.property(permissionSet, key, end, (permissions, from, to) => {
         fc.pre(to <= '\0' || from < to)
-        const machine = guarded(
+        const machine = storeWithAuth(
           ...permissions.map((each) => [each.type, each.key, each.end] as const),
         )
         for (const wanted of ['read', 'write'] as const) {
@@ -126,7 +126,7 @@ describe('permission merging', () => {
   })
 
   test("merges adjacent ranges across all of a user's roles", () => {
-    const machine = guarded(['read', 'a', 'c'])
+    const machine = storeWithAuth(['read', 'a', 'c'])
     manageAll(machine, { type: 'role-add', role: 's' }, grant('s', 'read', 'c', 'e'), {
       type: 'user-grant-role',
       user: 'ann',
@@ -137,18 +137,18 @@ describe('permission merging', () => {
   })
 
   test('treats a zero-byte range end as unbounded', () => {
-    const machine = guarded(['readwrite', 'k'])
+    const machine = storeWithAuth(['readwrite', 'k'])
     expect(ann(machine).read(range('k'))).toBeNull()
     expect(ann(machine).read(range('k', '\0'))).toBe(DENIED)
     expect(ann(machine).write(range('k', '\0'))).toBe(DENIED)
     expect(ann(machine).read(range('k', 'k\0'))).toBeNull()
-    expect(ann(guarded(['read', 'k', '\0'])).read(range('l', '\0'))).toBeNull()
-    expect(ann(guarded(['read', 'k', '\xff'])).read(range('l', '\0'))).toBe(DENIED)
+    expect(ann(storeWithAuth(['read', 'k', '\0'])).read(range('l', '\0'))).toBeNull()
+    expect(ann(storeWithAuth(['read', 'k', '\xff'])).read(range('l', '\0'))).toBe(DENIED)
   })
 })
 
 describe('required permissions', () => {
-  const machine = guarded(['read', 'r', 's'], ['write', 'w', 'x'], ['readwrite', 'b', 'c'])
+  const machine = storeWithAuth(['read', 'r', 's'], ['write', 'w', 'x'], ['readwrite', 'b', 'c'])
 
   test('put requires write permission, plus read permission for prevKv', () => {
     expect(putAs(machine, 'ann', 'w1')).toBeNull()
@@ -212,7 +212,7 @@ describe('required permissions', () => {
   })
 
   test('any user can grant a lease, but using it requires permission on all attached keys', () => {
-    const leases = guarded(['readwrite', 'k'], ['write', 'w'])
+    const leases = storeWithAuth(['readwrite', 'k'], ['write', 'w'])
     const grantAs = (user: string, id: bigint): string | null =>
       codeOf(applyAs(leases, user, { type: 'lease-grant', request: { id, ttl: 60 } }))
     const revokeAs = (user: string, id: bigint, renewal = 0): string | null =>

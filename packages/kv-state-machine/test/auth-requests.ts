@@ -63,7 +63,7 @@ export function manageAll(machine: KvStateMachine, ...requests: readonly AuthReq
  * Creates a store with auth enabled and two users: root, and `ann` with role `r` holding
  * `permissions`.
  */
-export function guarded(
+export function storeWithAuth(
   ...permissions: readonly (readonly [PermissionType, string, string?])[]
 ): KvStateMachine {
   const machine = kvStateMachine()

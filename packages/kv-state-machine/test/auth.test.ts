@@ -10,7 +10,15 @@ import {
   type KvCommand,
   kvStateMachine,
 } from '../src/index.ts'
-import { applyAs, codeOf, grant, guarded, manage, manageAll, userAdd } from './auth-requests.ts'
+import {
+  applyAs,
+  codeOf,
+  grant,
+  storeWithAuth,
+  manage,
+  manageAll,
+  userAdd,
+} from './auth-requests.ts'
 import { bytes, put, read, text } from './requests.ts'
 
 function authenticate(user: string, revision: number): AuthRequest {
@@ -85,7 +93,7 @@ describe('users and roles, as in etcd', () => {
   })
 
   test('root and its role cannot be deleted while authentication is enabled', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     manageAll(machine, { type: 'role-add', role: 'root' })
     const refused: readonly AuthRequest[] = [
       { type: 'user-revoke-role', user: 'root', role: 'root' },
@@ -145,7 +153,7 @@ describe('users and roles, as in etcd', () => {
   })
 
   test('a deleted role is revoked from all users', () => {
-    const machine = guarded(['read', 'k'])
+    const machine = storeWithAuth(['read', 'k'])
     manageAll(machine, { type: 'role-delete', role: 'r' })
     expect(machine.auth.user('ann')?.roles).toEqual([])
   })
@@ -174,7 +182,7 @@ describe('users and roles, as in etcd', () => {
 
 describe('tokens', () => {
   test('consist of the secret and the log index, and are reported to observers', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     const received: unknown[] = []
     const stop = machine.followAuth({
       authenticated: (...args) => void received.push(args),
@@ -193,14 +201,14 @@ describe('tokens', () => {
   })
 
   test('are not issued for a password verified at an older auth revision', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-change-password', user: 'ann', passwordHash: 'x' })
     expect(manage(machine, authenticate('ann', revision), '')).toBe('AUTH_REVISION_OLD')
   })
 
   test('are not issued to unknown users, to users without a password, or with authentication disabled', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     manageAll(machine, userAdd('cn', true))
     const ask = (user: string): string | null =>
       manage(machine, authenticate(user, machine.auth.revision), '')
@@ -211,22 +219,22 @@ describe('tokens', () => {
   })
 
   test('are all invalidated when a snapshot is restored', async () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     let resets = 0
     machine.followAuth({
       authenticated() {},
       credentialsChanged() {},
       reset: () => void (resets += 1),
     })
-    await machine.restore(guarded().snapshot())
+    await machine.restore(storeWithAuth().snapshot())
     expect(resets).toBe(1)
   })
 })
 
 describe('snapshots and hashes', () => {
   test('restoring a snapshot restores users and roles, and invalidates cached permissions', async () => {
-    const original = guarded(['readwrite', 'k', 'l'])
-    const machine = guarded()
+    const original = storeWithAuth(['readwrite', 'k', 'l'])
+    const machine = storeWithAuth()
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBe(
       'PERMISSION_DENIED',
     )
@@ -237,7 +245,7 @@ describe('snapshots and hashes', () => {
   })
 
   test('a multi-block auth snapshot is isolated from later changes', async () => {
-    const machine = guarded(['read', 'k'])
+    const machine = storeWithAuth(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))
     const hash = machine.hash()
@@ -250,7 +258,7 @@ describe('snapshots and hashes', () => {
   })
 
   test('restores an old snapshot format that has no auth state', async () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     await machine.restore(
       (async function* () {
         yield Uint8Array.from(OLD_SNAPSHOT.match(/../g) ?? [], (pair) => parseInt(pair, 16))
@@ -263,8 +271,8 @@ describe('snapshots and hashes', () => {
   })
 
   test("the full hash includes users and roles, and etcd's HashKV does not", () => {
-    const one = guarded()
-    const two = guarded()
+    const one = storeWithAuth()
+    const two = storeWithAuth()
     manageAll(two, userAdd('bob'))
     expect(one.hash()).not.toBe(two.hash())
     expect(one.hashKv(0)).toEqual(two.hashKv(0))
@@ -310,7 +318,7 @@ describe('auth command encoding', () => {
     const data = attributeCommand(encodeCommand(command), { user: 'ann', revision: 1 })
     const twice = attributeCommand(data, { user: 'root', revision: 1 })
     expect(() => decodeCommand(twice)).toThrow(CodecError)
-    const machine = guarded()
+    const machine = storeWithAuth()
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (tail) => {
         const hostile = Uint8Array.of(2, ...tail)

@@ -11,7 +11,7 @@ import { checkAutoCompaction } from '../src/maintenance/compaction-policy.ts'
 
 const HOUR_MS = 3_600_000
 
-interface Stage extends Disposable {
+interface TestMember extends Disposable {
   readonly stateMachine: KvStateMachine
   /** The leader's id. This member is `a`. */
   leader: string | null
@@ -23,7 +23,7 @@ interface Stage extends Disposable {
   pass(ms: number): Promise<void>
 }
 
-function stage(policy: AutoCompaction): Stage {
+function startMember(policy: AutoCompaction): TestMember {
   const { environment, clock } = virtualWorld()
   const stateMachine = kvStateMachine()
   let index = 0
@@ -45,13 +45,13 @@ function stage(policy: AutoCompaction): Stage {
     node: node as unknown as CompactorOptions['node'],
     timeOfDay: () => environment.now() + totalDownMs,
     propose: async (command: Uint8Array) => {
-      if (!staged.isUp) throw new Error('no majority')
+      if (!member.isUp) throw new Error('no majority')
       apply(command)
     },
   }
   const start = (): Disposable => autoCompactor(options, policy)
   let compactor = start()
-  const staged: Stage = {
+  const member: TestMember = {
     stateMachine,
     isUp: true,
     get leader() {
@@ -78,14 +78,14 @@ function stage(policy: AutoCompaction): Stage {
     },
     [Symbol.dispose]: () => compactor[Symbol.dispose](),
   }
-  return staged
+  return member
 }
 
 describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
   test('compacts expired history within 10% of the retention period, and never early', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.put()
     const old = member.stateMachine.revision
     await member.pass(HOUR_MS / 2)
@@ -100,7 +100,7 @@ describe('periodic mode', () => {
   })
 
   test('only the leader compacts, and compaction continues after a leader change', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.leader = 'b'
     member.put()
     const old = member.stateMachine.revision
@@ -117,7 +117,7 @@ describe('periodic mode', () => {
   ])(
     'frequent restarts neither prevent compaction nor drop recent history (%o)',
     async ({ lifeMs, downMs }) => {
-      using member = stage(policy)
+      using member = startMember(policy)
       const { stateMachine } = member
       for (let life = 0; life < 30; life++) {
         member.put()
@@ -132,7 +132,7 @@ describe('periodic mode', () => {
   )
 
   test('a forward clock jump of one retention period does not drop recent history', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.put()
     await member.restart(0)
     await member.pass(HOUR_MS - HOUR_MS / 60)
@@ -141,14 +141,14 @@ describe('periodic mode', () => {
   })
 
   test('compaction continues after a backward clock jump', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.put()
     for (const downMs of [0, -1_000 * HOUR_MS, 2 * HOUR_MS]) await member.restart(downMs)
     expect(member.stateMachine.compactRevision).toBe(2)
   })
 
   test('a failed compaction is retried', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.put()
     member.isUp = false
     await member.pass(2 * HOUR_MS)
@@ -160,14 +160,14 @@ describe('periodic mode', () => {
 })
 
 test('revision mode retains the configured number of revisions', async () => {
-  using member = stage({ mode: 'revision', retention: 10 })
+  using member = startMember({ mode: 'revision', retention: 10 })
   for (let count = 0; count < 30; count++) member.put()
   await member.pass(HOUR_MS / 6)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 10)
 })
 
 test('revision mode compacts immediately after an election', async () => {
-  using member = stage({ mode: 'revision', retention: 1 })
+  using member = startMember({ mode: 'revision', retention: 1 })
   for (let count = 0; count < 3; count++) member.put()
   await member.restart(0)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 1)
@@ -182,14 +182,14 @@ test.each([
 })
 
 test('auto-compaction is paused while replicating from a migration source', async () => {
-  using staged = stage({ mode: 'revision', retention: 1 })
+  using member = startMember({ mode: 'revision', retention: 1 })
   const request = { id: 'following', name: '', clientUrls: [] }
-  staged.stateMachine.apply([
+  member.stateMachine.apply([
     { index: 1, term: 1, data: encodeCommand({ type: 'publish-member', request }) },
   ])
-  for (let i = 0; i < 5; i++) staged.put()
-  await staged.pass(HOUR_MS)
-  expect(staged.stateMachine.compactRevision).toBe(-1)
+  for (let i = 0; i < 5; i++) member.put()
+  await member.pass(HOUR_MS)
+  expect(member.stateMachine.compactRevision).toBe(-1)
 })
 
 test.each([
@@ -199,13 +199,13 @@ test.each([
 ])(
   'unlessFromEtcd disables compaction only for data imported from etcd (%o, compacted: %s)',
   async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
-    using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
-    staged.put()
+    using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
+    member.put()
     // The marker is hard-coded to match what released versions store.
     const request = { id: 'from etcd', name: '', clientUrls: [] }
     const data = encodeCommand({ type: 'publish-member', request })
-    if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
-    await staged.pass(2 * HOUR_MS)
-    expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
+    if (isFromEtcd) member.stateMachine.apply([{ index: 2, term: 1, data }])
+    await member.pass(2 * HOUR_MS)
+    expect(member.stateMachine.compactRevision > 0).toBe(isCompacted)
   },
 )

@@ -20,7 +20,7 @@ beforeEach(() => {
 })
 
 /** Runs `act` and returns the non-zero counter deltas. */
-function growth(act: () => unknown): Partial<KvCounts> {
+function counterDeltas(act: () => unknown): Partial<KvCounts> {
   const before: KvCounts = { ...machine.counts }
   act()
   const names = ['puts', 'deletes', 'ranges', 'txns', 'putBytes', 'compactedChanges'] as const
@@ -33,40 +33,42 @@ const isNew = compare('a', 'equal', { type: 'version', value: 0 })
 
 describe('counters for single requests', () => {
   test('counts a put and its size', () => {
-    expect(growth(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
+    expect(counterDeltas(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
   })
 
   test('counts a range read when a put needs the previous value', () => {
     const looked = { puts: 1, ranges: 1, txns: 1 }
-    expect(growth(() => applyPut(machine, 'a', '1', { prevKv: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'a', '1', { prevKv: true }))).toEqual({
       ...looked,
       putBytes: 2,
     })
-    expect(growth(() => applyPut(machine, 'a', '', { ignoreValue: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'a', '', { ignoreValue: true }))).toEqual({
       ...looked,
       putBytes: 2,
     })
-    expect(growth(() => applyPut(machine, 'none', '', { ignoreValue: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'none', '', { ignoreValue: true }))).toEqual({
       ranges: 1,
     })
   })
 
   test('does not count a put that is rejected before any read', () => {
-    expect(growth(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
+    expect(counterDeltas(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
   })
 
   test('counts one delete regardless of how many keys match', () => {
-    expect(growth(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
+    expect(counterDeltas(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
     applyPut(machine, 'a1')
-    expect(growth(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
+    expect(counterDeltas(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
     const looked = { deletes: 1, ranges: 1, txns: 1 }
-    expect(growth(() => applyDelete(machine, 'a', 'b', { prevKv: true }))).toEqual(looked)
+    expect(counterDeltas(() => applyDelete(machine, 'a', 'b', { prevKv: true }))).toEqual(looked)
   })
 
   test('counts both successful and failed range reads', () => {
-    expect(growth(() => machine.range(range('a')))).toEqual({ ranges: 1 })
-    expect(growth(() => machine.range(range('a', '', { revision: 99 })))).toEqual({ ranges: 1 })
-    expect(growth(() => applyPut(machine, 'a'))).toMatchObject({ puts: 1 })
+    expect(counterDeltas(() => machine.range(range('a')))).toEqual({ ranges: 1 })
+    expect(counterDeltas(() => machine.range(range('a', '', { revision: 99 })))).toEqual({
+      ranges: 1,
+    })
+    expect(counterDeltas(() => applyPut(machine, 'a'))).toMatchObject({ puts: 1 })
   })
 
   test('counts one delete per key when a lease is revoked', () => {
@@ -74,7 +76,7 @@ describe('counters for single requests', () => {
     applyPut(machine, 'l1', '', { lease: 7n })
     applyPut(machine, 'l2', '', { lease: 7n })
     const revoke = { id: 7n, renewal: 0 }
-    expect(growth(() => apply(machine, { type: 'lease-revoke', request: revoke }))).toEqual({
+    expect(counterDeltas(() => apply(machine, { type: 'lease-revoke', request: revoke }))).toEqual({
       deletes: 2,
       txns: 1,
     })
@@ -84,11 +86,11 @@ describe('counters for single requests', () => {
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'a')
     applyPut(machine, 'b')
-    expect(growth(() => applyCompact(machine, machine.revision))).toEqual({
+    expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({
       ranges: 1,
       compactedChanges: 3,
     })
-    expect(growth(() => applyCompact(machine, machine.revision))).toEqual({})
+    expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({})
   })
 
   test('counts incrementally compacted changes exactly once', () => {
@@ -105,12 +107,12 @@ describe('counters for single requests', () => {
 
 describe('counters for transactions', () => {
   test('increments txns only for two or more operations', () => {
-    expect(growth(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
       puts: 1,
       putBytes: 1,
     })
     const both = [op.put('a'), op.range('a')]
-    expect(growth(() => applyTxn(machine, { success: both }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: both }))).toEqual({
       puts: 1,
       putBytes: 1,
       ranges: 1,
@@ -121,36 +123,36 @@ describe('counters for transactions', () => {
   test('counts one range read per comparison, stopping at the first failure', () => {
     const success = [op.put('a')]
     const put = { puts: 1, putBytes: 1 }
-    expect(growth(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
       ...put,
       ranges: 1,
     })
-    expect(growth(() => applyTxn(machine, { compare: [exists, exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [exists, exists], success }))).toEqual({
       ...put,
       ranges: 2,
       txns: 1,
     })
-    expect(growth(() => applyTxn(machine, { compare: [isNew, exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [isNew, exists], success }))).toEqual({
       ranges: 1,
     })
   })
 
   test('counts validation and execution as separate storage transactions', () => {
     const ignoring = op.put('a', '', { ignoreValue: true })
-    expect(growth(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
       puts: 1,
       putBytes: 6,
       ranges: 2,
       txns: 1,
     })
     const missing = op.put('none', '', { ignoreValue: true })
-    expect(growth(() => applyTxn(machine, { success: [ignoring, missing] }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: [ignoring, missing] }))).toEqual({
       ranges: 2,
       txns: 1,
     })
     const nested = op.txn({ compare: [exists], success: [op.put('b')] })
     const request = { compare: [exists], success: [op.put('a'), nested] }
-    expect(growth(() => applyTxn(machine, request))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, request))).toEqual({
       puts: 2,
       putBytes: 2,
       ranges: 2,
@@ -160,8 +162,8 @@ describe('counters for transactions', () => {
 
   test('counts a read-only transaction as one storage transaction', () => {
     const request = txn({ compare: [exists], success: [op.range('a')] })
-    expect(growth(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
-    expect(growth(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
+    expect(counterDeltas(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
+    expect(counterDeltas(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
   })
 })
 
@@ -188,7 +190,7 @@ describe('snapshots', () => {
     expect(machine.counts).toMatchObject({ isRestoring: true })
     await restored
     expect({ ...machine.counts }).toEqual(before)
-    expect(growth(() => applyPut(machine, 'c'))).toEqual({ puts: 1, putBytes: 1 })
+    expect(counterDeltas(() => applyPut(machine, 'c'))).toEqual({ puts: 1, putBytes: 1 })
     const broken = machine.restore((async function* () {})())
     await expect(broken).rejects.toThrow('the snapshot is truncated')
     expect(machine.counts.isRestoring).toBe(false)

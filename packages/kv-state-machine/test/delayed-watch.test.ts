@@ -15,7 +15,7 @@ async function watched() {
   await machine.persist(metaAt(1), { signal })
   const reads: (() => void)[] = []
   files.delay = () => new Promise((resolve) => reads.push(resolve))
-  const face = machine.cooperative(loop)
+  const cooperative = machine.cooperative(loop)
   const stream = machine.watchStream(loop)
   const seen: string[] = []
   watch(stream, watchRequest('k', 'l', { prevKv: true }), ({ revision }) => {
@@ -24,9 +24,9 @@ async function watched() {
   return {
     stream,
     seen,
-    change: (key: string) => applyTo(face, { type: 'put', request: put(key) }),
+    change: (key: string) => applyTo(cooperative, { type: 'put', request: put(key) }),
     ask: () => stream.requestBookmark!((revision) => seen.push(`bookmark ${revision}`)),
-    answerRead: async () => {
+    completeRead: async () => {
       await until(() => reads.length > 0)
       reads.shift()!()
       await rounds(100)
@@ -35,39 +35,39 @@ async function watched() {
 }
 
 test('a bookmark waits for earlier events but not for later events', async () => {
-  const { seen, change, ask, answerRead } = await watched()
+  const { seen, change, ask, completeRead } = await watched()
   for (const key of ['k0', 'k1']) {
     await change(key)
     ask()
   }
   expect(seen).toEqual([])
-  await answerRead()
+  await completeRead()
   expect(seen.splice(0)).toEqual(['events 42', 'bookmark 42'])
-  await answerRead()
+  await completeRead()
   await change('k40')
   expect(seen).toEqual(['events 43', 'bookmark 43', 'events 44'])
 })
 
 test("a pending bookmark never precedes a newly created watcher's revision", async () => {
-  const { stream, seen, change, ask, answerRead } = await watched()
+  const { stream, seen, change, ask, completeRead } = await watched()
   await change('k0')
   ask()
   await change('k1')
   watch(stream, watchRequest('other'))
-  await answerRead()
-  await answerRead()
+  await completeRead()
+  await completeRead()
   expect(seen).toEqual(['events 42', 'events 43', 'bookmark 43'])
 })
 
 test.each(['pause', 'close'] as const)(
   'a pending bookmark is dropped after %s, so that no events are skipped',
   async (end) => {
-    const { stream, change, answerRead } = await watched()
+    const { stream, change, completeRead } = await watched()
     const listener = vi.fn()
     await change('k0')
     stream.requestBookmark!(listener)
     stream[end]!()
-    await answerRead()
+    await completeRead()
     expect(listener).not.toHaveBeenCalled()
   },
 )

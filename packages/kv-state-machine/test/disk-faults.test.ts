@@ -47,12 +47,12 @@ async function filled() {
     bytes[text(bytes).lastIndexOf(what)]! ^= 1
   }
   const shrink = async (): Promise<void> => {
-    await applyTo(face, { type: 'compact', request: { revision: machine.revision } })
+    await applyTo(cooperative, { type: 'compact', request: { revision: machine.revision } })
     await machine.defragment()
     await machine.persist(metaAt(2), { signal })
   }
-  const face = machine.cooperative(loop)
-  return { files, faults, machine, face, fill, corrupt, shrink }
+  const cooperative = machine.cooperative(loop)
+  return { files, faults, machine, cooperative, fill, corrupt, shrink }
 }
 
 describe('disk faults', () => {
@@ -81,14 +81,14 @@ describe('disk faults', () => {
   })
 
   test('a read error fails the request, leaks no pins and is reported until the disk recovers', async () => {
-    const { files, faults, machine, face, shrink } = await filled()
+    const { files, faults, machine, cooperative, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)
-    await expect(face.range(range('a', 'z'))).rejects.toThrow(EIO)
-    await expect(face.readTxn(txn({ success: [op.range('a'), op.range('k1')] }))).rejects.toThrow(
-      EIO,
-    )
-    await expect(face.hashKv(0)).rejects.toThrow(EIO)
-    await expect(face.snapshot()[Symbol.asyncIterator]().return!()).resolves.toBeDefined()
+    await expect(cooperative.range(range('a', 'z'))).rejects.toThrow(EIO)
+    await expect(
+      cooperative.readTxn(txn({ success: [op.range('a'), op.range('k1')] })),
+    ).rejects.toThrow(EIO)
+    await expect(cooperative.hashKv(0)).rejects.toThrow(EIO)
+    await expect(cooperative.snapshot()[Symbol.asyncIterator]().return!()).resolves.toBeDefined()
     expect(await machine.disk!.check()).toMatchObject({
       kind: 'read',
       file: 'segments-1',
@@ -103,14 +103,14 @@ describe('disk faults', () => {
   })
 
   test('an unreadable record fails only the watchers that need it', async () => {
-    const { files, machine, face } = await filled()
+    const { files, machine, cooperative } = await filled()
     files.delay = () => Promise.reject(EIO)
     const stream = machine.watchStream(loop)
     const sink = { events: vi.fn(), compacted: vi.fn(), failed: vi.fn() }
     stream.watch(watchRequest('a', '', { prevKv: true }), sink)
     stream.watch(watchRequest('a', 'z', { startRevision: 1 }), sink)
     const sound = watch(stream, watchRequest('a'))
-    await applyTo(face, op.put('a', 'next') as never)
+    await applyTo(cooperative, op.put('a', 'next') as never)
     await until(() => stream.bookmark !== null)
     expect(sink.failed.mock.calls).toEqual([[EIO], [EIO]])
     expect(sink.events).not.toHaveBeenCalled()
@@ -129,7 +129,7 @@ describe('disk faults', () => {
   test.each(['OLD', 'GONE'])(
     'a corrupt dead record (%s) does not block compaction, transfer or garbage collection',
     async (what) => {
-      const { files, faults, machine, face, corrupt } = await filled()
+      const { files, faults, machine, cooperative, corrupt } = await filled()
       corrupt(what)
       applyCompact(machine, machine.revision)
       await machine.persist(metaAt(2), { signal })
@@ -140,7 +140,7 @@ describe('disk faults', () => {
       )
       await other.adopt({ signal })
       expect(pairs(read(other, 'A', 'b'))).toEqual(['a=NEW'])
-      expect(await face.hashKvBefore(machine.revision)).toEqual(other.hashKv(0))
+      expect(await cooperative.hashKvBefore(machine.revision)).toEqual(other.hashKv(0))
       await machine.defragment()
       await machine.persist(metaAt(3), { signal })
       expect(await files.names()).not.toContain('segments-1')
@@ -150,21 +150,21 @@ describe('disk faults', () => {
   )
 
   test('a corrupt live record is fatal and is not masked by garbage collection', async () => {
-    const { faults, face, corrupt, shrink } = await filled()
+    const { faults, cooperative, corrupt, shrink } = await filled()
     corrupt('NEW')
     await expect(shrink()).rejects.toThrow('is corrupted')
     expect(faults[0]).toMatchObject({ kind: 'corruption', isFatal: true })
-    await expect(face.range(range('a'))).rejects.toThrow('is corrupted')
+    await expect(cooperative.range(range('a'))).rejects.toThrow('is corrupted')
   })
 })
 
 test('an obsolete file is deleted as soon as its last pin is released', async () => {
-  const { files, machine, face, shrink } = await filled()
+  const { files, machine, cooperative, shrink } = await filled()
   for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))
   await machine.persist(metaAt(2), { signal })
-  const contents = face.contents()
+  const contents = cooperative.contents()
   const call = { cancelled: false, onceOver: vi.fn<(end: () => void) => void>() }
-  const result = await face.range(range('l', 'm'), call)
+  const result = await cooperative.range(range('l', 'm'), call)
   applyDelete(machine, 'a', 'z')
   applyPut(machine, 'last')
   await shrink()

@@ -61,10 +61,10 @@ export async function until(holds: () => boolean): Promise<void> {
 }
 
 export async function applyTo(
-  face: CooperativeKvStateMachine,
+  cooperative: CooperativeKvStateMachine,
   command: KvCommand,
 ): Promise<KvResult> {
-  return (await face.apply([{ index: 1, term: 1, data: encodeCommand(command) }]))[0]!
+  return (await cooperative.apply([{ index: 1, term: 1, data: encodeCommand(command) }]))[0]!
 }
 
 /** Materializes a lazy result without blocking reads. */

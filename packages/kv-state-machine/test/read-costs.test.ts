@@ -21,7 +21,7 @@ const HISTORY_BYTES = KEYS * 230
 describe('read amplification', () => {
   const files = new SlowFiles()
   let machine: DurableKvStateMachine
-  let face: CooperativeKvStateMachine
+  let cooperative: CooperativeKvStateMachine
 
   beforeAll(async () => {
     machine = await open(files, {
@@ -30,7 +30,7 @@ describe('read amplification', () => {
       segmentBytes: 16_000,
       fileBytes: 200_000,
     })
-    face = machine.cooperative(loop)
+    cooperative = machine.cooperative(loop)
     for (let at = 0; at < KEYS; at++) applyPut(machine, `k${1_000 + at}`, 'v'.repeat(200))
     await machine.persist(metaAt(1), { signal })
   })
@@ -45,27 +45,30 @@ describe('read amplification', () => {
     { keysOnly: true, minCreateRevision: 9, sortTarget: 'version', sortOrder: 'descend' },
     { countOnly: true, revision: 3_000 },
   ] as const)('a range with %o needs no disk reads', async (options) => {
-    expect(await fetched(await face.range(range('k', 'l', options)))).toHaveProperty('count')
+    expect(await fetched(await cooperative.range(range('k', 'l', options)))).toHaveProperty('count')
     expect(files.reads).toBe(0)
   })
 
   test('finding the most recently created key reads only one record', async () => {
     const newest = { sortTarget: 'create', sortOrder: 'descend', limit: 1 } as const
-    expect(await face.range(range('k', 'k6', newest))).toMatchObject({
+    expect(await cooperative.range(range('k', 'k6', newest))).toMatchObject({
       kvs: [{ createRevision: 5_001 }],
     })
     expect(files.readBytes).toBeLessThan(230)
   })
 
   test('a full scan coalesces adjacent records and reads each once', async () => {
-    expect(await fetched(await face.range(range('k', 'l')))).toHaveProperty('kvs.length', KEYS)
+    expect(await fetched(await cooperative.range(range('k', 'l')))).toHaveProperty(
+      'kvs.length',
+      KEYS,
+    )
     expect(files.reads).toBeLessThan(40)
     expect(files.readBytes).toBeLessThan(HISTORY_BYTES)
   })
 
   test('a paginated historical read computes count without a full scan', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
-    const page = await face.range(range('k', 'l', { limit: 10, revision: KEYS - 9 }))
+    const page = await cooperative.range(range('k', 'l', { limit: 10, revision: KEYS - 9 }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
     visits.mockRestore()
     expect(page).toMatchObject({ count: KEYS - 10 })
@@ -75,7 +78,9 @@ describe('read amplification', () => {
     'a descending read with a limit avoids a full scan at revision %i',
     async (revision) => {
       const visits = vi.spyOn(Page.prototype, 'ref')
-      const page = await face.range(range('k', 'l', { limit: 10, sortOrder: 'descend', revision }))
+      const page = await cooperative.range(
+        range('k', 'l', { limit: 10, sortOrder: 'descend', revision }),
+      )
       expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
       visits.mockRestore()
       expect(page).toMatchObject({ more: true, count: revision === 0 ? KEYS : KEYS - 10 })
@@ -84,7 +89,7 @@ describe('read amplification', () => {
 
   test('planning a keys-only read visits pages rather than individual keys', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
-    const list = await face.range(range('k', 'l', { keysOnly: true }))
+    const list = await cooperative.range(range('k', 'l', { keysOnly: true }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 10)
     visits.mockRestore()
     expect(list).toHaveProperty('kvs.length', KEYS)
@@ -120,7 +125,7 @@ describe('read amplification', () => {
         op.del('k2', 'k3', { prevKv: true }),
       ],
     })
-    const result = await applyTo(face, { type: 'txn', request })
+    const result = await applyTo(cooperative, { type: 'txn', request })
     expect(files.reads).toBe(0)
     expect(await fetched(result)).toHaveProperty('results.2.prevKvs.length', 1_000)
   })
@@ -131,8 +136,8 @@ describe('read amplification', () => {
     let answer = (): void => {}
     const stalled = new Promise<void>((resolve) => (answer = resolve))
     files.delay = () => stalled
-    await applyTo(face, { type: 'delete-range', request: del('k3', 'k6') })
-    await applyTo(face, { type: 'put', request: put('k') })
+    await applyTo(cooperative, { type: 'delete-range', request: del('k3', 'k6') })
+    await applyTo(cooperative, { type: 'put', request: put('k') })
     await rounds(100)
     expect([events, stream.bookmark]).toEqual([[], null])
     answer()

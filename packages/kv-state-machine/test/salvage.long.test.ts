@@ -15,7 +15,7 @@ import { command } from './random-commands.ts'
 import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'
 
 /** Returns a file's corrupted content, or null to delete the file. */
-type Damage = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
+type Corruption = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
 
 interface History {
   /** The commands before and after the checkpoint. */
@@ -28,7 +28,7 @@ async function* only<Item>(item: Item): AsyncGenerator<Item> {
   yield item
 }
 
-async function damaged(files: StateFiles, damage: Damage): Promise<StateFiles> {
+async function damaged(files: StateFiles, damage: Corruption): Promise<StateFiles> {
   const copy = memoryStateDisk().open()
   const names = await files.names()
   for (const name of names) {
@@ -38,7 +38,7 @@ async function damaged(files: StateFiles, damage: Damage): Promise<StateFiles> {
   return copy
 }
 
-async function salvage({ before, after = [], keepsLog = false }: History, damage: Damage) {
+async function salvage({ before, after = [], keepsLog = false }: History, damage: Corruption) {
   const entries = [...before, ...after].map((each, at): Entry => ({
     index: at + 1,
     term: 1,
@@ -74,7 +74,7 @@ const putOf = (...args: Parameters<typeof put>): KvCommand => ({
 const flipped = (content: Uint8Array, at: number): Uint8Array =>
   content.with(at, content.at(at)! ^ 1)
 const flipIn =
-  (value: string): Damage =>
+  (value: string): Corruption =>
   (_, content) =>
     text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
 const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
@@ -116,7 +116,7 @@ test('after corruption of any one data file, every key is either recovered or re
   await fc.assert(property, { seed: 1, numRuns: 150 })
 })
 
-test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted: number }]>([
+test.each<[string, History, Corruption, { lost: string[]; left: string[]; compacted: number }]>([
   [
     'an overwritten value',
     { before },

@@ -92,7 +92,7 @@ test('matches the model without blocking reads, using a slow disk and very large
         new Tree(),
         [],
       )
-      const face = machine.cooperative(loop)
+      const cooperative = machine.cooperative(loop)
       const model = new Model()
       const inMemory = kvStateMachine()
       const reference = opened(inMemory)
@@ -108,7 +108,7 @@ test('matches the model without blocking reads, using a slow disk and very large
         }
         apply(inMemory, next)
         reference.turns.takeAll()
-        expect(await fetched(await applyTo(face, next))).toEqual(model.apply(next))
+        expect(await fetched(await applyTo(cooperative, next))).toEqual(model.apply(next))
       }
       const jump = (bumpRevision: number) => run({ type: 'new-cluster', request: { bumpRevision } })
       await jump(revision)
@@ -125,8 +125,8 @@ test('matches the model without blocking reads, using a slow disk and very large
           })
           const [reading, expected] =
             ranges.length === 1
-              ? [face.range(ranges[0]!, call), model.range(ranges[0]!)]
-              : [face.readTxn(request, call), model.apply({ type: 'txn', request })]
+              ? [cooperative.range(ranges[0]!, call), model.range(ranges[0]!)]
+              : [cooperative.readTxn(request, call), model.apply({ type: 'txn', request })]
           const answer = Promise.resolve(reading).then(fetched)
           reads.push([answer.finally(() => ends.forEach((end) => end())), expected])
         } else if ('back' in next) {
@@ -134,8 +134,8 @@ test('matches the model without blocking reads, using a slow disk and very large
           const request = watchRequest('a', next.end, { startRevision, prevKv: next.prevKv })
           watchers.push([watch(stream, request), watch(reference.stream, request)])
           reference.turns.takeAll()
-        } else if (next.act === 'persist') await face.persist(metaAt(1), { signal })
-        else if (next.act === 'clean') await face.defragment()
+        } else if (next.act === 'persist') await cooperative.persist(metaAt(1), { signal })
+        else if (next.act === 'clean') await cooperative.defragment()
         else if (next.act === 'pause') stream.pause()
         else await rounds(50).then(() => stream.resume())
       }
@@ -145,7 +145,7 @@ test('matches the model without blocking reads, using a slow disk and very large
       for (const [own, expected] of watchers)
         expect([own.events, own.compacted]).toEqual([expected.events, expected.compacted])
       for (const [answer, expected] of reads) expect(await answer).toEqual(expected)
-      await face.persist(metaAt(2), { signal })
+      await cooperative.persist(metaAt(2), { signal })
       await machine[Symbol.asyncDispose]()
       const again = await open(files.inner)
       expect(again.hashKv(0)).toEqual(inMemory.hashKv(0))

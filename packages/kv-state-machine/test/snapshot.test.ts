@@ -102,7 +102,7 @@ describe('failed restore', () => {
     whole = new Uint8Array(await collect(filled().snapshot()))
   })
 
-  async function expectRefused(...chunks: Uint8Array[]): Promise<void> {
+  async function expectRejected(...chunks: Uint8Array[]): Promise<void> {
     const machine = kvStateMachine()
     applyPut(machine, 'old', 'state')
     await expect(machine.restore(stream(...chunks))).rejects.toThrow(CodecError)
@@ -112,7 +112,7 @@ describe('failed restore', () => {
 
   test('rejects a snapshot truncated at any offset', async () => {
     for (let length = 0; length < whole.length; length++) {
-      await expectRefused(whole.subarray(0, length))
+      await expectRejected(whole.subarray(0, length))
     }
   })
 
@@ -124,7 +124,7 @@ describe('failed restore', () => {
         async (at, x) => {
           const damaged = whole.slice()
           damaged[at] = (damaged[at] ?? 0) ^ x
-          await expectRefused(damaged)
+          await expectRejected(damaged)
         },
       ),
       { numRuns: 300 },
@@ -132,7 +132,7 @@ describe('failed restore', () => {
   })
 
   test('rejects a snapshot with trailing bytes', async () => {
-    await expectRefused(whole, Uint8Array.of(0))
+    await expectRejected(whole, Uint8Array.of(0))
   })
 
   test('leaves the state unchanged if the snapshot stream fails', async () => {

@@ -14,7 +14,7 @@ import {
 } from '../src/index.ts'
 import { Model } from './model.ts'
 import { apply, bytes, del, op, put, text, txn } from './requests.ts'
-import { Turns, watchRequest } from './watchers.ts'
+import { ManualScheduler, watchRequest } from './watchers.ts'
 
 // The member under test lags behind a reference member, so it can install newer snapshots. It can
 // also restart from an older snapshot.
@@ -95,7 +95,7 @@ interface Past {
 }
 
 /** Test oracle that records the full history, including compacted changes. */
-class Everything {
+class HistoryOracle {
   readonly first = kvStateMachine()
   readonly #model = new Model()
   readonly past: Past[] = []
@@ -139,8 +139,8 @@ interface Watched {
 }
 
 class Run {
-  readonly everything = new Everything()
-  readonly turns = new Turns()
+  readonly everything = new HistoryOracle()
+  readonly turns = new ManualScheduler()
   readonly machine: KvStateMachine
   readonly streams: WatchStream[]
   readonly watched: Watched[] = []

@@ -19,7 +19,7 @@ export interface WatchRecord {
 }
 
 /** A scheduler that the test advances manually. */
-export class Turns {
+export class ManualScheduler {
   readonly #waiting: (() => void)[] = []
   readonly schedule = (turn: () => void): void => void this.#waiting.push(turn)
 
@@ -95,7 +95,7 @@ export function shown({ type, kv, prevKv }: WatchEvent): string {
 /** Opens a watch stream on a manual scheduler. */
 export function opened(
   machine: KvStateMachine,
-  turns: Turns = new Turns(),
-): { stream: WatchStream; turns: Turns } {
+  turns: ManualScheduler = new ManualScheduler(),
+): { stream: WatchStream; turns: ManualScheduler } {
   return { stream: machine.watchStream({ schedule: turns.schedule }), turns }
 }

@@ -55,7 +55,7 @@ export function* checkTxnInBatches(
   return isFine ? null : 'DUPLICATE_KEY'
 }
 
-interface Room extends CheckOptions {
+interface TxnLimits extends CheckOptions {
   readonly depth: number
 }
 
@@ -63,7 +63,7 @@ interface Room extends CheckOptions {
  * Validates a transaction's structure. The operation limit for a nested transaction is reduced by
  * the length of its parent's longest list.
  */
-function checkShape(request: TxnRequest, room: Room): KvCheckCode | null {
+function checkShape(request: TxnRequest, room: TxnLimits): KvCheckCode | null {
   const { compare, success, failure } = request
   const longest = Math.max(compare.length, success.length, failure.length)
   if (longest > room.maxOps || room.depth > MAX_TXN_DEPTH) return 'TOO_MANY_OPS'
@@ -76,7 +76,7 @@ function checkShape(request: TxnRequest, room: Room): KvCheckCode | null {
   return null
 }
 
-function checkOperation(operation: Operation, room: Room): KvCheckCode | null {
+function checkOperation(operation: Operation, room: TxnLimits): KvCheckCode | null {
   switch (operation.type) {
     case 'range':
       return checkRange(operation.request)

@@ -17,7 +17,7 @@ export interface Bounds {
 }
 
 /** Long keys are converted in chunks to stay within the function argument limit. */
-const PIECE = 4096
+const CHUNK_BYTES = 4096
 
 const ascii = new TextDecoder()
 
@@ -27,8 +27,8 @@ export function toKey(bytes: Uint8Array): Key {
   // ASCII fast path. TextDecoder gives the same result as latin1 and is four times faster.
   if (any < 0x80) return ascii.decode(bytes)
   let key = ''
-  for (let at = 0; at < bytes.length; at += PIECE) {
-    key += String.fromCharCode(...bytes.subarray(at, at + PIECE))
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    key += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES))
   }
   return key
 }

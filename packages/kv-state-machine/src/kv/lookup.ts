@@ -3,7 +3,7 @@
  */
 import type { KeyValue } from '../engine/key-value.ts'
 import { type Readable, select, selectKeys } from '../engine/mvcc/reading.ts'
-import { type IoTask, tryAtOnce } from '../tasks/task.ts'
+import { type IoTask, tryWithoutYielding } from '../tasks/task.ts'
 import { checkRevision } from './range.ts'
 
 /**
@@ -34,7 +34,7 @@ export function* lookUp(of: Readable, lookup: Lookup): IoTask<KeyValue[] | null>
   const selection =
     'keys' in lookup
       ? selectKeys(of, lookup.keys, lookup.revision)
-      : tryAtOnce(select(of, { from: lookup.from, to: lookup.to, single: false }, lookup))
+      : tryWithoutYielding(select(of, { from: lookup.from, to: lookup.to, single: false }, lookup))
   if (selection === null || selection.bytes > MAX_BYTES) return null
-  return selection.pairsAtHand() ?? (yield* selection.pairs())
+  return selection.pairsIfInMemory() ?? (yield* selection.pairs())
 }

@@ -33,7 +33,7 @@ export class ReturnedPairs {
 
   /** Populates a result from a selection, immediately or lazily, and returns the result. */
   attach<Result extends Returning>(result: Result, selection: Selection): Result {
-    const pairs = selection.pairsAtHand()
+    const pairs = selection.pairsIfInMemory()
     if (pairs !== null) return fill(result, pairs)
     this.#unpins.push(selection.pins.pin(selection.segments))
     if (this.#views !== null) return defer(result, this.#views.open(selection))

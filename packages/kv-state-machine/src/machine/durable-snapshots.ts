@@ -5,7 +5,11 @@ import {
   type StoredSnapshot,
 } from '@coracle/raft-core'
 import type { Checkpoints, StoredCheckpoint } from '../engine/checkpoint/checkpoints.ts'
-import { Pace, type Throttle, TRANSFER_LEAD } from '../engine/cleaning/pace.ts'
+import {
+  JobThrottler,
+  type Throttle,
+  TRANSFER_THROUGHPUT_RATIO,
+} from '../engine/gc/job-throttler.ts'
 import { decodeBase, encodeBase, NO_BASE } from '../engine/transfer/base.ts'
 import { receiveSnapshot } from '../engine/transfer/receive.ts'
 import { sendCheckpoint } from '../engine/transfer/send.ts'
@@ -70,9 +74,9 @@ export class DurableSnapshots {
     const unpin = this.#checkpoints.pin(newest)
     try {
       const snapshot = await (base === null
-        ? encodeWhole(newest, run.scheduler)
+        ? encodeFullSnapshot(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
-      const pace = new Pace(this.#machine.counts, this.#throttle, TRANSFER_LEAD)
+      const pace = new JobThrottler(this.#machine.counts, this.#throttle, TRANSFER_THROUGHPUT_RATIO)
       return { ...snapshot, chunks: pinnedUntilRead(pace.of(snapshot.chunks), unpin) }
     } catch (error) {
       unpin()
@@ -107,7 +111,7 @@ export class DurableSnapshots {
 }
 
 /** Encodes a full snapshot in the in-memory store's format, which every release can read. */
-async function encodeWhole(
+async function encodeFullSnapshot(
   { meta, state }: StoredCheckpoint,
   scheduler: IoScheduler,
 ): Promise<StoredSnapshot> {

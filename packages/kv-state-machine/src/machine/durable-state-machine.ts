@@ -9,7 +9,7 @@ import {
 import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
-import { BackgroundWork } from '../engine/cleaning/background-work.ts'
+import { BackgroundWork } from '../engine/gc/background-work.ts'
 import type { DiskFault } from '../engine/files/disk-health.ts'
 import { Disk } from '../engine/files/disk.ts'
 import { FILE_BYTES } from '../engine/sizes.ts'

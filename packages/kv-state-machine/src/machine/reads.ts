@@ -40,7 +40,7 @@ import {
 import type { KvState } from '../snapshot/snapshot-codec.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
-import { type Cancellable, type IoTask, tryAtOnce } from '../tasks/task.ts'
+import { type Cancellable, type IoTask, tryWithoutYielding } from '../tasks/task.ts'
 import type { StateMachineTasks } from './cooperative-state-machine.ts'
 import { pinnedUntilRead, unpinIfDropped } from './pinned.ts'
 import type { KvWork, WorkObservers } from './work-observers.ts'
@@ -107,8 +107,8 @@ export class Reads {
 
   tasks(scheduler: IoScheduler): Omit<StateMachineTasks, 'apply' | 'changes' | 'restore'> {
     return {
-      range: (request, call) => this.range(request, (plan) => this.#answer(plan, call)),
-      readTxn: (request, call) => this.readTxn(request, (plan) => this.#answer(plan, call)),
+      range: (request, call) => this.range(request, (plan) => this.#loadPairs(plan, call)),
+      readTxn: (request, call) => this.readTxn(request, (plan) => this.#loadPairs(plan, call)),
       lookUp: (lookup) => {
         this.#machine.counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
         this.#machine.counts.endTxn()
@@ -127,7 +127,7 @@ export class Reads {
    * Executes a range read. Tries the live store first, and restarts on a frozen view if planning
    * takes more than one batch.
    */
-  *range<Kvs>(init: RangeInit, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
+  *range<Kvs>(init: RangeInit, answer: PairLoader<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
     const request = completeRange(init)
     const done = this.#workObservers.begin(RANGE)
     let result: RangeOf<Kvs> | null = null
@@ -137,7 +137,7 @@ export class Reads {
       this.#machine.counts.endTxn()
       const code = checkRevision(this.visible, request.revision)
       if (code !== null) return failure(code)
-      let plan = tryAtOnce(planRange(this.visible, request))
+      let plan = tryWithoutYielding(planRange(this.visible, request))
       if (plan === null) {
         const view = this.#freezeKeys()
         unpin = pin(view)
@@ -153,14 +153,14 @@ export class Reads {
   /** Executes a read-only transaction, using the same strategy as {@link range}. */
   *readTxn<Kvs>(
     init: TxnInit,
-    answer: Answer<Kvs>,
+    answer: PairLoader<Kvs>,
   ): IoTask<TxnOf<RangeOf<Kvs | KeyValue[]>> | KvFailure> {
     const request = completeTxn(init)
     if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
     let counted = { ranges: 0 }
     const unpins: Unpin[] = []
     try {
-      let plan = tryAtOnce(planTxn(this.visible, counted, request))
+      let plan = tryWithoutYielding(planTxn(this.visible, counted, request))
       if (plan === null) {
         const view = this.#freezeKeys()
         unpins.push(pin(view))
@@ -185,7 +185,7 @@ export class Reads {
   }
 
   /** Fetches small results eagerly and streams large results. */
-  *#answer({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
+  *#loadPairs({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
     if (isShort(found)) return yield* found.pairs()
     const pairs = this.views.open(found)
     call?.onceOver?.(pairs.pin())
@@ -264,9 +264,9 @@ export class Reads {
 }
 
 /** Produces the key-value pairs for a range plan. */
-export type Answer<Kvs> = (plan: RangePlan) => IoTask<Kvs>
+export type PairLoader<Kvs> = (plan: RangePlan) => IoTask<Kvs>
 
-export const allPairs: Answer<KeyValue[]> = ({ found }) => found.pairs()
+export const allPairs: PairLoader<KeyValue[]> = ({ found }) => found.pairs()
 
 /**
  * Fetches all single-key results in one batch, to avoid a separate disk wait for each get in a

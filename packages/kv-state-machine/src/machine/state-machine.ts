@@ -24,7 +24,7 @@ import { byId } from '../engine/index/leases.ts'
 import { toBytes } from '../engine/key.ts'
 import { Pins, type Unpin } from '../engine/log/pins.ts'
 import { Counts } from '../engine/mvcc/counts.ts'
-import { Store, type SweepPace } from '../engine/mvcc/store.ts'
+import { Store, type SweepLimits } from '../engine/mvcc/store.ts'
 import { SEGMENT_BYTES } from '../engine/sizes.ts'
 import { ReturnedPairs } from '../kv/returned-pairs.ts'
 import { type LeaseObserver, LeaseObservers } from '../lease/lease-commands.ts'
@@ -65,7 +65,7 @@ const pool = new BytePool()
 export class KvMachine implements KvStateMachine {
   readonly durableIndex = 0
   readonly counts: Counts = new Counts()
-  readonly #pace: SweepPace
+  readonly #pace: SweepLimits
   readonly #segmentBytes: number
   #store: Store
   cluster: ClusterState = EMPTY_CLUSTER
@@ -100,8 +100,8 @@ export class KvMachine implements KvStateMachine {
     this.#segmentBytes = segmentBytes
     this.#pace = { atOnce: sweepAtOnce, perCommand: sweepPerCommand }
     this.#store = this.emptyStore()
-    const replayPace = { changesPerTurn: replayPerTurn, batchBytes: replayBatchBytes }
-    this.#watches = new WatchHub(this.#store, replayPace)
+    const replayLimits = { changesPerTurn: replayPerTurn, batchBytes: replayBatchBytes }
+    this.#watches = new WatchHub(this.#store, replayLimits)
     const onBackgroundError = (error: unknown): void => {
       if (files === undefined) throw error
       files.disk.backgroundFailed(error)
@@ -203,7 +203,7 @@ export class KvMachine implements KvStateMachine {
     checkMethods('loop', loop, ['now', 'schedule'])
     if (!this.#hasEventLoop) this.scheduler = taskScheduler(loop)
     const { scheduler } = this
-    const face = cooperative(
+    const cooperativeMachine = cooperative(
       {
         ...this.#reads.tasks(scheduler),
         apply: (command) => this.#applier.apply(command),
@@ -213,10 +213,10 @@ export class KvMachine implements KvStateMachine {
       scheduler,
     )
     return {
-      ...face,
+      ...cooperativeMachine,
       apply: (commands) => {
         this.#beforeCommands()
-        return face.apply(commands)
+        return cooperativeMachine.apply(commands)
       },
       finishCompaction: () => this.finishCompaction(),
     }

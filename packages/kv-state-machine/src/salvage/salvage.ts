@@ -17,8 +17,8 @@ import { toContents, freezeState } from '../snapshot/frozen-state.ts'
 import { encodeSnapshot, readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
 import { synchronous } from '../tasks/scheduler.ts'
 import { comparesLost, withoutLostValues } from './lost-values.ts'
-import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
-import { type Report, type Survey, surveyState } from './survey.ts'
+import { recoveredHistory, type Placeholder, findPlaceholders } from './recovered-history.ts'
+import { type Report, type Verification, verifyState } from './verify.ts'
 import { contentsByIndex } from './without-checkpoint.ts'
 
 /** The readable portion of a Raft log. */
@@ -72,16 +72,16 @@ export async function salvageKvState(
   checkMethods('scratch', scratch, ['loadSnapshot', 'writeSnapshot', 'adopt'])
   const damage: string[] = []
   const report: Report = (text) => damage.push(text)
-  const survey = await surveyState(files, report)
+  const verification = await verifyState(files, report)
   await scratch.loadSnapshot(new AbortController())
   const logStart = log.snapshot?.meta.position ?? ORIGIN
-  const { index } = survey?.checkpoint.meta.position ?? ORIGIN
+  const { index } = verification?.checkpoint.meta.position ?? ORIGIN
   const logHasAll =
     log.stored !== null &&
     log.stored.compacted.index <= logStart.index &&
     log.stored.lastIndex >= index
-  if (survey !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
-    return { ...(await fromCheckpoint(survey, options, report)), damage }
+  if (verification !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
+    return { ...(await fromCheckpoint(verification, options, report)), damage }
   if (log.snapshot !== null && logStart.index > 0) await load(scratch, log.snapshot)
   const end = await replay(logStart, options, () => {})
   if (end > 0) return { contents: scratch.contents(), damage, lostKeys: [] }
@@ -104,20 +104,22 @@ async function fromIndex(
 }
 
 async function fromCheckpoint(
-  survey: Survey,
+  verification: Verification,
   options: KvSalvageOptions,
   report: Report,
 ): Promise<Omit<KvSalvage, 'damage'>> {
   const { scratch, log } = options
-  const { meta } = survey.checkpoint
-  const standIns = await findStandIns(survey)
-  await load(scratch, { meta, chunks: encodeSalvaged(survey, standIns) })
-  const wholeFrom = Math.min(survey.wholeFrom, scratch.revision)
+  const { meta } = verification.checkpoint
+  const placeholders = await findPlaceholders(verification)
+  await load(scratch, { meta, chunks: encodeSalvaged(verification, placeholders) })
+  const completeFrom = Math.min(verification.completeFrom, scratch.revision)
   if (log.stored !== null && log.stored.compacted.index > meta.position.index)
     report(`the state is older than the log: writes after revision ${scratch.revision} are lost`)
-  const undated = new Set(standIns.flatMap(({ key, revision }) => (revision === null ? [key] : [])))
+  const undated = new Set(
+    placeholders.flatMap(({ key, revision }) => (revision === null ? [key] : [])),
+  )
   await replay(meta.position, options, ({ data }) => {
-    if (standIns.length > 0 && comparesLost(data, scratch, undated))
+    if (placeholders.length > 0 && comparesLost(data, scratch, undated))
       report(
         `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
@@ -126,10 +128,10 @@ async function fromCheckpoint(
   // revision.
   const contents = {
     ...scratch.contents(),
-    compactRevision: Math.max(scratch.compactRevision, wholeFrom),
+    compactRevision: Math.max(scratch.compactRevision, completeFrom),
   }
   const result =
-    standIns.length > 0 ? await withoutLostValues(contents) : { contents, lostKeys: [] }
+    placeholders.length > 0 ? await withoutLostValues(contents) : { contents, lostKeys: [] }
   const { compactRevision } = result.contents
   if (compactRevision > scratch.compactRevision)
     report(`the history before revision ${compactRevision} has gaps, and counts as compacted`)
@@ -137,14 +139,14 @@ async function fromCheckpoint(
 }
 
 async function* encodeSalvaged(
-  survey: Survey,
-  standIns: readonly StandIn[],
+  verification: Verification,
+  placeholders: readonly Placeholder[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const empty = new Store({ atOnce: 0, perCommand: 1 })
-  const rest = freezeState(await readSnapshot([survey.checkpoint.rest], empty, synchronous))
+  const rest = freezeState(await readSnapshot([verification.checkpoint.rest], empty, synchronous))
   const contents = {
     ...toContents(rest, synchronous),
-    changes: () => mendedHistory(survey, standIns),
+    changes: () => recoveredHistory(verification, placeholders),
   }
   yield* writeSnapshot(
     contents,

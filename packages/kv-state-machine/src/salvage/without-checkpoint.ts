@@ -12,8 +12,8 @@ import { byId } from '../engine/index/leases.ts'
 import { readPair } from '../engine/log/record.ts'
 import { isLive } from '../engine/ref.ts'
 import type { KvContents } from '../snapshot/contents.ts'
-import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
-import { orphansIn, type Report, type Survey, unlessDamaged } from './survey.ts'
+import { recoveredHistory, type Placeholder, findPlaceholders } from './recovered-history.ts'
+import { orphansIn, type Report, type Verification, tryRead } from './verify.ts'
 
 /** TTL for recreated leases. It gives an operator time to save keys that had longer leases. */
 const LEASE_TTL_SECONDS = 3_600
@@ -34,15 +34,15 @@ export async function contentsByIndex(
   const ofKind = (kind: string): StoredFile[] => all.filter(({ name }) => name.startsWith(kind))
   const [index] = ofKind('index-').sort((a, b) => b.number - a.number)
   if (index === undefined) return null
-  const orphans = await unlessDamaged(() => liveKeysIn(index, disk))
+  const orphans = await tryRead(() => liveKeysIn(index, disk))
   if (orphans === null) {
     report(`${index.name} is corrupted`)
     return null
   }
-  const remains = { orphans, withoutColumns: ofKind('segments-'), segments: [], damaged: new Map() }
-  const standIns = await findStandIns(remains)
-  const revision = standIns.reduce((most, each) => Math.max(most, findLeastRevision(each)), 1)
-  const leases = recreateLeases(standIns)
+  const remains = { orphans, withoutColumns: ofKind('segments-'), segments: [], corrupt: new Map() }
+  const placeholders = await findPlaceholders(remains)
+  const revision = placeholders.reduce((most, each) => Math.max(most, findLeastRevision(each)), 1)
+  const leases = recreateLeases(placeholders)
   report(
     `without a checkpoint, the history and all writes after revision ${revision} are lost, if there were any`,
   )
@@ -55,23 +55,23 @@ export async function contentsByIndex(
     auth: new AuthStore().freeze(),
     alarms: [],
     leases: () => leases,
-    changes: () => mendedHistory(remains, standIns),
+    changes: () => recoveredHistory(remains, placeholders),
   }
 }
 
-async function liveKeysIn(index: StoredFile, disk: Disk): Promise<Survey['orphans']> {
+async function liveKeysIn(index: StoredFile, disk: Disk): Promise<Verification['orphans']> {
   const { length: bytes } = await index.read(0, Infinity)
   const sized = new StoredFile(disk, { name: index.name, bytes, blocksAt: FILE_HEADER.length })
   const entries = await orphansIn(sized, () => false)
   return new Map([...entries].filter(([, { ref }]) => isLive(ref)))
 }
 
-function findLeastRevision({ record, newest }: StandIn): number {
+function findLeastRevision({ record, newest }: Placeholder): number {
   return record === null ? newest.createRevision : readPair(record).modRevision
 }
 
-function recreateLeases(standIns: readonly StandIn[]): readonly Lease[] {
-  const ids = new Set(standIns.map(({ newest }) => newest.lease))
+function recreateLeases(placeholders: readonly Placeholder[]): readonly Lease[] {
+  const ids = new Set(placeholders.map(({ newest }) => newest.lease))
   ids.delete(0n)
   const ttl = LEASE_TTL_SECONDS
   return [...ids].map((id, at) => ({ id, ttl, remainingTtl: ttl, renewal: at + 1 })).sort(byId)

@@ -8,7 +8,7 @@ export interface Run {
 }
 
 /** Yields to the event loop, then rejects if the signal was aborted. */
-export async function nextTurn({ scheduler, signal }: Run): Promise<void> {
+export async function yieldToEventLoop({ scheduler, signal }: Run): Promise<void> {
   await scheduler.run(pause())
   signal.throwIfAborted()
 }

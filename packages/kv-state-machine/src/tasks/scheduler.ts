@@ -24,12 +24,12 @@ export interface EventLoop {
 }
 
 /** Length of a time slice, checked after each batch. */
-const TURN_MS = 1
+const TIME_SLICE_MS = 1
 /**
  * Maximum batches per time slice. Needed in simulations, where the clock does not advance during
  * execution.
  */
-const BATCHES_PER_TURN = 50
+const BATCHES_PER_SLICE = 50
 
 /** A scheduler that runs each task to completion without yielding. */
 export const synchronous: IoScheduler = { run: finish }
@@ -48,9 +48,9 @@ export function taskScheduler(loop: EventLoop): IoScheduler {
     isTurnScheduled = false
     const first = waiting.shift()
     if (first === undefined) return
-    const end = loop.now() + TURN_MS
+    const end = loop.now() + TIME_SLICE_MS
     let hasMore = true
-    for (let left = BATCHES_PER_TURN; hasMore && left > 0; left--) {
+    for (let left = BATCHES_PER_SLICE; hasMore && left > 0; left--) {
       hasMore = first()
       if (loop.now() >= end) break
     }
@@ -68,20 +68,20 @@ export function taskScheduler(loop: EventLoop): IoScheduler {
         }
         const next = (): boolean => {
           try {
-            return goOn(runBatch(task))
+            return handleOutcome(runBatch(task))
           } catch (error) {
             reject(error)
             return false
           }
         }
         /** Returns whether the task stays in the queue. */
-        const goOn = (end: Pause<Result>): boolean => {
+        const handleOutcome = (end: Pause<Result>): boolean => {
           if (end === null) return true
           if ('result' in end) resolve(end.result)
           else end.then(enqueue, reject)
           return false
         }
-        if (goOn(first)) enqueue()
+        if (handleOutcome(first)) enqueue()
       })
     },
   }

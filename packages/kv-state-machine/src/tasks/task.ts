@@ -67,7 +67,9 @@ export function finish<Result>(task: IoTask<Result>): Result {
  * Returns the task's result if it completes without yielding. Otherwise cancels the task and
  * returns null.
  */
-export function tryAtOnce<Result extends object>(task: IoTask<Result | null>): Result | null {
+export function tryWithoutYielding<Result extends object>(
+  task: IoTask<Result | null>,
+): Result | null {
   const step = task.next()
   if (step.done === true) return step.value
   task.return(null)

@@ -29,7 +29,7 @@ const MAX_REVISIONS = 1000
 /** The prefix of a span that fits within its limits. */
 export class HistoryWindow extends RecordList {
   /** True if the window was truncated by a limit. */
-  isCut = false
+  isTruncated = false
   readonly span: Span
   #revisions = 0
 
@@ -45,10 +45,10 @@ export class HistoryWindow extends RecordList {
     if (isNewRevision) this.#revisions += 1
     // Allow extra space to finish the current revision, which saves another read.
     const maxBytes = isNewRevision ? span.maxBytes : 2 * span.maxBytes
-    this.isCut =
+    this.isTruncated =
       length >= span.maxChanges || this.bytes >= maxBytes || this.#revisions > MAX_REVISIONS
-    if (!this.isCut) this.add(segment, slot)
-    return !this.isCut
+    if (!this.isTruncated) this.add(segment, slot)
+    return !this.isTruncated
   }
 }
 
@@ -125,7 +125,7 @@ export function* fetchChanges(
   const replacing: FetchedChange[] = []
   for (const record of yield* fetchRecords(window)) {
     if (replaced.bytes >= window.span.maxBytes) {
-      window.isCut = true
+      window.isTruncated = true
       break
     }
     const segment = window.segment(changes.length)

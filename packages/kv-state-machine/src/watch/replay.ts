@@ -13,11 +13,11 @@ import {
 import { IntervalIndex } from './interval-index.ts'
 import { ReplayBatch } from './replay-batch.ts'
 import { RoundRobin } from './round-robin.ts'
-import type { TurnWork } from './turns.ts'
+import type { TaskSource } from './task-runner.ts'
 import type { Stream, Watch } from './watcher.ts'
 
 /** Limits on history replay for unsynced watchers. */
-export interface ReplayPace {
+export interface ReplayLimits {
   /** Maximum changes read per event-loop iteration, across all watchers. */
   readonly changesPerTurn: number
   /** Target batch size in bytes. An oversized revision gets its own batch. */
@@ -52,17 +52,17 @@ const STEPS_PER_CHANGE = 16
  * Only one batch is in flight at a time, and it always ends on a revision boundary. Watchers
  * advance only on delivery, so a batch can be safely discarded and read again.
  */
-export class Replay implements TurnWork {
+export class Replay implements TaskSource {
   readonly #hub: Published
-  readonly #pace: ReplayPace
+  readonly #pace: ReplayLimits
   /** Unpaused streams that have unsynced watchers. */
   readonly #ready = new RoundRobin<Stream>()
   /** Watchers that scan the log. Modified only between batches. */
   readonly #scanners = new Set<Watch>()
   readonly #scannersByKey = new IntervalIndex<Watch>()
-  #isTurnOfLast = false
+  #serveSlowestNext = false
 
-  constructor(hub: Published, pace: ReplayPace) {
+  constructor(hub: Published, pace: ReplayLimits) {
     this.#hub = hub
     this.#pace = pace
   }
@@ -87,16 +87,17 @@ export class Replay implements TurnWork {
   }
 
   #next(): Watch | undefined {
-    const last = this.#isTurnOfLast || this.#ready.size === 0 ? this.#lastScanner() : undefined
-    this.#isTurnOfLast = false
+    const last =
+      this.#serveSlowestNext || this.#ready.size === 0 ? this.#slowestScanner() : undefined
+    this.#serveSlowestNext = false
     if (last !== undefined) return last
     const watch = this.#ready.next()?.behind.next()
-    this.#isTurnOfLast = watch !== undefined && this.#scanners.has(watch)
+    this.#serveSlowestNext = watch !== undefined && this.#scanners.has(watch)
     return watch
   }
 
   /** Returns the scanner that is furthest behind, and prunes inactive scanners. */
-  #lastScanner(): Watch | undefined {
+  #slowestScanner(): Watch | undefined {
     let last: Watch | undefined
     for (const watch of this.#scanners) {
       if (!watch.isReading) {
@@ -169,7 +170,7 @@ export class Replay implements TurnWork {
       }
       if (!isValid()) return changesPerTurn
       const count = batch.collect(changes)
-      if (count === changes.length && !window.isCut) break
+      if (count === changes.length && !window.isTruncated) break
       // The batch was truncated. Finish its last revision, because clients can only resume at
       // revision boundaries.
       const last = changes[count - 1] as FetchedChange
@@ -185,7 +186,7 @@ export class Replay implements TurnWork {
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
     // A full window consumes the entire budget. Otherwise, charge by change count or size,
     // whichever is higher.
-    if (!isAll || first.isCut) return changesPerTurn
+    if (!isAll || first.isTruncated) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }
 

@@ -7,9 +7,9 @@ import { finish, type IoTask, type Task } from '../tasks/task.ts'
 import { BookmarkRequests } from './bookmark-requests.ts'
 import { toEvent, fetchChanges, type FetchedChange, planAll } from './history.ts'
 import { IntervalIndex } from './interval-index.ts'
-import { type Published, Replay, type ReplayPace } from './replay.ts'
+import { type Published, Replay, type ReplayLimits } from './replay.ts'
 import { RoundRobin } from './round-robin.ts'
-import { Turns, type TurnWork } from './turns.ts'
+import { TaskRunner, type TaskSource } from './task-runner.ts'
 import type {
   WatchBatch,
   WatchCounts,
@@ -38,16 +38,16 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
  * 3. A watcher becomes synced only at a revision boundary. If it joins mid-revision, it reads that
  *    revision from history.
  */
-export class WatchHub implements Hub, Published, TurnWork {
-  readonly #pace: ReplayPace
+export class WatchHub implements Hub, Published, TaskSource {
+  readonly #pace: ReplayLimits
   readonly #index = new IntervalIndex<Watch>()
   readonly #streams = new RoundRobin<Stream>()
   /** Watchers that requested prevKv. */
   readonly #withPrevKv = new IntervalIndex<Watch>()
   readonly #bookmarkRequests = new BookmarkRequests()
   readonly #replay: Replay
-  readonly #replaying: Turns
-  readonly #publishing: Turns
+  readonly #replaying: TaskRunner
+  readonly #publishing: TaskRunner
   /** The most recently used stream's scheduler. It remains usable after that stream closes. */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
@@ -67,7 +67,7 @@ export class WatchHub implements Hub, Published, TurnWork {
   #isDelayed = false
   #isPublishing = false
 
-  constructor(store: Store, pace: ReplayPace) {
+  constructor(store: Store, pace: ReplayLimits) {
     this.#store = store
     this.#pace = pace
     this.#published = store.revision
@@ -79,8 +79,8 @@ export class WatchHub implements Hub, Published, TurnWork {
       this.#schedule(turn)
     }
     this.#replay = new Replay(this, pace)
-    this.#replaying = new Turns(this.#replay, schedule)
-    this.#publishing = new Turns(this, schedule)
+    this.#replaying = new TaskRunner(this.#replay, schedule)
+    this.#publishing = new TaskRunner(this, schedule)
   }
 
   get store(): Store {
@@ -134,18 +134,18 @@ export class WatchHub implements Hub, Published, TurnWork {
    */
   *publishInBatches(): Task<void> {
     if (this.#index.size === 0) return
-    const turns = this.#publishing
+    const runner = this.#publishing
     if (this.#store.revision === this.#published + 1) {
       // Suspend background delivery, because the command is not yet visible to readers.
-      turns.isSuspended = true
-      while (turns.isRunnable) {
-        turns.step()
-        if (turns.isRunnable && this.hasWork) yield
+      runner.isSuspended = true
+      while (runner.isRunnable) {
+        runner.step()
+        if (runner.isRunnable && this.hasWork) yield
       }
-      turns.isSuspended = false
+      runner.isSuspended = false
       this.#isDelayed = this.hasWork
     }
-    turns.wake()
+    runner.wake()
   }
 
   /** Publishes delayed events up to `revision`, before a compaction can discard them. */
@@ -278,7 +278,7 @@ export class WatchHub implements Hub, Published, TurnWork {
       this.#position = from = change.sequence + 1
       cost += Math.max(this.#collect(change), 1)
     }
-    if (!window.isCut) this.#deliver(revision)
+    if (!window.isTruncated) this.#deliver(revision)
     else if (from >= store.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
     this.#replaying.wake()
   }

@@ -15,7 +15,7 @@ import { Pins, type Unpin } from '../log/pins.ts'
 import type { Segment } from '../log/segment.ts'
 import { Store } from '../mvcc/store.ts'
 import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
-import { type DiskSizes, findExtent, Flusher, listParts } from './flusher.ts'
+import { type DiskSizes, findExtent, Flusher, listSlices } from './flusher.ts'
 import { openSegments } from './open-segments.ts'
 import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
 
@@ -224,7 +224,7 @@ function* describeSegments(log: LogView): Task<{
   readonly segments: readonly SegmentInfo[]
 }> {
   const files = new Map<StoredFile, number>()
-  const segments = yield* mapped(yield* listParts(log), (part): SegmentInfo => {
+  const segments = yield* mapped(yield* listSlices(log), (part): SegmentInfo => {
     const extent = findExtent(part)
     assert(extent !== null, 'a checkpoint references only flushed segments')
     const file = files.get(extent.file) ?? files.size

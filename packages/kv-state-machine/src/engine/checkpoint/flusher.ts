@@ -3,7 +3,7 @@ import { filtered, mapped, type Task } from '../../tasks/task.ts'
 import type { LogView } from '../log/change-log.ts'
 import type { FileExtent, RecordBytes } from '../log/record-bytes.ts'
 import type { Run } from '../../tasks/run.ts'
-import { type Layout, type Part, segmentFile } from '../log/segment-file.ts'
+import { type Layout, type SegmentSlice, segmentFile } from '../log/segment-file.ts'
 import type { StateDirectory } from '../files/state-directory.ts'
 import type { StoredFile } from '../files/stored-file.ts'
 
@@ -44,13 +44,13 @@ export class Flusher {
 
   /** Flushes every record in a frozen log. */
   async flushAll(log: LogView, run: Run): Promise<void> {
-    await this.write(await run.scheduler.run(partsToFlush(log, this.#sizes.fileBytes)), run)
+    await this.write(await run.scheduler.run(slicesToFlush(log, this.#sizes.fileBytes)), run)
     // Everything is already written. This only registers the segments with the cache for eviction.
     await this.flushComplete(log, run)
   }
 
   /** Writes segment slices to new files and points the segments at them. */
-  async write(all: readonly Part[], { scheduler, signal }: Run): Promise<void> {
+  async write(all: readonly SegmentSlice[], { scheduler, signal }: Run): Promise<void> {
     for (const parts of groupIntoFiles(all, this.#sizes.fileBytes)) {
       const layout: Layout = { offsets: [], blocksAt: 0 }
       const chunks = segmentFile(parts, layout, scheduler)
@@ -77,18 +77,18 @@ export class Flusher {
 }
 
 /** Returns the slice of each segment that is visible in a frozen log. */
-export function* listParts({ segments, end }: LogView): Task<Part[]> {
+export function* listSlices({ segments, end }: LogView): Task<SegmentSlice[]> {
   const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
   return yield* filtered(parts, ({ count }) => count > 0)
 }
 
 /** Returns a slice's location on disk, or null if it is not fully flushed. */
-export function findExtent(part: Part): FileExtent | null {
+export function findExtent(part: SegmentSlice): FileExtent | null {
   return part.segment.records.findExtent(countBytes(part))
 }
 
 /** Returns the total size of a slice's records. */
-export function countBytes({ segment, count }: Part): number {
+export function countBytes({ segment, count }: SegmentSlice): number {
   return segment.columns.offset(count)
 }
 
@@ -97,8 +97,8 @@ export function countBytes({ segment, count }: Part): number {
  * they do not accumulate. A file is merged only if the result is at least 1.5 times its size, which
  * keeps write amplification logarithmic.
  */
-function* partsToFlush(log: LogView, fileBytes: number): Task<Part[]> {
-  const parts = yield* listParts(log)
+function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
+  const parts = yield* listSlices(log)
   const usedBytes = new Map<StoredFile, number>()
   let bytes = 0
   const files = yield* mapped(parts, (part) => {
@@ -120,11 +120,11 @@ function* partsToFlush(log: LogView, fileBytes: number): Task<Part[]> {
 
 /** Groups slices into files of about `fileBytes`. A small remainder is added to the last file. */
 function* groupIntoFiles(
-  parts: readonly Part[],
+  parts: readonly SegmentSlice[],
   fileBytes: number,
-): Generator<readonly Part[], void, undefined> {
+): Generator<readonly SegmentSlice[], void, undefined> {
   let left = parts.reduce((sum, part) => sum + countBytes(part), 0)
-  let file: Part[] = []
+  let file: SegmentSlice[] = []
   let bytes = 0
   for (const part of parts) {
     file.push(part)

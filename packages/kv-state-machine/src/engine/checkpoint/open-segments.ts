@@ -1,6 +1,6 @@
 /** Opens a checkpoint's segments. Only metadata columns are loaded; records stay on disk. */
 import { CodecError } from '@coracle/raft-core/codec'
-import { nextTurn, type Run } from '../../tasks/run.ts'
+import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import type { StoredFile } from '../files/stored-file.ts'
 import { MAX_DISTANCE } from '../log/columns.ts'
 import { RecordBytes } from '../log/record-bytes.ts'
@@ -12,7 +12,7 @@ import { revisionBefore, unwrappedColumns } from './wrapped-revisions.ts'
 /**
  * Segments to decode before yielding to the event loop. A batch takes at most a few milliseconds.
  */
-const SEGMENTS_PER_TURN = 64
+const SEGMENTS_PER_YIELD = 64
 
 export async function openSegments(
   { segments: infos, keys: { sweep } }: Pick<Checkpoint, 'segments' | 'keys'>,
@@ -22,7 +22,7 @@ export async function openSegments(
   const inFiles: StoredSegment[][] = []
   for (const file of files) {
     inFiles.push(await readSegments(file))
-    await nextTurn(run)
+    await yieldToEventLoop(run)
   }
   const segments: Segment[] = []
   // Iterate in reverse, because each segment gives an upper bound for its predecessor's revisions.
@@ -42,8 +42,8 @@ export async function openSegments(
       columns = unwrappedColumns({ stored, count, records, lastRevision, sweep })
     }
     const records = RecordBytes.at({ file, at, offset, length: columns.offset(count) })
-    if (segments.push(Segment.stored(columns, records, dead)) % SEGMENTS_PER_TURN === 0)
-      await nextTurn(run)
+    if (segments.push(Segment.stored(columns, records, dead)) % SEGMENTS_PER_YIELD === 0)
+      await yieldToEventLoop(run)
   }
   return segments.reverse()
 }

@@ -13,7 +13,7 @@ import type { Sweep } from '../mvcc/superseded.ts'
 import type { Sequence } from '../ref.ts'
 
 /** A segment whose revisions may have wrapped. */
-export interface Suspect {
+export interface OverflowCandidate {
   readonly stored: StoredSegment
   readonly count: number
   readonly records: Uint8Array
@@ -28,12 +28,12 @@ interface Parsed extends Pick<Row, 'sequence' | 'ancestry' | 'end'> {
 }
 
 /** Returns the repaired columns, or the stored columns if they are correct or cannot be rebuilt. */
-export function unwrappedColumns(suspect: Suspect): Columns {
-  const { stored, count, sweep } = suspect
+export function unwrappedColumns(candidate: OverflowCandidate): Columns {
+  const { stored, count, sweep } = candidate
   const written = stored.columns(count)
-  const parsed = parseRows(suspect, written.first)
+  const parsed = parseRows(candidate, written.first)
   if (parsed === null) return written
-  const rows = withRevisions(parsed, suspect.lastRevision)
+  const rows = withRevisions(parsed, candidate.lastRevision)
   const isRight = ({ sequence, main, tombstone, end }: Row, slot: number): boolean =>
     written.offset(slot + 1) === end &&
     written.sequence(slot) === sequence &&
@@ -73,7 +73,7 @@ function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
  * identify the correct parse.
  */
 function parseRows(
-  { stored: { encoded }, count, records }: Suspect,
+  { stored: { encoded }, count, records }: OverflowCandidate,
   first: Sequence,
 ): Parsed[] | null {
   const reader = new VarintReader()

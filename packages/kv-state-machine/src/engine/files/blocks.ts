@@ -26,10 +26,10 @@ export async function readBlock(
   file: StoredFile,
   offset: number,
 ): Promise<{ readonly content: Reader; readonly end: number }> {
-  const header = new Reader(await readWhole(file, offset, BLOCK_HEADER_BYTES))
+  const header = new Reader(await readExactly(file, offset, BLOCK_HEADER_BYTES))
   const length = header.u32()
   const start = offset + BLOCK_HEADER_BYTES
-  const content = await readWhole(file, start, length)
+  const content = await readExactly(file, start, length)
   // Reject empty blocks. They are never written, and a zeroed region would pass the checksum.
   if (length === 0 || crc32(content) !== header.u32()) throw file.corruptedAt(start)
   return { content: new Reader(content), end: start + length }
@@ -37,13 +37,13 @@ export async function readBlock(
 
 /** Rejects unless the file has the current format. */
 export async function checkHeader(file: StoredFile): Promise<void> {
-  const found = await readWhole(file, 0, FILE_HEADER.byteLength)
+  const found = await readExactly(file, 0, FILE_HEADER.byteLength)
   if (FILE_HEADER.every((byte, at) => found[at] === byte)) return
   const [version = 0, complement = 0] = found.subarray(-2)
   throw version > 1 && version + complement === 0xff ? file.newerFormat() : file.corruptedAt(0)
 }
 
-async function readWhole(file: StoredFile, offset: number, length: number): Promise<Uint8Array> {
+async function readExactly(file: StoredFile, offset: number, length: number): Promise<Uint8Array> {
   const bytes = await file.read(offset, length)
   if (bytes.byteLength === length) return bytes
   throw file.corruptedAt(offset + bytes.byteLength)

@@ -1,7 +1,7 @@
 /** The index file format: leaf pages in key order. */
 import { assert } from '@coracle/raft-core'
 import { type Reader, Writer } from '@coracle/raft-core/codec'
-import { nextTurn, type Run } from '../../tasks/run.ts'
+import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause } from '../../tasks/task.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
@@ -56,7 +56,7 @@ export async function readIndex(
   const attach = leases.attach.bind(leases)
   for await (const content of blocks) {
     while (content.remaining > 0) tree.append((owner) => Page.read(content, owner, attach))
-    await nextTurn(run)
+    await yieldToEventLoop(run)
   }
   return tree
 }

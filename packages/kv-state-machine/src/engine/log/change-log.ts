@@ -37,7 +37,7 @@ export class ChangeLog implements LogView {
   #releasedBytes = 0
   #writtenBytes = 0
   /** Candidates for {@link reclaim}: mostly dead segments, identified by first sequence number. */
-  readonly #wasteful = new Set<Sequence>()
+  readonly #reclaimable = new Set<Sequence>()
   readonly #segmentBytes: number
 
   constructor(segmentBytes: number) {
@@ -53,7 +53,7 @@ export class ChangeLog implements LogView {
     for (const segment of segments) {
       log.#allocatedBytes += segment.allocatedBytes
       log.#freeBytes += segment.allocatedBytes - segment.liveBytes
-      log.#noteWaste(segment)
+      log.#markReclaimable(segment)
     }
     return log
   }
@@ -142,7 +142,7 @@ export class ChangeLog implements LogView {
     if (slot < 0 || this.#segments[at]?.isDead(slot) === true) return false
     const segment = this.#ownSegment(at)
     this.#freeBytes += segment.markDead(slot)
-    this.#noteWaste(segment)
+    this.#markReclaimable(segment)
     return true
   }
 
@@ -160,15 +160,15 @@ export class ChangeLog implements LogView {
     }
   }
 
-  #noteWaste(segment: Segment): void {
+  #markReclaimable(segment: Segment): void {
     if (segment.deadBytes * 2 >= segment.usedBytes && needsNoFile(segment))
-      this.#wasteful.add(segment.first)
+      this.#reclaimable.add(segment.first)
   }
 
   /** Whether {@link reclaim} has work to do. */
-  get hasWaste(): boolean {
+  get hasReclaimable(): boolean {
     // The last segment is still growing, and is reclaimed later.
-    return this.#wasteful.size > Number(this.#wasteful.has(this.#firsts.at(-1) ?? 0))
+    return this.#reclaimable.size > Number(this.#reclaimable.has(this.#firsts.at(-1) ?? 0))
   }
 
   /**
@@ -178,11 +178,11 @@ export class ChangeLog implements LogView {
    */
   reclaim(): void {
     let left = SEGMENTS_AT_ONCE
-    for (const first of this.#wasteful) {
+    for (const first of this.#reclaimable) {
       const at = segmentIndex(this.#firsts, first)
       const segment = this.#segments[at]
       if (segment?.first !== first || !needsNoFile(segment)) {
-        this.#wasteful.delete(first)
+        this.#reclaimable.delete(first)
       } else if (at < this.#segments.length - 1) {
         this.#rewrite(...this.#rangeAround(at))
         left -= 1
@@ -206,11 +206,11 @@ export class ChangeLog implements LogView {
    * Defragments the first segment with unused space at or after `from`, merging small neighbours.
    * Returns the next cursor position, or 0 when done.
    */
-  tidy(from: Sequence): Sequence {
+  defragment(from: Sequence): Sequence {
     const last = this.#segments.length - 1
     for (let at = Math.max(segmentIndex(this.#firsts, from), 0); at < last; at++) {
       const segment = this.#segments[at] as Segment
-      if (segment.first < from || isTidy(segment)) continue
+      if (segment.first < from || isDefragmented(segment)) continue
       const next = this.#firsts[at + 1] ?? 0
       this.#rewrite(...this.#rangeAround(at))
       return next
@@ -255,7 +255,7 @@ export class ChangeLog implements LogView {
     const old = this.#segments.slice(from, to)
     const merged = Segment.merged(old, this.#owner)
     for (const segment of old) {
-      this.#wasteful.delete(segment.first)
+      this.#reclaimable.delete(segment.first)
       // Safe to evict, because frozen views can read the segment from disk.
       segment.records.evict()
       this.#allocatedBytes -= segment.allocatedBytes
@@ -271,7 +271,7 @@ export class ChangeLog implements LogView {
 
   #tailFor(change: Change): Segment {
     const tail = this.#segments[this.#segments.length - 1]
-    if (tail?.hasRoomFor(this.#end, change, this.#segmentBytes) === true) return tail
+    if (tail?.canFit(this.#end, change, this.#segmentBytes) === true) return tail
     tail?.columns.trim()
     const segment = Segment.startingAt(this.#end, change, this.#owner, this.#segmentBytes)
     this.#allocatedBytes += segment.allocatedBytes
@@ -325,7 +325,7 @@ function needsNoFile({ records, liveCount }: Segment): boolean {
 }
 
 /** Whether rewriting a segment would free no memory. */
-function isTidy(segment: Segment): boolean {
+function isDefragmented(segment: Segment): boolean {
   return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }
 

@@ -102,11 +102,11 @@ function mergeIntoExtents(stored: Stored[]): Extent[] {
 function readAll(extents: readonly Extent[], into?: Uint8Array): MaybePromise<void> {
   for (let at = 0; at < extents.length; at++) {
     const reading = read(extents[at] as Extent, into)
-    if (reading !== undefined) return readSlowly(reading, extents.slice(at + 1).reverse())
+    if (reading !== undefined) return readConcurrently(reading, extents.slice(at + 1).reverse())
   }
 }
 
-async function readSlowly(first: Promise<void>, stack: Extent[]): Promise<void> {
+async function readConcurrently(first: Promise<void>, stack: Extent[]): Promise<void> {
   const lane = async (started?: Promise<void>): Promise<void> => {
     await started
     for (let extent = stack.pop(); extent !== undefined; extent = stack.pop()) await read(extent)

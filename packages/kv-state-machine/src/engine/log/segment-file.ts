@@ -13,7 +13,7 @@ import { assertColumns, assertLastRecord } from './invariants.ts'
 import type { Segment } from './segment.ts'
 
 /** The first `count` records of a segment, as visible in a frozen view. */
-export interface Part {
+export interface SegmentSlice {
   readonly segment: Segment
   readonly count: number
 }
@@ -28,7 +28,7 @@ export interface Layout {
 
 /** Writes a file, one segment at a time, and fills in its layout. */
 export async function* segmentFile(
-  parts: readonly Part[],
+  parts: readonly SegmentSlice[],
   layout: Layout,
   scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -108,7 +108,7 @@ export class Segment {
   }
 
   /** Whether a change fits in this segment. An oversized change gets its own segment. */
-  hasRoomFor(sequence: Sequence, change: Change, maxBytes: number): boolean {
+  canFit(sequence: Sequence, change: Change, maxBytes: number): boolean {
     if (!this.records.isInMemory) return false
     if (this.count === 0) return true
     if (!this.columns.reaches(sequence, change.main)) return false

@@ -25,7 +25,7 @@ const MAX_SHORT_PAIRS = 128
 const MAX_SHORT_BYTES = 64 * 1024
 
 /** Batch size. Matches the default HTTP/2 window, so fetching overlaps with client processing. */
-const PIECE_BYTES = 64 * 1024
+const CHUNK_BYTES = 64 * 1024
 
 export function isShort(plan: Selection | KeyList): boolean {
   const { length } = plan
@@ -152,7 +152,7 @@ class ViewOfRecords extends View<Selection> {
   }
 
   #recordsFrom(from: number): PairBatch & { readonly length: number } {
-    const list = this.plan.batchFrom(from, PIECE_BYTES)
+    const list = this.plan.batchFrom(from, CHUNK_BYTES)
     const target = new Uint8Array(list.bytes)
     const fetch = (into?: Uint8Array): IoTask<Uint8Array[]> =>
       fetchRecords(this.#relocated(list), into)

@@ -19,7 +19,7 @@ export interface Readable extends KeySource {
   readonly compactRevision: number
 }
 
-interface Wanted {
+interface SelectOptions {
   /** Revision to read at, or null for the latest. */
   readonly revision: number | null
   readonly limit: number
@@ -33,7 +33,7 @@ interface Wanted {
 export function* select(
   { root, log, pins }: Readable,
   bounds: Bounds,
-  { revision, limit, hasEntries = false, descends = false }: Wanted,
+  { revision, limit, hasEntries = false, descends = false }: SelectOptions,
 ): Task<Selection> {
   const end = revision === null ? Infinity : endOfRevision(log, revision)
   const selection = new Selection(pins, hasEntries)

@@ -91,7 +91,7 @@ export class Selection extends RecordList {
   }
 
   /** Returns all key-value pairs if they are in memory and fit in one batch, otherwise null. */
-  pairsAtHand(): KeyValue[] | null {
+  pairsIfInMemory(): KeyValue[] | null {
     if (this.length >= BATCH_SIZE || !this.isInMemory) return null
     return this.segments.map((segment, at) => readPair(segment.record(this.slot(at))))
   }

@@ -24,7 +24,7 @@ import { removedBy, type Sweep } from './superseded.ts'
  * Number of changes a compaction sweeps up front (`atOnce`) and after each later command
  * (`perCommand`).
  */
-export interface SweepPace {
+export interface SweepLimits {
   readonly atOnce: number
   readonly perCommand: number
 }
@@ -105,13 +105,13 @@ export class Store implements Readable {
   #changes = 0
   #keyBytes = 0
   /** Defragmentation cursor for {@link tidySome}. 0 is the start of the log. */
-  #tidied: Sequence = 0
+  #defragmentCursor: Sequence = 0
 
-  readonly #pace: SweepPace
+  readonly #pace: SweepLimits
   readonly #segmentBytes: number
 
   constructor(
-    pace: SweepPace,
+    pace: SweepLimits,
     counts: Counts = new Counts(),
     segmentBytes: number = SEGMENT_BYTES,
     pins: Pins = new Pins(),
@@ -276,7 +276,9 @@ export class Store implements Readable {
   }
 
   get isSweeping(): boolean {
-    return this.#sweep.next < this.#sweep.end || this.#purgeFrom !== null || this.#log.hasWaste
+    return (
+      this.#sweep.next < this.#sweep.end || this.#purgeFrom !== null || this.#log.hasReclaimable
+    )
   }
 
   /** Increases the revision, and compacts everything before it. */
@@ -292,8 +294,8 @@ export class Store implements Readable {
       this.#sweepUpTo(SWEEP_BATCH)
       return true
     }
-    this.#tidied = this.#log.tidy(this.#tidied)
-    return this.#tidied > 0
+    this.#defragmentCursor = this.#log.defragment(this.#defragmentCursor)
+    return this.#defragmentCursor > 0
   }
 
   freeze(): StoreView {

@@ -1,6 +1,6 @@
 /** Loads a snapshot from another member into an empty store, flushing segments as they arrive. */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
-import { nextTurn, type Run } from '../../tasks/run.ts'
+import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import { readDead, readKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { Checkpoints } from '../checkpoint/checkpoints.ts'
 import type { HasStore } from '../checkpoint/state-codec.ts'
@@ -54,7 +54,7 @@ async function receiveCheckpoint<State extends HasStore>(
   async function* all(kind: number): AsyncGenerator<Reader, void, undefined> {
     for (; next.kind === kind; next = await frames.next()) {
       yield next.content
-      await nextTurn(run)
+      await yieldToEventLoop(run)
     }
   }
 

@@ -5,10 +5,10 @@ import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause, type Task } from '../../tasks/task.ts'
 import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
-import { countBytes, listParts } from '../checkpoint/flusher.ts'
+import { countBytes, listSlices } from '../checkpoint/flusher.ts'
 import { indexBlocks } from '../index/index-file.ts'
 import { encodeColumns } from '../log/columns-codec.ts'
-import type { Part } from '../log/segment-file.ts'
+import type { SegmentSlice } from '../log/segment-file.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
@@ -21,8 +21,8 @@ export async function sendCheckpoint(
   scheduler: IoScheduler,
 ): Promise<StoredSnapshot> {
   const shared = sharedEnd(view, base)
-  const isShared = ({ segment }: Part): boolean => segment.first < shared
-  const parts = await scheduler.run(listParts(view.log))
+  const isShared = ({ segment }: SegmentSlice): boolean => segment.first < shared
+  const parts = await scheduler.run(listSlices(view.log))
   const state = frame(FRAME.state, (writer) => {
     writeKeysInfo(writer, view)
     writer.u64(shared)
@@ -45,7 +45,7 @@ export async function sendCheckpoint(
     yield* [TRANSFER_HEADER.slice(), state]
     for (const [at, part] of parts.filter(isShared).entries()) {
       yield survivorsFrame(part)
-      if (at % SURVIVORS_PER_TURN === 0) await scheduler.run(pause())
+      if (at % SURVIVOR_FRAMES_PER_YIELD === 0) await scheduler.run(pause())
     }
     yield* segmentChunks(
       parts.filter((part) => !isShared(part)),
@@ -63,7 +63,7 @@ export async function sendCheckpoint(
 
 /** Streams segments, prefetching one ahead. */
 async function* segmentChunks(
-  parts: readonly Part[],
+  parts: readonly SegmentSlice[],
   scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let ahead: Promise<Uint8Array> | undefined
@@ -84,10 +84,10 @@ async function* segmentChunks(
 }
 
 /** Number of `survivors` frames sent between yields. They are small and need no disk I/O. */
-const SURVIVORS_PER_TURN = 16
+const SURVIVOR_FRAMES_PER_YIELD = 16
 
 /** Encodes a segment's live sequence numbers as deltas, starting from 0. */
-function survivorsFrame({ segment, count }: Part): Uint8Array {
+function survivorsFrame({ segment, count }: SegmentSlice): Uint8Array {
   const distances = new Uint8Array(8 * count)
   let length = 0
   for (let slot = 0, last = 0; slot < count; slot++) {
@@ -99,7 +99,7 @@ function survivorsFrame({ segment, count }: Part): Uint8Array {
 }
 
 /** Encodes a segment frame except for its records, which are sent separately. */
-function segmentFrame(part: Part): Uint8Array {
+function segmentFrame(part: SegmentSlice): Uint8Array {
   const { columns, dead } = part.segment
   return frame(
     FRAME.segment,

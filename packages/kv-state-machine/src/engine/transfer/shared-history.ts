@@ -2,8 +2,8 @@ import { assert } from '@coracle/raft-core'
 import { VarintReader } from '../../bytes/varint.ts'
 import type { Task } from '../../tasks/task.ts'
 import { decodeColumns, encodeColumns } from '../log/columns-codec.ts'
-import type { Part } from '../log/segment-file.ts'
-import { countBytes, findExtent, listParts } from '../checkpoint/flusher.ts'
+import type { SegmentSlice } from '../log/segment-file.ts'
+import { countBytes, findExtent, listSlices } from '../checkpoint/flusher.ts'
 import { locate, type LogView } from '../log/change-log.ts'
 import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
@@ -35,7 +35,7 @@ export class SharedHistory {
 
   /** Builds segments backed by the existing files, with all unlisted changes marked dead. */
   *segments(): Task<Segment[]> {
-    const parts = yield* listParts(this.#log)
+    const parts = yield* listSlices(this.#log)
     const segments: Segment[] = []
     for (const part of parts) {
       const copy = copySegment(part, { mayGrow: part === parts.at(-1) })
@@ -48,7 +48,7 @@ export class SharedHistory {
   }
 }
 
-function copySegment(part: Part, { mayGrow }: { readonly mayGrow: boolean }): Segment {
+function copySegment(part: SegmentSlice, { mayGrow }: { readonly mayGrow: boolean }): Segment {
   const {
     count,
     segment: { columns },

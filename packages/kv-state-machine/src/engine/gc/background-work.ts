@@ -1,8 +1,8 @@
 import type { Run } from '../../tasks/run.ts'
 import type { Checkpoints } from '../checkpoint/checkpoints.ts'
 import { MAX_UNFLUSHED_FILES } from '../sizes.ts'
-import { type CleanedMachine, CleaningPass } from './cleaning-pass.ts'
-import type { Throttle } from './pace.ts'
+import { type GcMachine, GcPass } from './gc-pass.ts'
+import type { Throttle } from './job-throttler.ts'
 
 /** Garbage collection runs after a compaction if the dead-byte ratio exceeds this threshold. */
 const MAX_DEAD_SHARE = 1 / 2
@@ -23,22 +23,22 @@ const IDLE: Job = { name: 'idle' }
  * them after the next compaction.
  */
 export class BackgroundWork {
-  readonly #machine: CleanedMachine
+  readonly #machine: GcMachine
   readonly #checkpoints: Checkpoints
   readonly #throttle: Throttle
   #flushing: Job = IDLE
-  #cleaning: Job = IDLE
+  #gc: Job = IDLE
   /**
    * Running garbage collection and defragmentation passes. They can safely overlap, because
    * rewriting an already replaced segment is a no-op.
    */
-  readonly #passes = new Set<CleaningPass>()
+  readonly #passes = new Set<GcPass>()
   /**
    * The compacted revision when garbage collection last started. Only compaction creates garbage.
    */
-  #cleanedRevision = -1
+  #lastGcRevision = -1
 
-  constructor(machine: CleanedMachine, checkpoints: Checkpoints, throttle: Throttle) {
+  constructor(machine: GcMachine, checkpoints: Checkpoints, throttle: Throttle) {
     this.#throttle = throttle
     this.#machine = machine
     this.#checkpoints = checkpoints
@@ -50,14 +50,14 @@ export class BackgroundWork {
     const { compactRevision } = this.#machine.store
     if (this.#flushing.name === 'idle' && this.#unflushedFiles >= 1)
       this.#flushing = { name: 'running', done: this.#flush(run) }
-    if (this.#cleaning.name === 'idle' && compactRevision !== this.#cleanedRevision)
-      this.#cleaning = { name: 'running', done: this.#cleanAfterCompaction(run) }
+    if (this.#gc.name === 'idle' && compactRevision !== this.#lastGcRevision)
+      this.#gc = { name: 'running', done: this.#collectAfterCompaction(run) }
   }
 
   /** A promise that the next command must await if background work is lagging, otherwise null. */
   get backpressure(): Promise<void> | null {
     if (this.#isFlushingBehind) return whenDone(this.#flushing)
-    if (!this.#isCleaningBehind) return null
+    if (!this.#isGcBehind) return null
     // Wait for a single segment rather than the whole pass, so that writes slow down instead of
     // stalling.
     for (const { state } of this.#passes) if (state.name === 'rewriting') return state.done
@@ -66,7 +66,7 @@ export class BackgroundWork {
 
   /** Rewrites all segments in files with dead records. */
   defragment(run: Run): Promise<void> {
-    return this.#clean(0, run)
+    return this.#collectGarbage(0, run)
   }
 
   /** Waits for background I/O to finish. The caller must abort the signal first. */
@@ -74,7 +74,7 @@ export class BackgroundWork {
     const rewrites = [...this.#passes].flatMap(({ state }) =>
       state.name === 'rewriting' ? [state.done] : [],
     )
-    await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#cleaning), ...rewrites])
+    await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#gc), ...rewrites])
   }
 
   /** Amount of unflushed data, as a multiple of the file size. */
@@ -87,7 +87,7 @@ export class BackgroundWork {
     return this.#unflushedFiles >= MAX_UNFLUSHED_FILES
   }
 
-  get #isCleaningBehind(): boolean {
+  get #isGcBehind(): boolean {
     const { size, sizeInUse } = this.#machine.store
     return size - sizeInUse > BACKPRESSURE_DEAD_SHARE * size
   }
@@ -97,29 +97,29 @@ export class BackgroundWork {
     this.#flushing = IDLE
   }
 
-  async #cleanAfterCompaction(run: Run): Promise<void> {
+  async #collectAfterCompaction(run: Run): Promise<void> {
     // Record the revision first, so that a concurrent compaction triggers another pass and a failed
     // pass is not retried in a loop.
-    this.#cleanedRevision = this.#machine.store.compactRevision
-    await this.#inBackground(this.#clean(MAX_DEAD_SHARE, run), run)
-    this.#cleaning = IDLE
+    this.#lastGcRevision = this.#machine.store.compactRevision
+    await this.#inBackground(this.#collectGarbage(MAX_DEAD_SHARE, run), run)
+    this.#gc = IDLE
     // Check for pending work now, because no further command may arrive to trigger it.
     this.start(run)
   }
 
-  async #clean(maxDeadShare: number, run: Run): Promise<void> {
-    const pass = new CleaningPass(
+  async #collectGarbage(maxDeadShare: number, run: Run): Promise<void> {
+    const pass = new GcPass(
       {
         machine: this.#machine,
         throttle: this.#throttle,
         keepFlushing: () => this.#keepFlushing(run),
-        isUrgent: () => this.#isFlushingBehind || this.#isCleaningBehind,
+        isUrgent: () => this.#isFlushingBehind || this.#isGcBehind,
       },
       run,
     )
     this.#passes.add(pass)
     try {
-      await pass.clean(maxDeadShare)
+      await pass.collect(maxDeadShare)
     } finally {
       this.#passes.delete(pass)
     }

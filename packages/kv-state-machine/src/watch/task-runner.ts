@@ -2,23 +2,23 @@ import { bindContext } from '@coracle/raft-core'
 import { type IoTask, runBatch } from '../tasks/task.ts'
 
 /** A source of background watch tasks, run on the streams' scheduler. */
-export interface TurnWork {
+export interface TaskSource {
   /** Whether there is pending work. */
   readonly hasWork: boolean
   start(): IoTask<void>
 }
 
 /** Runs tasks sequentially, one batch per event-loop iteration, until no work remains. */
-export class Turns {
+export class TaskRunner {
   /** Suspends scheduled execution. Call {@link wake} after clearing it. */
   isSuspended = false
-  readonly #work: TurnWork
+  readonly #work: TaskSource
   readonly #schedule: (turn: () => void) => void
   #task: IoTask<void> | null = null
   #isWaiting = false
   #isScheduled = false
 
-  constructor(work: TurnWork, schedule: (turn: () => void) => void) {
+  constructor(work: TaskSource, schedule: (turn: () => void) => void) {
     this.#work = work
     // Bind the async context so that shared work does not inherit it from whoever calls `wake`.
     this.#schedule = bindContext(schedule)

@@ -3,11 +3,11 @@ import type { Run } from '../../tasks/run.ts'
 import { pause } from '../../tasks/task.ts'
 import type { Segment } from '../log/segment.ts'
 import type { Store } from '../mvcc/store.ts'
-import { segmentsToClean } from './cleaning.ts'
-import { Pace, type Throttle } from './pace.ts'
+import { selectGcSegments } from './select-segments.ts'
+import { JobThrottler, type Throttle } from './job-throttler.ts'
 
 /** The state machine interface used by garbage collection. */
-export interface CleanedMachine {
+export interface GcMachine {
   /** The current store. Replaced when a snapshot is installed. */
   readonly store: Store
   /** Resolves when the in-progress command finishes. Null if no command is in progress. */
@@ -16,7 +16,7 @@ export interface CleanedMachine {
 }
 
 interface PassParts {
-  readonly machine: CleanedMachine
+  readonly machine: GcMachine
   readonly throttle: Throttle
   /** Starts flushing rewritten records. Returns a promise if the pass must wait for the flush. */
   readonly keepFlushing: () => Promise<void> | null
@@ -45,7 +45,7 @@ type PassState =
  * in-memory log, and old files are kept until no checkpoint references them, so a crash cannot lose
  * data.
  */
-export class CleaningPass {
+export class GcPass {
   readonly #parts: PassParts
   readonly #run: Run
   readonly #readErrors: unknown[] = []
@@ -64,26 +64,26 @@ export class CleaningPass {
    * Collects garbage until the dead-byte ratio is at most `maxDeadShare`. Skips unreadable
    * segments, then rejects with the first read error.
    */
-  async clean(maxDeadShare: number): Promise<void> {
+  async collect(maxDeadShare: number): Promise<void> {
     assert(this.#state.name === 'choosing', 'a garbage collection pass runs only once')
     try {
       // Finish the sweep first, or compacted records would be copied as if they were live.
       await this.#parts.machine.finishSweep(this.#run)
-      await this.#cleanStore(this.#parts.machine.store, maxDeadShare)
+      await this.#collectStore(this.#parts.machine.store, maxDeadShare)
     } finally {
       this.#state = { name: 'ended' }
     }
   }
 
-  async #cleanStore(store: Store, maxDeadShare: number): Promise<void> {
+  async #collectStore(store: Store, maxDeadShare: number): Promise<void> {
     const { machine, throttle, keepFlushing, isUrgent } = this.#parts
     const { scheduler, signal } = this.#run
     const log = store.freezeLog()
     // Pin the segments so that a concurrent checkpoint cannot delete their files.
     const unpin = store.pins.pin(log.segments)
-    const pace = new Pace(store.counts, throttle)
+    const pace = new JobThrottler(store.counts, throttle)
     try {
-      for (const segment of await scheduler.run(segmentsToClean(log, maxDeadShare))) {
+      for (const segment of await scheduler.run(selectGcSegments(log, maxDeadShare))) {
         // Stop if the store was replaced, since its files are now obsolete.
         if (machine.store !== store) return
         const done = this.#rewrite(store, segment)

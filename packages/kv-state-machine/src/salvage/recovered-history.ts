@@ -11,12 +11,12 @@ import type { KvChange } from '../snapshot/contents.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { toDeletion, LOST_VALUE } from './lost-values.ts'
 import { putsIn } from './scan.ts'
-import { isDead, readSegmentRecords, type Survey, unlessDamaged } from './survey.ts'
+import { isDead, readSegmentRecords, type Verification, tryRead } from './verify.ts'
 
 /**
  * A key's latest version, reconstructed from the index because its record is missing or corrupt.
  */
-export interface StandIn {
+export interface Placeholder {
   readonly key: Key
   readonly newest: Newest
   /** The mod revision, or null if unknown. */
@@ -27,14 +27,14 @@ export interface StandIn {
 
 const pool = new BytePool()
 
-export async function findStandIns({
+export async function findPlaceholders({
   orphans,
   withoutColumns,
-  damaged,
-}: Pick<Survey, 'orphans' | 'withoutColumns' | 'damaged'>): Promise<readonly StandIn[]> {
+  corrupt,
+}: Pick<Verification, 'orphans' | 'withoutColumns' | 'corrupt'>): Promise<readonly Placeholder[]> {
   const found = new Map<Key, Uint8Array>()
   for (const file of withoutColumns) {
-    const bytes = await unlessDamaged(() => file.read(0, file.blocksAt))
+    const bytes = await tryRead(() => file.read(0, file.blocksAt))
     for (const record of bytes === null ? [] : putsIn(bytes)) {
       const { key, createRevision, version } = readPair(record)
       const newest = orphans.get(toKey(key))
@@ -47,24 +47,24 @@ export async function findStandIns({
     key,
     newest,
     revision:
-      damaged.get(toSequence(newest.ref)) ?? (newest.version === 1 ? newest.createRevision : null),
+      corrupt.get(toSequence(newest.ref)) ?? (newest.version === 1 ? newest.createRevision : null),
     record: found.get(key) ?? null,
   }))
 }
 
 /** Yields the recovered changes in order, one segment at a time. */
-export async function* mendedHistory(
-  { segments, damaged }: Pick<Survey, 'segments' | 'damaged'>,
-  standIns: readonly StandIn[],
+export async function* recoveredHistory(
+  { segments, corrupt }: Pick<Verification, 'segments' | 'corrupt'>,
+  placeholders: readonly Placeholder[],
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
-  const waiting = standIns.toSorted((a, b) => b.newest.ref - a.newest.ref)
+  const waiting = placeholders.toSorted((a, b) => b.newest.ref - a.newest.ref)
   const changes: KvChange[] = []
   let last: KvChange | null = null
   const add = (change: KvChange): void => {
     last = change
     changes.push(change)
   }
-  const addStandInsBefore = (sequence: Sequence): void => {
+  const addPlaceholdersBefore = (sequence: Sequence): void => {
     for (let next = waiting.at(-1); next !== undefined; next = waiting.at(-1)) {
       if (toSequence(next.newest.ref) > sequence) return
       add(toChange(next, last))
@@ -74,10 +74,10 @@ export async function* mendedHistory(
   for (const segment of segments) {
     const { columns } = segment
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
-      if (isDead(segment, slot) || damaged.has(columns.sequence(slot))) continue
+      if (isDead(segment, slot) || corrupt.has(columns.sequence(slot))) continue
       // This record has no placeholder, so skipping it would resurrect an older version.
       if (record === null) throw segment.file.corrupted('became unreadable during recovery')
-      addStandInsBefore(columns.sequence(slot))
+      addPlaceholdersBefore(columns.sequence(slot))
       add(
         columns.isTombstone(slot)
           ? toDeletion({ key: readKey(record), modRevision: columns.main(slot) }, readSub(record))
@@ -86,7 +86,7 @@ export async function* mendedHistory(
     }
     yield changes.splice(0)
   }
-  addStandInsBefore(Infinity)
+  addPlaceholdersBefore(Infinity)
   while (changes.length > 0) yield changes.splice(0, BATCH_SIZE)
 }
 
@@ -98,7 +98,7 @@ function decodePut(record: Uint8Array): KvChange {
  * Converts a placeholder to a change. An unknown revision gets the lowest possible value, which
  * preserves ordering.
  */
-function toChange({ key, newest, revision, record }: StandIn, last: KvChange | null): KvChange {
+function toChange({ key, newest, revision, record }: Placeholder, last: KvChange | null): KvChange {
   if (record !== null) return decodePut(record)
   const { ref, ...numbers } = newest
   const modRevision = revision ?? Math.max(last?.kv.modRevision ?? 2, newest.createRevision)

@@ -8,24 +8,24 @@ export type Throttle = () => Promise<void> | undefined
 /**
  * Minimum ratio of garbage collection throughput to write throughput, so that collection keeps up.
  */
-const CLEANING_LEAD = 2
+const GC_THROUGHPUT_RATIO = 2
 /**
  * Minimum ratio of snapshot transfer throughput to write throughput. It is high because the cluster
  * is short one member, and the Raft log grows, until the transfer completes.
  */
-export const TRANSFER_LEAD = 16
+export const TRANSFER_THROUGHPUT_RATIO = 16
 
 /** Throttles a snapshot transfer or garbage collection pass while clients are active. */
-export class Pace {
+export class JobThrottler {
   readonly #counts: KvCounts
   readonly #throttle: Throttle
-  readonly #minLead: number
+  readonly #minRatio: number
   readonly #putBytesAtStart: number
   #bytes = 0
   #operations: number
 
-  constructor(counts: KvCounts, throttle: Throttle, minLead: number = CLEANING_LEAD) {
-    this.#minLead = minLead
+  constructor(counts: KvCounts, throttle: Throttle, minRatio: number = GC_THROUGHPUT_RATIO) {
+    this.#minRatio = minRatio
     this.#counts = counts
     this.#throttle = throttle
     this.#putBytesAtStart = counts.putBytes
@@ -39,7 +39,7 @@ export class Pace {
     this.#bytes += bytes
     // Throttle only if clients were active since the last step and the job is outpacing their
     // writes.
-    const isAhead = this.#bytes >= this.#minLead * (this.#counts.putBytes - this.#putBytesAtStart)
+    const isAhead = this.#bytes >= this.#minRatio * (this.#counts.putBytes - this.#putBytesAtStart)
     return isAhead && this.#operations > before ? this.#throttle() : undefined
   }
 

@@ -15,7 +15,7 @@ interface Usage {
  * Returns the segments to rewrite to reduce the dead-byte ratio to `maxDeadShare`. Prefers files
  * with the lowest live ratio, which minimizes write amplification.
  */
-export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segment[]> {
+export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segment[]> {
   // Select by file, because disk space is reclaimed only when an entire file is deleted.
   const byFile = new Map<StoredFile, Usage>()
   yield* forEach(log.segments, (segment) => {

@@ -17,35 +17,35 @@ import { readSegments, type StoredSegment } from '../engine/log/segment-file.ts'
 import { type Sequence, toSequence } from '../engine/ref.ts'
 
 /** A segment whose columns are intact. */
-interface SurveyedSegment {
+interface VerifiedSegment {
   readonly file: StoredFile
   readonly offset: number
   readonly columns: Columns
   readonly dead: Uint8Array | null
 }
 
-export interface Survey {
+export interface Verification {
   readonly checkpoint: Checkpoint
   /** Segments with intact metadata, in log order. */
-  readonly segments: readonly SurveyedSegment[]
+  readonly segments: readonly VerifiedSegment[]
   /** Segment files whose metadata is unreadable. */
   readonly withoutColumns: readonly StoredFile[]
   /** Revisions of the corrupt, uncompacted records in `segments`, keyed by sequence number. */
-  readonly damaged: ReadonlyMap<Sequence, number>
+  readonly corrupt: ReadonlyMap<Sequence, number>
   /** Index entries that point to a missing or corrupt record. */
   readonly orphans: ReadonlyMap<Key, Newest>
   /**
    * First revision from which the history is complete: -1 if there are no gaps, Infinity if
    * unknown.
    */
-  readonly wholeFrom: number
+  readonly completeFrom: number
 }
 
 /** Called with a description of each problem found. */
 export type Report = (damage: string) => void
 
 /** Verifies the stored state. Returns null if there is no readable checkpoint. */
-export async function surveyState(files: StateFiles, report: Report): Promise<Survey | null> {
+export async function verifyState(files: StateFiles, report: Report): Promise<Verification | null> {
   const disk = new Disk(files)
   const checkpoint = await readCheckpoint(await new StateDirectory(disk).open(), report)
   if (checkpoint === null) return null
@@ -54,7 +54,7 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
   for (const info of checkpoint.files) {
     const file = new StoredFile(disk, info)
     const exists = names.has(file.name)
-    const found = exists ? await unlessDamaged(() => readSegments(file)) : null
+    const found = exists ? await tryRead(() => readSegments(file)) : null
     if (found === null) report(`${file.name} is ${exists ? 'truncated or corrupted' : 'missing'}`)
     stored.push({ file, found })
   }
@@ -66,17 +66,15 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
   const withoutColumns = stored.flatMap(({ file, found }) =>
     found === null && names.has(file.name) ? [file] : [],
   )
-  const { damaged, wholeFrom } = await verifyRecords(segments, report)
+  const { corrupt, completeFrom } = await verifyRecords(segments, report)
   const index = new StoredFile(disk, checkpoint.index)
   const isThere = (sequence: Sequence): boolean =>
-    !damaged.has(sequence) && contains(segments, sequence)
-  const orphans = names.has(index.name)
-    ? await unlessDamaged(() => orphansIn(index, isThere))
-    : null
+    !corrupt.has(sequence) && contains(segments, sequence)
+  const orphans = names.has(index.name) ? await tryRead(() => orphansIn(index, isThere)) : null
   const lacksSegments = segments.length < checkpoint.segments.length
-  const isBlind = orphans === null && (lacksSegments || damaged.size > 0)
+  const hasUnknownKeys = orphans === null && (lacksSegments || corrupt.size > 0)
   if (orphans === null) report(`${index.name} is missing or corrupted`)
-  if (isBlind)
+  if (hasUnknownKeys)
     report(
       'corrupt records cannot be matched to keys without the index: affected keys are missing or have stale values',
     )
@@ -84,9 +82,9 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
     checkpoint,
     segments,
     withoutColumns,
-    damaged,
+    corrupt,
     orphans: orphans ?? new Map(),
-    wholeFrom: lacksSegments || isBlind ? Infinity : wholeFrom,
+    completeFrom: lacksSegments || hasUnknownKeys ? Infinity : completeFrom,
   }
 }
 
@@ -95,20 +93,20 @@ export async function readSegmentRecords({
   file,
   offset,
   columns,
-}: SurveyedSegment): Promise<readonly (Uint8Array | null)[]> {
-  const bytes = await unlessDamaged(() => file.read(offset, columns.offset(columns.count)))
+}: VerifiedSegment): Promise<readonly (Uint8Array | null)[]> {
+  const bytes = await tryRead(() => file.read(offset, columns.offset(columns.count)))
   return Array.from({ length: columns.count }, (_, slot) => {
     const record = bytes?.subarray(columns.offset(slot), columns.offset(slot + 1))
     return record !== undefined && isIntact(record) ? record : null
   })
 }
 
-export function isDead({ dead }: SurveyedSegment, slot: number): boolean {
+export function isDead({ dead }: VerifiedSegment, slot: number): boolean {
   return ((dead?.[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
 }
 
 /** Runs `read`, returning null on corruption or an I/O error. */
-export async function unlessDamaged<Result>(
+export async function tryRead<Result>(
   read: () => Result | Promise<Result>,
 ): Promise<Result | null> {
   try {
@@ -121,26 +119,26 @@ export async function unlessDamaged<Result>(
 
 async function readCheckpoint(file: StoredFile | null, report: Report): Promise<Checkpoint | null> {
   if (file === null) return null
-  const header = await unlessDamaged(() => checkHeader(file))
-  const block = await unlessDamaged(() => readBlock(file, FILE_HEADER.byteLength))
+  const header = await tryRead(() => checkHeader(file))
+  const block = await tryRead(() => readBlock(file, FILE_HEADER.byteLength))
   if (header === null || block === null) report(`${file.name} is corrupted`)
   return block === null ? null : decodeCheckpoint(block.content)
 }
 
 async function verifyRecords(
-  segments: readonly SurveyedSegment[],
+  segments: readonly VerifiedSegment[],
   report: Report,
-): Promise<Pick<Survey, 'damaged' | 'wholeFrom'>> {
-  const damaged = new Map<Sequence, number>()
-  let wholeFrom = -1
+): Promise<Pick<Verification, 'corrupt' | 'completeFrom'>> {
+  const corrupt = new Map<Sequence, number>()
+  let completeFrom = -1
   for (const segment of segments) {
     const { file, offset, columns } = segment
     const slots: number[] = []
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (record === null) slots.push(slot)
       if (isDead(segment, slot)) continue
-      if (damaged.has(toSequence(columns.previous(slot)))) wholeFrom = columns.main(slot)
-      if (record === null) damaged.set(columns.sequence(slot), columns.main(slot))
+      if (corrupt.has(toSequence(columns.previous(slot)))) completeFrom = columns.main(slot)
+      if (record === null) corrupt.set(columns.sequence(slot), columns.main(slot))
     }
     const [first] = slots
     if (first === undefined) continue
@@ -148,13 +146,13 @@ async function verifyRecords(
     const place = `at byte ${offset + columns.offset(first)}, of revision ${columns.main(first)}`
     report(`${file.name} has a corrupted record ${place}${more}`)
   }
-  return { damaged, wholeFrom }
+  return { corrupt, completeFrom }
 }
 
 export async function orphansIn(
   index: StoredFile,
   isThere: (sequence: Sequence) => boolean,
-): Promise<Survey['orphans']> {
+): Promise<Verification['orphans']> {
   const orphans = new Map<Key, Newest>()
   for await (const content of indexBlocks(index))
     while (content.remaining > 0) {
@@ -165,7 +163,7 @@ export async function orphansIn(
   return orphans
 }
 
-function contains(segments: readonly SurveyedSegment[], sequence: Sequence): boolean {
+function contains(segments: readonly VerifiedSegment[], sequence: Sequence): boolean {
   let [low, high] = [0, segments.length]
   while (low < high) {
     const middle = (low + high) >>> 1
