@@ -1,6 +1,6 @@
 import { fdatasync, fdatasyncSync, write, writeSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
-import { Latency } from './latency.ts'
+import { LatencyTracker } from './latency.ts'
 
 /** The system calls that make a record durable. Tests replace them to inject errors and delays. */
 export interface DiskCalls {
@@ -53,7 +53,7 @@ export class Disk {
   readonly #fsync: boolean
   readonly #blocking: boolean
   readonly #calls: DiskCalls
-  readonly #latency = new Latency()
+  readonly #latency = new LatencyTracker()
 
   constructor({ fsync, blocking, calls }: DiskOptions) {
     this.#fsync = fsync

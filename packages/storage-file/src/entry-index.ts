@@ -62,7 +62,7 @@ export class EntryIndex {
     // The remaining size of a partially superseded record is unknown. Zero is safe, because it only
     // makes `between` return extra extents.
     if (first <= lastIndex && this.#end > this.#start) this.#dataBytes[this.#end - 1] = 0
-    if (this.#end === this.#firsts.length) this.#makeRoom()
+    if (this.#end === this.#firsts.length) this.#ensureCapacity()
     this.#firsts[this.#end] = first
     this.#segments[this.#end] = segment
     this.#ats[this.#end] = at
@@ -124,7 +124,7 @@ export class EntryIndex {
    * Compacts the arrays if more than half of the slots are free, and doubles their capacity
    * otherwise.
    */
-  #makeRoom(): void {
+  #ensureCapacity(): void {
     const size = this.#firsts.length
     const capacity = this.#start * 2 > size ? size : size * 2
     const { start, end } = { start: this.#start, end: this.#end }

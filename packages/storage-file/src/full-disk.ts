@@ -18,10 +18,10 @@ export interface WaitForSpace {
  * Retries `work` on transient errors. `work` must redo the write along with any fsync, because the
  * kernel may discard dirty pages after a failed fsync.
  */
-export async function whenThereIsSpace<Result>(
+export async function retryOnExhaustion<Result>(
   waiting: WaitForSpace | undefined,
   work: () => Promise<Result>,
-  mayPass: (error: unknown) => boolean = isShortage,
+  isRetryable: (error: unknown) => boolean = isResourceExhausted,
 ): Promise<Result> {
   let end: (() => void) | undefined
   try {
@@ -29,7 +29,7 @@ export async function whenThereIsSpace<Result>(
       try {
         return await work()
       } catch (error) {
-        if (waiting === undefined || !mayPass(error)) throw error
+        if (waiting === undefined || !isRetryable(error)) throw error
         const { retryMs = 500, signal } = waiting
         end ??= waiting.onFull(error)
         await setTimeout(retryMs, null, { signal }).catch(() => Promise.reject(error))
@@ -59,7 +59,7 @@ export function lacksDescriptors(error: unknown): boolean {
 }
 
 /** Whether an error is a transient lack of disk space or file descriptors. */
-export function isShortage(error: unknown): boolean {
+export function isResourceExhausted(error: unknown): boolean {
   return isFull(error) || lacksDescriptors(error)
 }
 

@@ -10,7 +10,7 @@ const STALL_PAUSE_MS = 10_000
 const FASTER_WEIGHT = 1 / 4
 const SLOWER_WEIGHT = 1 / 32
 /** While latency is high, every Nth call runs on the event loop as a probe. */
-const TRIAL_INTERVAL = 16
+const PROBE_INTERVAL = 16
 
 /**
  * Tracks disk latency to choose between synchronous I/O and the thread pool. On a fast disk, the
@@ -18,7 +18,7 @@ const TRIAL_INTERVAL = 16
  * block the event loop. Only synchronous calls are sampled, because pool timings include scheduling
  * delays.
  */
-export class Latency {
+export class LatencyTracker {
   #averageMs = 0
   #poolUntil = -Infinity
   #callsInPool = 0
@@ -38,7 +38,7 @@ export class Latency {
   usesEventLoop(nowMs: number): boolean {
     if (nowMs < this.#poolUntil) return false
     if (this.#averageMs < this.#quickMs) return true
-    this.#callsInPool = (this.#callsInPool + 1) % TRIAL_INTERVAL
+    this.#callsInPool = (this.#callsInPool + 1) % PROBE_INTERVAL
     return this.#callsInPool === 0
   }
 

@@ -50,7 +50,7 @@ export async function isDirectoryInUse(location: string): Promise<boolean> {
   return await attempt(location, async () => {
     if (!existsSync(location)) return false
     if (await hasListener(location)) return true
-    const place = await placeOutside(location)
+    const place = await fallbackLockAddress(location)
     if ('name' in place) return await isListening(place.name)
     return existsSync(place.directory) && (await hasListener(place.directory))
   })
@@ -94,7 +94,7 @@ async function lockInside(directory: string): Promise<Lock> {
  * Fallback for file systems without socket support. This lock is not visible to other containers.
  */
 async function lockOutside(location: string): Promise<Lock> {
-  const place = await placeOutside(location)
+  const place = await fallbackLockAddress(location)
   if ('directory' in place) {
     await mkdir(place.directory, { recursive: true, mode: 0o700 })
     return await lockInside(place.directory)
@@ -112,7 +112,7 @@ async function lockOutside(location: string): Promise<Lock> {
  * Returns the fallback lock address: a named pipe on Windows, an abstract socket on Linux, or a
  * temporary directory elsewhere.
  */
-async function placeOutside(
+async function fallbackLockAddress(
   location: string,
 ): Promise<{ readonly name: string } | { readonly directory: string }> {
   const path = await realpath(location)

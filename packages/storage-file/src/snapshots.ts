@@ -10,15 +10,15 @@ import {
 import { checkBytes } from '@coracle/raft-core/checks'
 import { attempt, type OnError } from './errors.ts'
 import { BackgroundSync, readFully, writeFully } from './files.ts'
-import { lacksDescriptors, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
+import { lacksDescriptors, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 /** Snapshots are checksummed and read in chunks of this size. */
-const PIECE_BYTES = 256 << 10
+const CHUNK_BYTES = 256 << 10
 const CHECKSUM_BYTES = 4
 /** Sync incrementally, because one large fsync at the end would stall log writes. */
-const PIECES_PER_SYNC = 16
+const CHUNKS_PER_SYNC = 16
 
 export interface SnapshotParts {
   readonly location: string
@@ -36,7 +36,7 @@ export class SnapshotFiles {
   readonly #parts: SnapshotParts
   #nextFile: number
   /** A partially written snapshot, kept so that an interrupted transfer can resume. */
-  #unfinished: Draft | null = null
+  #unfinished: SnapshotWriter | null = null
   /** Reader count per file. */
   readonly #readers = new Map<number, number>()
   /** Releases abandoned readers when they are garbage-collected. */
@@ -60,7 +60,7 @@ export class SnapshotFiles {
           ? corruptionError(location, `${name} is missing`, error)
           : error
       })
-      const pieces = Math.ceil(snapshot.bytes / PIECE_BYTES)
+      const pieces = Math.ceil(snapshot.bytes / CHUNK_BYTES)
       if (found.size !== snapshot.bytes + pieces * CHECKSUM_BYTES)
         throw corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
     }
@@ -78,11 +78,13 @@ export class SnapshotFiles {
     { after }: { readonly after: number },
   ): Promise<void> {
     const { location, manifest, waitForSpace } = this.#parts
-    const aside = this.#unfinished?.bytes ?? 0
-    if (after !== 0 && after !== aside)
-      throw new RangeError(`cannot resume after ${after} bytes: ${aside} bytes were kept`)
+    const keptBytes = this.#unfinished?.bytes ?? 0
+    if (after !== 0 && after !== keptBytes)
+      throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes were kept`)
     if (after === 0) await this.dropUnfinished()
-    this.#unfinished ??= await attempt(location, () => Draft.create(this.#parts, this.#nextFile++))
+    this.#unfinished ??= await attempt(location, () =>
+      SnapshotWriter.create(this.#parts, this.#nextFile++),
+    )
     const draft = this.#unfinished
     const name = snapshotName(draft.number)
     for await (const chunk of chunks) {
@@ -93,7 +95,7 @@ export class SnapshotFiles {
     this.#unfinished = null
     const old = this.#newest
     const snapshot = { file: draft.number, bytes: draft.bytes, meta }
-    await whenThereIsSpace(waitForSpace, () => manifest.update({ snapshot }))
+    await retryOnExhaustion(waitForSpace, () => manifest.update({ snapshot }))
     if (old !== null) await this.#removeUnlessRead(old.file)
   }
 
@@ -139,12 +141,12 @@ export class SnapshotFiles {
     const name = snapshotName(file)
     try {
       const handle = await attempt(location, () =>
-        whenThereIsSpace(waitForSpace, () => open(join(location, name), 'r')),
+        retryOnExhaustion(waitForSpace, () => open(join(location, name), 'r')),
       )
       try {
         let checksum = 0
         for (let read = 0, position = 0; read < bytes;) {
-          const length = CHECKSUM_BYTES + Math.min(PIECE_BYTES, bytes - read)
+          const length = CHECKSUM_BYTES + Math.min(CHUNK_BYTES, bytes - read)
           const at = position
           const stored = await attempt(location, () => readFully(handle, at, length), name)
           const piece = stored.subarray(CHECKSUM_BYTES)
@@ -174,7 +176,7 @@ export class SnapshotFiles {
 }
 
 /** A snapshot that is being written. */
-class Draft {
+class SnapshotWriter {
   readonly number: number
   /** The number of bytes received. */
   bytes = 0
@@ -182,10 +184,10 @@ class Draft {
   readonly #parts: SnapshotParts
   readonly #handle: FileHandle
   /** Buffer for the current chunk and its checksum. */
-  readonly #piece = Buffer.allocUnsafeSlow(CHECKSUM_BYTES + PIECE_BYTES)
+  readonly #chunk = Buffer.allocUnsafeSlow(CHECKSUM_BYTES + CHUNK_BYTES)
   #filled = 0
   #checksum = 0
-  #pieces = 0
+  #chunkCount = 0
   readonly #sync: BackgroundSync | null
 
   private constructor(
@@ -199,30 +201,31 @@ class Draft {
     this.#sync = parts.fsync ? new BackgroundSync(file.handle) : null
   }
 
-  static async create(parts: SnapshotParts, number: number): Promise<Draft> {
+  static async create(parts: SnapshotParts, number: number): Promise<SnapshotWriter> {
     const path = join(parts.location, snapshotName(number))
-    const handle = await whenThereIsSpace(parts.waitForSpace, () => open(path, 'w', 0o600))
-    return new Draft(parts, { number, path, handle })
+    const handle = await retryOnExhaustion(parts.waitForSpace, () => open(path, 'w', 0o600))
+    return new SnapshotWriter(parts, { number, path, handle })
   }
 
   async add(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.byteLength;) {
-      const part = chunk.subarray(at, at + PIECE_BYTES - this.#filled)
-      this.#piece.set(part, CHECKSUM_BYTES + this.#filled)
+      const part = chunk.subarray(at, at + CHUNK_BYTES - this.#filled)
+      this.#chunk.set(part, CHECKSUM_BYTES + this.#filled)
       at += part.byteLength
       this.#filled += part.byteLength
-      if (this.#filled === PIECE_BYTES) await this.#writePiece()
+      if (this.#filled === CHUNK_BYTES) await this.#writeChunk()
     }
     this.bytes += chunk.byteLength
   }
 
   /** Flushes buffered data and resolves once the snapshot is durable. */
   async finish(): Promise<void> {
-    if (this.#filled > 0) await this.#writePiece()
+    if (this.#filled > 0) await this.#writeChunk()
     await this.#sync?.finish()
     await this.#handle.close()
     const { fsync, location, waitForSpace } = this.#parts
-    if (fsync) await whenThereIsSpace(waitForSpace, () => syncDirectory(location), lacksDescriptors)
+    if (fsync)
+      await retryOnExhaustion(waitForSpace, () => syncDirectory(location), lacksDescriptors)
   }
 
   async remove(): Promise<void> {
@@ -231,17 +234,17 @@ class Draft {
     await rm(this.#path, { force: true })
   }
 
-  async #writePiece(): Promise<void> {
-    const piece = this.#piece.subarray(0, CHECKSUM_BYTES + this.#filled)
+  async #writeChunk(): Promise<void> {
+    const piece = this.#chunk.subarray(0, CHECKSUM_BYTES + this.#filled)
     this.#checksum = crc32(piece.subarray(CHECKSUM_BYTES), this.#checksum)
     piece.writeUInt32LE(this.#checksum)
-    const position = this.#pieces * this.#piece.byteLength
-    await whenThereIsSpace(this.#parts.waitForSpace, () =>
+    const position = this.#chunkCount * this.#chunk.byteLength
+    await retryOnExhaustion(this.#parts.waitForSpace, () =>
       writeFully(this.#handle, piece, position),
     )
     this.#filled = 0
-    this.#pieces += 1
-    if (this.#pieces % PIECES_PER_SYNC === 0) await this.#sync?.begin()
+    this.#chunkCount += 1
+    if (this.#chunkCount % CHUNKS_PER_SYNC === 0) await this.#sync?.begin()
   }
 }
 

@@ -5,8 +5,13 @@ import { checkBytes, checkInteger } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
 import { attempt, ioFailed } from './errors.ts'
 import { BackgroundSync, writeFully } from './files.ts'
-import { isShortage, lacksDescriptors, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
-import { Latency } from './latency.ts'
+import {
+  isResourceExhausted,
+  lacksDescriptors,
+  type WaitForSpace,
+  retryOnExhaustion,
+} from './full-disk.ts'
+import { LatencyTracker } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { OpenFile } from './open-file.ts'
 import { syncDirectory, syncPath } from './sync-directory.ts'
@@ -43,7 +48,7 @@ class DirectoryFiles implements StateFiles {
   readonly location: string
   readonly #fsync: boolean
   readonly #waitForSpace: WaitForSpace | undefined
-  readonly #latency = new Latency(READ_LATENCY)
+  readonly #latency = new LatencyTracker(READ_LATENCY)
   /** The directory lock, acquired lazily. */
   #lock: Promise<AsyncDisposable> | null = null
   #isDisposed = false
@@ -91,7 +96,7 @@ class DirectoryFiles implements StateFiles {
         return this.#readTimed(name, offset, length, nowMs, into)
     } catch (error) {
       // If descriptors are exhausted, fall back to the async path, which can wait and retry.
-      if (!isShortage(error)) throw error
+      if (!isResourceExhausted(error)) throw error
     }
     return this.#withSpace(name, () => this.#file(name).read(offset, length, into))
   }
@@ -198,7 +203,7 @@ class DirectoryFiles implements StateFiles {
         await file.close()
         await this.#withSpace(name, () => rename(unfinished, path))
         if (this.#fsync)
-          await whenThereIsSpace(
+          await retryOnExhaustion(
             this.#waitForSpace,
             () => syncDirectory(location),
             lacksDescriptors,
@@ -209,7 +214,7 @@ class DirectoryFiles implements StateFiles {
   }
 
   #withSpace<Result>(name: string | undefined, work: () => Promise<Result>): Promise<Result> {
-    return attempt(this.location, () => whenThereIsSpace(this.#waitForSpace, work), name)
+    return attempt(this.location, () => retryOnExhaustion(this.#waitForSpace, work), name)
   }
 
   #file(name: string): OpenFile {

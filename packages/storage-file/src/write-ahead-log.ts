@@ -8,9 +8,9 @@ import { readFully, syncFile } from './files.ts'
 import {
   hasAmpleSpace,
   isFull,
-  isShortage,
+  isResourceExhausted,
   type WaitForSpace,
-  whenThereIsSpace,
+  retryOnExhaustion,
 } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { RecordExtent } from './entry-index.ts'
@@ -119,7 +119,7 @@ export class WriteAheadLog {
    * Serializes read-modify-write updates of the segment list. Appends to the active segment bypass
    * this queue.
    */
-  #upkeep: Promise<unknown> = Promise.resolve()
+  #segmentQueue: Promise<unknown> = Promise.resolve()
   /**
    * A separate queue for file deletions, which can take seconds and must not block segment
    * rotation.
@@ -266,7 +266,7 @@ export class WriteAheadLog {
     // write and the fsync, because the kernel may have discarded the dirty pages.
     const retry = (cause: unknown): Promise<RecordExtent> =>
       waitForSpace !== undefined && isFull(cause)
-        ? whenThereIsSpace(waitForSpace, async () => write()).then(advance, fail)
+        ? retryOnExhaustion(waitForSpace, async () => write()).then(advance, fail)
         : fail(cause)
     try {
       return write()?.then(advance, retry) ?? advance()
@@ -288,7 +288,7 @@ export class WriteAheadLog {
     work.catch((cause: unknown) => {
       if (cause instanceof RaftError && cause.code === 'STOPPED') return
       const error = ioFailed(this.#parts.location, cause)
-      if (!isShortage(error)) this.#failure ??= error
+      if (!isResourceExhausted(error)) this.#failure ??= error
       this.#report(error)
     })
   }
@@ -326,7 +326,7 @@ export class WriteAheadLog {
     }
     // Wait outside the queue between retries, so that compaction can release segments and free up
     // space.
-    return whenThereIsSpace(waitForSpace, () => this.#inOrder(find))
+    return retryOnExhaustion(waitForSpace, () => this.#inOrder(find))
   }
 
   #unusedSegments(): readonly Segment[] {
@@ -499,8 +499,8 @@ export class WriteAheadLog {
   }
 
   #inOrder<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#upkeep.then(work)
-    this.#upkeep = result.catch(() => {})
+    const result = this.#segmentQueue.then(work)
+    this.#segmentQueue = result.catch(() => {})
     return result
   }
 

@@ -8,7 +8,7 @@ import { test } from 'vitest'
 import { SYSTEM_CALLS } from '../src/disk.ts'
 import { FileStorage } from '../src/file-storage.ts'
 import type { SEGMENT_SIZES } from '../src/write-ahead-log.ts'
-import { copyOfOneMoment } from './copy-of-one-moment.ts'
+import { copyLiveDirectory } from './copy-live-directory.ts'
 
 /** A data directory, plus the storage instances abandoned by simulated crashes. */
 interface Disk {
@@ -26,7 +26,7 @@ async function createDisk(): Promise<Disk> {
 
 async function crash(disk: Disk): Promise<void> {
   const left = join(disk.root, `${++disk.crashes}`)
-  copyOfOneMoment(disk.location, left)
+  copyLiveDirectory(disk.location, left)
   if (disk.open !== null) disk.dead.push(disk.open)
   disk.open = null
   disk.location = left

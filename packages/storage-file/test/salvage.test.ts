@@ -11,7 +11,7 @@ const directory = testDirectory()
  * Writes the batches, corrupts the last copy of entry `index` in the first segment, and deletes the
  * manifest.
  */
-async function damagedAt(index: number, batches: readonly AppendBatch[]): Promise<void> {
+async function corruptEntry(index: number, batches: readonly AppendBatch[]): Promise<void> {
   {
     await using storage = smallStorage(directory.data)
     await storage.load()
@@ -29,7 +29,7 @@ async function indexesAfter(position: Position): Promise<readonly number[]> {
 
 test('salvage stops at a corrupt entry unless it was already applied', async () => {
   const indexes = Array.from({ length: 200 }, (_, at) => at + 1)
-  await damagedAt(
+  await corruptEntry(
     4,
     indexes.map((index) => batchOf(index, index + 1, 1)),
   )
@@ -40,6 +40,6 @@ test('salvage stops at a corrupt entry unless it was already applied', async () 
 
 test('salvage drops entries that a corrupt record may have overwritten', async () => {
   const first = { ...batchOf(1, 5, 1), hardState: { term: 1, votedFor: null, commitIndex: 2 } }
-  await damagedAt(4, [first, batchOf(3, 5, 2), batchOf(5, 6, 2)])
+  await corruptEntry(4, [first, batchOf(3, 5, 2), batchOf(5, 6, 2)])
   expect(await indexesAfter(ORIGIN)).toEqual([1, 2])
 })

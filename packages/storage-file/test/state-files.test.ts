@@ -6,7 +6,7 @@ import type { StateFiles } from '@coracle/raft-core'
 import { stateFilesConformance } from '@coracle/raft-core/conformance'
 import { describe, expect, test } from 'vitest'
 import { fileStateFiles } from '../src/index.ts'
-import { copyOfOneMoment } from './copy-of-one-moment.ts'
+import { copyLiveDirectory } from './copy-live-directory.ts'
 import { testDirectory } from './support.ts'
 
 /** A state directory, plus the instances abandoned by simulated crashes. */
@@ -32,7 +32,7 @@ describe.each([{ fsync: true }, { fsync: false }])('with fsync $fsync', ({ fsync
     },
     crash(disk) {
       const left = join(disk.root, `${++disk.crashes}`)
-      if (existsSync(disk.location)) copyOfOneMoment(disk.location, left)
+      if (existsSync(disk.location)) copyLiveDirectory(disk.location, left)
       if (disk.open !== null) disk.dead.push(disk.open)
       disk.location = left
     },

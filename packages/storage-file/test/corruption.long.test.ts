@@ -18,7 +18,7 @@ async function imageOf(): Promise<Image> {
   )
 }
 
-async function putBack(image: Image): Promise<void> {
+async function restoreImage(image: Image): Promise<void> {
   for (const name of await filesIn(directory.data)) await rm(join(directory.data, name))
   for (const [name, bytes] of image) await writeFile(join(directory.data, name), bytes)
 }
@@ -60,7 +60,7 @@ async function eachFlip(
 ): Promise<void> {
   const bytes = image.get(name) ?? Buffer.alloc(0)
   for (let at = from; at < to; at++) {
-    await putBack(image)
+    await restoreImage(image)
     const changed = Buffer.from(bytes)
     changed.writeUInt8(changed.readUInt8(at) ^ (1 << (at % 8)), at)
     await writeFile(join(directory.data, name), changed)
@@ -75,7 +75,7 @@ describe('power loss during the last write', () => {
     const log = image.get('log-1') ?? Buffer.alloc(0)
     expect(end - begin).toBeGreaterThan(80)
     for (let cut = begin; cut <= end; cut++) {
-      await putBack(image)
+      await restoreImage(image)
       await writeFile(join(directory.data, 'log-1'), Buffer.from(log).fill(0, cut, end))
       const isWhole = log.subarray(cut, end).every((byte) => byte === 0)
       expect(await load()).toMatchObject({ lastIndex: isWhole ? 6 : 4 })
@@ -120,7 +120,7 @@ describe('power loss during the last write', () => {
     await storage[Symbol.asyncDispose]()
     const sectors = 5
     for (let kept = 0; kept < 2 ** sectors; kept++) {
-      await putBack(after)
+      await restoreImage(after)
       const log = Buffer.from(before.get('log-1') ?? '')
       for (let sector = 0; sector < sectors; sector++)
         if (kept & (1 << sector))
@@ -150,7 +150,7 @@ describe('bit flip detection', () => {
     await eachFlip(image, 'log-1', [begin, end], async () => {
       await expect(load()).rejects.toMatchObject({ code: 'CORRUPT' })
     })
-    await putBack(image)
+    await restoreImage(image)
     expect((await load()).lastIndex).toBe(6)
   })
 
@@ -211,14 +211,14 @@ describe('missing or modified files', () => {
       const { length } = image.get(name) ?? ''
       const changes = [() => rm(path), () => truncate(path, 0), () => truncate(path, length - 1)]
       for (const change of changes) {
-        await putBack(image)
+        await restoreImage(image)
         await change()
         await expect(load()).rejects.toMatchObject({
           code: 'CORRUPT',
           message: expect.stringContaining(name),
         })
       }
-      await putBack(image)
+      await restoreImage(image)
       expect((await load()).lastIndex).toBe(10)
     },
   )

@@ -5,7 +5,7 @@ import { join } from 'node:path'
  * Takes a point-in-time copy of a directory to simulate a crash. Writes to the original may
  * continue.
  */
-export function copyOfOneMoment(from: string, to: string): void {
+export function copyLiveDirectory(from: string, to: string): void {
   while (!copied(from, to)) rmSync(to, { recursive: true, force: true })
 }
 
