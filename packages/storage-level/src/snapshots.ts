@@ -35,7 +35,7 @@ export class LevelSnapshots {
   #newest: StoredMeta | null
   #nextGeneration: number
   /** A partially written snapshot, kept so that an interrupted transfer can resume. */
-  #unfinished: Draft | null = null
+  #unfinished: SnapshotWriter | null = null
   /** Reader count per snapshot generation. */
   readonly #readers = new Map<number, number>()
   /** Releases abandoned readers when they are garbage-collected. */
@@ -86,7 +86,7 @@ export class LevelSnapshots {
     if (after !== 0 && after !== keptBytes)
       throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes are kept`)
     if (after === 0) this.dropUnfinished()
-    const draft = this.#unfinished ?? new Draft(this.#database, this.#nextGeneration++)
+    const draft = this.#unfinished ?? new SnapshotWriter(this.#database, this.#nextGeneration++)
     this.#unfinished = draft
     for await (const chunk of chunks) {
       checkBytes('a chunk', chunk)
@@ -155,13 +155,13 @@ export class LevelSnapshots {
 }
 
 /** A snapshot being written in fixed-size chunks. */
-class Draft {
+class SnapshotWriter {
   readonly generation: number
   /** The number of bytes received so far. */
   bytes = 0
   readonly #database: Database
   #chunkCount = 0
-  #piece: Uint8Array = new Uint8Array(CHUNK_BYTES)
+  #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   #filled = 0
 
   constructor(database: Database, generation: number) {
@@ -172,7 +172,7 @@ class Draft {
   async add(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.byteLength;) {
       const part = chunk.subarray(at, at + CHUNK_BYTES - this.#filled)
-      this.#piece.set(part, this.#filled)
+      this.#chunk.set(part, this.#filled)
       at += part.byteLength
       this.#filled += part.byteLength
       if (this.#filled === CHUNK_BYTES) await this.#write()
@@ -192,8 +192,8 @@ class Draft {
    */
   async #write(): Promise<void> {
     const key = chunkKey(this.generation, this.#chunkCount++)
-    const piece = this.#piece.subarray(0, this.#filled)
-    this.#piece = new Uint8Array(CHUNK_BYTES)
+    const piece = this.#chunk.subarray(0, this.#filled)
+    this.#chunk = new Uint8Array(CHUNK_BYTES)
     this.#filled = 0
     await this.#database.write((batch) =>
       batch.put(key, (writer) => writer.raw(piece), piece.byteLength),

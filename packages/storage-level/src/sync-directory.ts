@@ -10,7 +10,7 @@ import { promisify } from 'node:util'
 /** Error codes meaning that directory fsync is unsupported. Windows returns EPERM. */
 const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
 /** Errors that are safe to ignore, because this process cannot have written to such a directory. */
-const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
+const ACCESS_ERRORS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
 /**
  * Fsyncs a directory so that file creations and renames in it survive a power loss. Syncing the
@@ -39,7 +39,7 @@ export async function syncPath(location: string): Promise<void> {
   await syncDirectory(location)
   for (const parent of new Set([resolve(location), await realpath(location)].flatMap(listParents)))
     await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      if (!OF_OTHERS.includes(error.code)) throw error
+      if (!ACCESS_ERRORS.includes(error.code)) throw error
     })
 }
 

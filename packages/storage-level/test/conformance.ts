@@ -38,11 +38,11 @@ async function crash(disk: Disk): Promise<void> {
 
 /** Copies the directory of an open storage, as a process crash would leave it. */
 export function copyLiveDirectory(from: string, to: string): void {
-  while (!copyOfOneMoment(from, to)) rmSync(to, { recursive: true, force: true })
+  while (!tryCopy(from, to)) rmSync(to, { recursive: true, force: true })
 }
 
 /** Attempts a copy. Returns false if a background LevelDB compaction made it inconsistent. */
-function copyOfOneMoment(from: string, to: string): boolean {
+function tryCopy(from: string, to: string): boolean {
   const before = outline(from)
   mkdirSync(to)
   try {

@@ -427,7 +427,7 @@ describe('directory validation', () => {
 
 describe('write failures', () => {
   /** Creates a storage whose writes fail with a disk-full error after `break` is called. */
-  function fragile(): { readonly storage: LevelStorage; break(): void } {
+  function faultyStorage(): { readonly storage: LevelStorage; break(): void } {
     let broken = false
     const createEngine = (path: string): Engine => {
       const engine = engineAt(path)
@@ -449,7 +449,7 @@ describe('write failures', () => {
   }
 
   test('a failed append causes all later writes to fail with the same error', async () => {
-    const { storage, break: breakDisk } = fragile()
+    const { storage, break: breakDisk } = faultyStorage()
     await storage.load()
     await storage.append(batch(1, 4, 1))
     breakDisk()
@@ -467,7 +467,7 @@ describe('write failures', () => {
       yield Uint8Array.of(1, 2, 3)
     }
     const membership = { voters: [], outgoing: [], learners: [], peers: [], removed: [] }
-    const { storage, break: breakDisk } = fragile()
+    const { storage, break: breakDisk } = faultyStorage()
     await storage.load()
     await storage.writeSnapshot(
       { position: { index: 1, term: 1 }, membership, membershipIndex: 1 },

@@ -12,24 +12,24 @@ afterEach(() => {
 })
 
 /** Makes `fsync` fail with this code, and counts its calls. */
-function answering(code: string): { readonly asked: () => number } {
+function failFsync(code: string): { readonly callCount: () => number } {
   const error = Object.assign(new Error(`${code}: fsync`), { code })
   const fsync = vi.spyOn(fs, 'fsync').mockImplementation((_descriptor, done) => done(error))
   syncBuiltinESMExports()
-  return { asked: () => fsync.mock.calls.length }
+  return { callCount: () => fsync.mock.calls.length }
 }
 
 test.each(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'])(
   'ignores %s, which means directory fsync is unsupported',
   async (code) => {
-    const system = answering(code)
+    const system = failFsync(code)
     await syncDirectory(tmpdir())
-    expect(system.asked()).toBe(1)
+    expect(system.callCount()).toBe(1)
   },
 )
 
 test.each(['EIO', 'ENOSPC'])('propagates %s', async (code) => {
-  answering(code)
+  failFsync(code)
   await expect(syncDirectory(tmpdir())).rejects.toMatchObject({ code })
 })
 
