@@ -58,13 +58,13 @@ function open(on: ClientHttp2Session, fields: OutgoingHttpHeaders): ClientHttp2S
   return stream
 }
 
-interface Answer {
+interface TestResponse {
   readonly fields: IncomingHttpHeaders
   readonly trailers: IncomingHttpHeaders | null
   readonly body: string
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<TestResponse> {
   let fields: IncomingHttpHeaders = {}
   let trailers: IncomingHttpHeaders | null = null
   stream.on('response', (arrived) => (fields = arrived))
@@ -75,14 +75,14 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   return { fields, trailers, body: Buffer.concat(pieces).toString() }
 }
 
-function ask(
+function sendRequest(
   on: ClientHttp2Session,
   fields: OutgoingHttpHeaders,
   body?: string | Uint8Array,
-): Promise<Answer> {
+): Promise<TestResponse> {
   const stream = open(on, fields)
   stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
 /** Responds with the request as JSON. */
@@ -121,7 +121,7 @@ describe('non-gRPC HTTP/2 request', () => {
     ['by TLS', { tls: identity }, { ca: identity.cert }],
   ])('round-trips headers and body (%s)', async (_how, options, client) => {
     const server = await startServer(mirror, options)
-    const { fields, trailers, body } = await ask(
+    const { fields, trailers, body } = await sendRequest(
       session(server, client),
       {
         ':method': 'PUT',
@@ -162,7 +162,7 @@ describe('non-gRPC HTTP/2 request', () => {
     const asked = httpRequest({ host, port, path: '/x', agent: false, headers: fields }).end()
     const [response] = (await once(asked, 'response')) as [NodeJS.ReadableStream]
     const [body] = (await once(response, 'data')) as [Buffer]
-    const overHttp2 = await ask(session(server), {
+    const overHttp2 = await sendRequest(session(server), {
       ':path': '/x',
       ':authority': 'h',
       'content-type': 'text/plain',
@@ -177,18 +177,22 @@ describe('non-gRPC HTTP/2 request', () => {
     const client = session(server)
     const call = { ':method': 'POST', ':path': '/test.Test/Echo', te: 'trailers' }
     for (const type of ['application/grpc', 'application/grpc+proto']) {
-      expect((await ask(client, { ':path': '/' })).fields[':status']).toBe(201)
-      const echo = await ask(client, { ...call, 'content-type': type }, hello)
+      expect((await sendRequest(client, { ':path': '/' })).fields[':status']).toBe(201)
+      const echo = await sendRequest(client, { ...call, 'content-type': type }, hello)
       expect(echo.trailers).toMatchObject({ 'grpc-status': '0' })
       expect(echo.body).toBe(Buffer.from(hello).toString())
     }
-    const web = await ask(client, { ...call, 'content-type': 'application/grpc-web' }, hello)
+    const web = await sendRequest(
+      client,
+      { ...call, 'content-type': 'application/grpc-web' },
+      hello,
+    )
     expect(web.fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
   test('is rejected with 415 if there is no HTTP handler, as in grpc-go', async () => {
     const server = await startServer(undefined)
-    const { fields } = await ask(session(server), { ':path': '/health' })
+    const { fields } = await sendRequest(session(server), { ':path': '/health' })
     expect(fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
@@ -197,7 +201,7 @@ describe('non-gRPC HTTP/2 request', () => {
     const stream = open(session(server), { ':method': 'POST', expect: '100-continue' })
     await once(stream, 'continue')
     stream.end('now')
-    expect(JSON.parse((await answerOf(stream)).body)).toMatchObject({ body: 'now' })
+    expect(JSON.parse((await readResponse(stream)).body)).toMatchObject({ body: 'now' })
   })
 
   test('is reset if its body does not match content-length', async () => {
@@ -229,7 +233,7 @@ describe('HTTP/2 response', () => {
       flags: Flag.END_HEADERS | Flag.END_STREAM,
     })
     expect(client.fields(answer)).toMatchObject({ ':status': '200', 'content-length': '5' })
-    await client.answered()
+    await client.pingRoundTrip()
     expect(client.received.filter(({ streamId }) => streamId === 1)).toHaveLength(1)
   })
 
@@ -238,13 +242,13 @@ describe('HTTP/2 response', () => {
     const server = await startServer((_request, response) => {
       response.writeHead(200, { 'X-One': long, 'X-Two': long }).end()
     })
-    const { fields } = await ask(session(server), {})
+    const { fields } = await sendRequest(session(server), {})
     expect(fields).toMatchObject({ ':status': 200, 'x-one': long, 'x-two': long })
   })
 
   test('setHeader throws for invalid headers or after headers are sent', async () => {
     const { handler, exchange } = held()
-    const answer = ask(session(await startServer(handler)), {})
+    const answer = sendRequest(session(await startServer(handler)), {})
     const [, response] = await exchange()
     expect(() => response.setHeader('x', 'a\r\nb')).toThrow('Invalid character')
     expect(() => response.setHeader(':status', '1')).toThrow('valid HTTP token')
@@ -264,8 +268,8 @@ describe('HTTP/2 response', () => {
       stream.write(piece)
       const [asked] = (await once(request, 'data')) as [Uint8Array]
       response.write(asked)
-      const [answered] = (await once(stream, 'data')) as [Buffer]
-      expect(answered.toString()).toBe(piece)
+      const [pingRoundTrip] = (await once(stream, 'data')) as [Buffer]
+      expect(pingRoundTrip.toString()).toBe(piece)
     }
     const closed = once(response, 'close')
     response.end()
@@ -304,7 +308,7 @@ describe('HTTP/2 response', () => {
     const client = session(server)
     const stream = open(client, { ':method': 'POST' })
     stream.write('a beginning')
-    expect(await answerOf(stream)).toMatchObject({ body: 'enough' })
+    expect(await readResponse(stream)).toMatchObject({ body: 'enough' })
     expect(stream.rstCode).toBe(constants.NGHTTP2_NO_ERROR)
   })
 })
@@ -320,7 +324,7 @@ describe('HTTP/2 request body', () => {
     await until(() => request.readableLength === 100_000)
     // Other streams of the connection are not blocked.
     const call = { ':method': 'POST', ':path': '/test.Test/Echo' }
-    const echo = await ask(client, { ...call, 'content-type': 'application/grpc' }, hello)
+    const echo = await sendRequest(client, { ...call, 'content-type': 'application/grpc' }, hello)
     expect(echo.trailers).toMatchObject({ 'grpc-status': '0' })
     expect(request.readableLength).toBe(100_000)
     let arrived = 0
@@ -360,14 +364,14 @@ describe('aborted HTTP/2 requests', () => {
   test.each([
     ['by RST_STREAM', (stream: ClientHttp2Stream) => stream.close(constants.NGHTTP2_CANCEL)],
     ['by closing the connection', (stream: ClientHttp2Stream) => stream.session?.destroy()],
-  ])('aborting %s closes the request and response streams', async (_how, breakOff) => {
+  ])('aborting %s closes the request and response streams', async (_how, abort) => {
     const { handler, exchange } = held()
     const stream = open(session(await startServer(handler)), { ':method': 'POST' })
     const [request, response] = await exchange()
     response.write('a beginning')
     await once(stream, 'data')
     const over = [once(response, 'close'), once(request, 'error')]
-    breakOff(stream)
+    abort(stream)
     await Promise.all(over)
     // Writes after an abort are dropped without an error.
     response.write('more')
@@ -394,7 +398,7 @@ describe('aborted HTTP/2 requests', () => {
     const client = session(server)
     const endless = open(client, { ':path': '/endless' })
     const [, neverEnds] = await exchange()
-    const short = ask(client, { ':path': '/short' })
+    const short = sendRequest(client, { ':path': '/short' })
     const [, ends] = await exchange()
     const goingAway = once(client, 'goaway')
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })

@@ -102,14 +102,14 @@ function open(
   return stream
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number
   readonly code: string | undefined
   readonly text: string | undefined
   readonly body: Buffer
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<TestResponse> {
   const fields: IncomingHttpHeaders = {}
   stream.on('response', (headers) => Object.assign(fields, headers))
   stream.on('trailers', (headers) => Object.assign(fields, headers))
@@ -124,15 +124,15 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   }
 }
 
-function ask(
+function sendRequest(
   on: ClientHttp2Session,
   method: string,
   body: Uint8Array,
   headers?: IncomingHttpHeaders,
-): Promise<Answer> {
+): Promise<TestResponse> {
   const stream = open(on, method, headers)
   stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
 const hello = message(bytes('hello'))
@@ -143,19 +143,19 @@ describe('node:http2 client', () => {
     for (const headerTableSize of [4_096, 0, 100, 150, 65_536]) {
       const client = session(server, { settings: { headerTableSize } })
       for (let at = 0; at < 3; at += 1) {
-        expect(await ask(client, 'Echo', hello)).toMatchObject({
+        expect(await sendRequest(client, 'Echo', hello)).toMatchObject({
           status: 200,
           code: '0',
           body: Buffer.from(hello),
         })
-        expect(await ask(client, 'Nothing', hello)).toMatchObject({ code: '12' })
+        expect(await sendRequest(client, 'Nothing', hello)).toMatchObject({ code: '12' })
       }
       client.settings({ headerTableSize: 50 })
       await until(() => client.localSettings.headerTableSize === 50)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
       client.settings({ headerTableSize: 8_192 })
       await until(() => client.localSettings.headerTableSize === 8_192)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
   })
 
@@ -191,7 +191,7 @@ describe('node:http2 client', () => {
     ],
   ])('gets the same error as from grpc-go for %s', async (_what, headers, status, code, text) => {
     const { server } = await startServer()
-    expect(await ask(session(server), 'Echo', hello, headers)).toMatchObject({
+    expect(await sendRequest(session(server), 'Echo', hello, headers)).toMatchObject({
       status,
       code,
       text,
@@ -215,7 +215,11 @@ describe('node:http2 client', () => {
     ],
   ])('gets an error status for %s', async (_what, body, code, text) => {
     const { server } = await startServer()
-    expect(await ask(session(server), 'Echo', body)).toMatchObject({ status: 200, code, text })
+    expect(await sendRequest(session(server), 'Echo', body)).toMatchObject({
+      status: 200,
+      code,
+      text,
+    })
   })
 
   test('can mix compressed and uncompressed messages with gzip encoding, even when fragmented', async () => {
@@ -225,22 +229,22 @@ describe('node:http2 client', () => {
     const compressed = message(gzipSync(body.subarray(5)))
     compressed[0] = 1
     for (const sent of [compressed, body]) {
-      const whole = await ask(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
+      const whole = await sendRequest(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
       expect(whole.body.equals(body)).toBe(true)
       const stream = open(client, 'Echo', { 'grpc-encoding': 'gzip' })
       for (const byte of sent) stream.write(Uint8Array.of(byte))
       stream.end()
-      expect((await answerOf(stream)).body.equals(body)).toBe(true)
+      expect((await readResponse(stream)).body.equals(body)).toBe(true)
     }
   })
 
   test('gets an error for a decompression bomb or invalid gzip data', async () => {
     const { server } = await startServer({ maxMessageBytes: 100_000 })
     const client = session(server)
-    const send = (compressed: Uint8Array): ReturnType<typeof ask> => {
+    const send = (compressed: Uint8Array): ReturnType<typeof sendRequest> => {
       const sent = message(compressed)
       sent[0] = 1
-      return ask(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
+      return sendRequest(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
     }
     expect(await send(gzipSync(new Uint8Array(100_000)))).toMatchObject({ code: '0' })
     expect(await send(gzipSync(new Uint8Array(50_000_000)))).toMatchObject({
@@ -265,7 +269,7 @@ describe('node:http2 client', () => {
     const stream = open(client, 'Echo')
     for (const byte of body) stream.write(Uint8Array.of(byte))
     stream.end()
-    expect((await answerOf(stream)).body.equals(body)).toBe(true)
+    expect((await readResponse(stream)).body.equals(body)).toBe(true)
   })
 
   test('causes backpressure while paused, and receives more data after resuming', async () => {
@@ -275,7 +279,7 @@ describe('node:http2 client', () => {
     stream.pause()
     stream.end(hello)
     await until(() => shared.queuedBytes > 0)
-    await ask(client, 'Echo', hello)
+    await sendRequest(client, 'Echo', hello)
     // The bound is the flow-control window plus the send queue plus one message.
     expect(shared.written * 10_005).toBeLessThanOrEqual(65_535 + 50_000 + 10_005)
     expect(shared.queuedBytes).toBeLessThan(60_010)
@@ -293,18 +297,20 @@ describe('node:http2 client', () => {
     first.write(start)
     const second = open(client, 'Echo')
     second.write(start)
-    expect(await answerOf(second)).toMatchObject({
+    expect(await readResponse(second)).toMatchObject({
       code: '8',
       text: 'grpc: connection receive buffer exhausted by incomplete messages',
     })
     first.end(new Uint8Array(30_005))
-    expect((await answerOf(first)).body).toHaveLength(90_005)
-    expect(await ask(client, 'Echo', message(new Uint8Array(90_000)))).toMatchObject({ code: '0' })
+    expect((await readResponse(first)).body).toHaveLength(90_005)
+    expect(await sendRequest(client, 'Echo', message(new Uint8Array(90_000)))).toMatchObject({
+      code: '0',
+    })
   })
 
   test('gets DEADLINE_EXCEEDED even if it does not enforce the deadline itself', async () => {
     const { server, shared } = await startServer()
-    const late = await ask(session(server), 'Wait', hello, { 'grpc-timeout': '30m' })
+    const late = await sendRequest(session(server), 'Wait', hello, { 'grpc-timeout': '30m' })
     expect(late).toMatchObject({ code: '4', text: 'context deadline exceeded' })
     expect(shared.calls[0]).toMatchObject({ cancelled: true })
   })
@@ -314,7 +320,7 @@ describe('graceful shutdown', () => {
   test('sends GOAWAY, drains in-flight calls and stops accepting connections', async () => {
     const { server, shared } = await startServer({ shutdownTimeoutMs: 60_000 })
     const client = session(server)
-    const running = ask(client, 'Wait', hello)
+    const running = sendRequest(client, 'Wait', hello)
     await until(() => shared.calls.length === 1)
     const goingAway = once(client, 'goaway')
     const stopped = server[Symbol.asyncDispose]()
@@ -331,7 +337,7 @@ describe('graceful shutdown', () => {
   test('aborts calls after the shutdown timeout, and cancels their handlers', async () => {
     const { server, shared } = await startServer({ shutdownTimeoutMs: 20 })
     const client = session(server)
-    const running = ask(client, 'Wait', hello)
+    const running = sendRequest(client, 'Wait', hello)
     await until(() => shared.calls.length === 1)
     await Promise.all([server[Symbol.asyncDispose](), server[Symbol.asyncDispose]()])
     expect(shared.calls[0]).toMatchObject({ cancelled: true })
@@ -344,7 +350,7 @@ describe('keepalive and idle timeout', () => {
     const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 60_000 })
     const client = session(server)
     for (let at = 0; at < 3; at += 1) await once(client, 'ping')
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test('a connection is closed if the client does not acknowledge a keepalive ping', async () => {
@@ -358,7 +364,7 @@ describe('keepalive and idle timeout', () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const client = session((await startServer()).server)
-    await ask(client, 'Echo', hello)
+    await sendRequest(client, 'Echo', hello)
     const before = client.state.remoteWindowSize!
     vi.advanceTimersByTime(500)
     open(client, 'Echo').write(message(new Uint8Array(100_000)).subarray(0, 16_000))
@@ -371,7 +377,7 @@ describe('keepalive and idle timeout', () => {
     onTestFinished(() => void vi.useRealTimers())
     const { server } = await startServer({ maxIdleMs: 30 })
     const client = session(server)
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     // The idle timer starts at the server's next periodic check.
     await until(() => {
       vi.advanceTimersByTime(31)
@@ -397,7 +403,7 @@ describe('keepalive and idle timeout', () => {
       await new Promise<void>((resolve, reject) =>
         client.ping((error) => (error === null ? resolve() : reject(error))),
       )
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test.runIf(existsSync('/proc/net/tcp'))(
@@ -410,7 +416,7 @@ describe('keepalive and idle timeout', () => {
       const secure = connect(`https://${server.addresses[1]}`, { ca: tls.cert })
       sessions.push(plain, secure)
       for (const client of [plain, secure])
-        expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+        expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
       const ports = [plain, secure].map(({ socket }) => socket.localPort!)
       await until(() => ports.every((port) => keptAlive().includes(port)))
     },
@@ -422,7 +428,7 @@ describe('keepalive and idle timeout', () => {
     for (let id = 1; id < 40; id += 2) {
       client.send(headers(id), data(id, hello))
       await client.frame(({ type, streamId }) => type === FrameType.DATA && streamId === id)
-      await client.answered()
+      await client.pingRoundTrip()
     }
   })
 })
@@ -451,7 +457,7 @@ describe('protocol detection on one port', () => {
     const [response] = (await once(asked, 'response')) as [NodeJS.ReadableStream]
     const [body] = (await once(response, 'data')) as [Buffer]
     expect(body.toString()).toBe('you asked for /health')
-    expect(await ask(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test('an HTTP/1.1 connection without a handler is closed', async () => {
@@ -471,14 +477,14 @@ describe('protocol detection on one port', () => {
     expect(same).toBe(address)
     for (const client of [connect(`http://${address}`), session(server, { ca: tls.cert })]) {
       sessions.push(client)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
-    for (const [ask, options] of [
+    for (const [sendRequest, options] of [
       [httpRequest, {}],
       [httpsRequest, { ca: tls.cert }],
     ] as const) {
       const [host, port] = address!.split(':')
-      const asked = ask({ host, port, agent: false, ...options }).end()
+      const asked = sendRequest({ host, port, agent: false, ...options }).end()
       const [response] = (await once(asked, 'response')) as [{ statusCode: number }]
       expect(response.statusCode).toBe(204)
     }
@@ -506,7 +512,7 @@ describe('protocol detection on one port', () => {
     client.on('error', () => {})
     await once(client, 'close')
     room = 1
-    expect(await ask(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test('a client that sends no data is disconnected after the handshake timeout', async () => {
@@ -526,11 +532,11 @@ describe('TLS', () => {
     const tls = { ...identity, ca: alice.cert, requestCert: true, rejectUnauthorized: false }
     const { server } = await startServer({}, { tls })
     const ca = identity.cert
-    const known = await ask(session(server, { ca, ...alice }), 'Who', hello)
+    const known = await sendRequest(session(server, { ca, ...alice }), 'Who', hello)
     expect(known.body.subarray(5).toString()).toBe('alice')
     const stranger = certify('mallory', '127.0.0.1')
     for (const more of [{}, stranger]) {
-      const unknown = await ask(session(server, { ca, ...more }), 'Who', hello)
+      const unknown = await sendRequest(session(server, { ca, ...more }), 'Who', hello)
       expect(unknown.body.subarray(5).toString()).toBe('nobody')
     }
   })
@@ -541,19 +547,23 @@ describe('TLS', () => {
       {},
       { tls: { ...identity, ca: both.cert, requestCert: true } },
     )
-    const { body } = await ask(session(server, { ca: identity.cert, ...both }), 'Who', hello)
+    const { body } = await sendRequest(
+      session(server, { ca: identity.cert, ...both }),
+      'Who',
+      hello,
+    )
     expect(body.subarray(5).toString()).toBe('alice')
   })
 
   test('certificates can be rotated without a restart', async () => {
     const { server } = await startServer({}, { tls: identity })
-    expect(await ask(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({
+    expect(await sendRequest(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({
       code: '0',
     })
     const renewed = certify('server', '127.0.0.1')
     server.setSecureContext(renewed)
     const client = session(server, { ca: renewed.cert })
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     const { server: plain } = await startServer()
     expect(() => plain.setSecureContext(renewed)).toThrow(TypeError)
   })
@@ -569,7 +579,7 @@ describe('TLS', () => {
       [last, { ca }],
     ] as const) {
       const client = session({ ...server, addresses: [address ?? ''] }, options)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
     await expect(startServer({}, { listen: ['https://127.0.0.1:0'] })).rejects.toThrow(TypeError)
   })
@@ -597,7 +607,7 @@ describe('TLS', () => {
         }),
       ]
       for (const socket of sockets)
-        expect(await ask(over(socket), 'Echo', hello)).toMatchObject({ code: '0' })
+        expect(await sendRequest(over(socket), 'Echo', hello)).toMatchObject({ code: '0' })
       for (const client of sessions.splice(0)) client.destroy()
       await server[Symbol.asyncDispose]()
       expect([plain, secure].map((path) => existsSync(path))).toEqual([false, false])

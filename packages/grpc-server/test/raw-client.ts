@@ -26,7 +26,7 @@ export interface RawClient extends Disposable {
   /** The error code of the RST_STREAM for this stream. */
   reset(streamId: number): Promise<number>
   /** Performs a PING round trip, which ensures that the server has processed all earlier frames. */
-  answered(): Promise<void>
+  pingRoundTrip(): Promise<void>
   /** Decodes a HEADERS frame. Frames must be decoded in order, because HPACK is stateful. */
   fields(frame: Frame): Record<string, string>
 }
@@ -179,7 +179,7 @@ class Raw implements RawClient {
     return uint32At(payload, 0)
   }
 
-  async answered(): Promise<void> {
+  async pingRoundTrip(): Promise<void> {
     const number = (this.#pings += 1)
     this.send(frame(FrameType.PING, 0, 0, join(uint32(0), uint32(number))))
     await this.frame(

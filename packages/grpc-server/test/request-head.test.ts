@@ -13,7 +13,7 @@ function after(first: string[], next: string[]) {
 
 test('reuses parsed headers when only grpc-timeout differs', () => {
   const head = after(fieldsOf({}), fieldsOf({ 'grpc-timeout': '70m' }))
-  expect(head).toMatchObject({ path: '/a/B', timeoutMs: 70, refusal: null })
+  expect(head).toMatchObject({ path: '/a/B', timeoutMs: 70, rejection: null })
 })
 
 test.each([{ token: 'other' }, { ':path': '/a/C' }, { 'grpc-timeout': '7x' }, { more: '' }])(

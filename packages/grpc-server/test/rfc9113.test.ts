@@ -312,7 +312,7 @@ describe('stream errors (RFC 9113)', () => {
     for (let at = 0; at <= MAX_STREAMS; at += 1) client.send(headers(1 + 2 * at, OPEN))
     expect(await client.reset(1 + 2 * MAX_STREAMS)).toBe(REFUSED_STREAM)
     client.send(frame(RST_STREAM, 0, 1, uint32(8)), headers(101, OPEN))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(client.received.filter(({ type }) => type === RST_STREAM)).toHaveLength(1)
   })
 })
@@ -383,7 +383,7 @@ describe('valid input (RFC 9113)', () => {
     client.send(request(1))
     await client.frame(({ type }) => type === DATA)
     client.send(frame(WINDOW_UPDATE, 0, 1, uint32(1)), frame(RST_STREAM, 0, 1, uint32(8)))
-    await client.answered()
+    await client.pingRoundTrip()
   })
 
   test('5.1 in-flight frames are ignored after the server resets a stream', async () => {
@@ -396,7 +396,7 @@ describe('valid input (RFC 9113)', () => {
       headers(1, [['a', 'b']], 5),
     )
     expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
-    await client.answered()
+    await client.pingRoundTrip()
   })
 })
 
@@ -408,8 +408,8 @@ describe('flow control (RFC 9113, 6.9)', () => {
 
   /** Ping twice, because the first ACK can overtake data sent in the same write. */
   const flushed = async (client: RawClient): Promise<void> => {
-    await client.answered()
-    await client.answered()
+    await client.pingRoundTrip()
+    await client.pingRoundTrip()
   }
 
   test('the server respects the stream window, which SETTINGS can make negative', async () => {
@@ -444,7 +444,7 @@ describe('flow control (RFC 9113, 6.9)', () => {
   test('a client that exceeds its window gets FLOW_CONTROL_ERROR', async () => {
     using client = await start()
     client.send(headers(1, OPEN))
-    await client.answered()
+    await client.pingRoundTrip()
     open.at(-1)!.pause()
     const piece = message(new Uint8Array(16_000))
     for (let at = 0; at < 17; at += 1) client.send(data(1, piece, 0))
@@ -457,7 +457,7 @@ describe('flow control (RFC 9113, 6.9)', () => {
     const piece = message(new Uint8Array(16_000))
     for (let round = 0; round < 10; round += 1) {
       for (let at = 0; at < 16; at += 1) client.send(data(1, piece, 0))
-      await client.answered()
+      await client.pingRoundTrip()
     }
     const updates = client.received.filter(({ type }) => type === WINDOW_UPDATE)
     const given = (streamId: number): number =>

@@ -53,7 +53,7 @@ async function opened(count: number, greeting: Uint8Array = SETTINGS): Promise<R
   calls.length = 0
   const client = await rawClient(server.addresses[0] ?? '', join(PREFACE, greeting))
   for (let at = 0; at < count; at += 1) client.send(headers(1 + 2 * at, OPEN))
-  await client.answered()
+  await client.pingRoundTrip()
   return client
 }
 
@@ -72,7 +72,7 @@ describe('write coalescing', () => {
     using client = await opened(1)
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     for (const each of messages) calls[0]!.write(each)
-    await client.answered()
+    await client.pingRoundTrip()
     const frames = payloads(client, 1)
     expect(join(...frames)).toEqual(join(...messages.map(message)))
     expect(frames.length).toBeLessThan(5)
@@ -82,7 +82,7 @@ describe('write coalescing', () => {
   test('keeps interleaved writes to different streams separate', async () => {
     using client = await opened(2)
     for (let at = 0; at < 10; at += 1) for (const call of calls) call.write(numbered(at, 10))
-    await client.answered()
+    await client.pingRoundTrip()
     const expected = join(...Array.from({ length: 10 }, (_, at) => message(numbered(at, 10))))
     for (const id of [1, 3]) expect(join(...payloads(client, id))).toEqual(expected)
   })
@@ -91,7 +91,7 @@ describe('write coalescing', () => {
     using client = await opened(1)
     const messages = [10, 10, 9_000, 10, 9_000, 9_000, 10].map((length, at) => numbered(at, length))
     for (const each of messages) calls[0]!.write(each)
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
   })
 
@@ -100,15 +100,15 @@ describe('write coalescing', () => {
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     let taken = 0
     for (const each of messages) calls[0]!.write(each, () => (taken += 1))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(taken).toBe(0)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1_000)))
-    await client.answered()
+    await client.pingRoundTrip()
     // Three messages of 305 bytes, and part of the fourth.
     expect(taken).toBe(3)
     expect(payloads(client, 1)).toHaveLength(1)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(taken).toBe(100)
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
     expect(payloads(client, 1)).toHaveLength(3)
@@ -129,7 +129,7 @@ test('re-entrant pause and resume do not duplicate messages', async () => {
   })
   call.pause()
   for (const each of [1, 2, 3]) client.send(frame(FrameType.DATA, 0, 1, message(numbered(each, 1))))
-  await client.answered()
+  await client.pingRoundTrip()
   call.resume()
   expect(received).toEqual([1, 2, 3])
 })
@@ -151,14 +151,14 @@ describe('lazily encoded message', () => {
       }
     }
     calls[0]!.write({ byteLength: 200_000, pieces })
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toHaveLength(65_535)
     await until(() => made > 7)
-    await client.answered()
+    await client.pingRoundTrip()
     expect(made).toBe(14)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.answered()
+    await client.pingRoundTrip()
     assert.deepEqual(join(...payloads(client, 1)), message(join(...PIECES)))
   })
 
@@ -167,7 +167,7 @@ describe('lazily encoded message', () => {
     const all = 1 << 24
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(all)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(all)))
-    await client.answered()
+    await client.pingRoundTrip()
     const madeInTurn = new Map<number, number>()
     let turn = 0
     const counting = setInterval(() => (turn += 1), 0)
@@ -204,7 +204,7 @@ describe('lazily encoded message', () => {
       }
       calls[0]!.write({ byteLength: 40_000, pieces, ...kind })
       calls[1]!.write(bytes('other'))
-      await client.answered()
+      await client.pingRoundTrip()
       const resets = client.received.filter(({ type }) => type === FrameType.RST_STREAM)
       expect(resets.map(({ streamId, payload }) => [streamId, ...payload])).toEqual([
         [1, 0, 0, 0, ErrorCode[code]],
@@ -222,7 +222,7 @@ describe('interrupted calls', () => {
     received.filter(({ streamId }) => streamId === 1).map(({ type }) => type)
 
   /** Starts a server that responds to each call with messages of the given lengths. */
-  function answering(lengths: readonly number[]): Promise<GrpcServer> {
+  function startRespondingServer(lengths: readonly number[]): Promise<GrpcServer> {
     const handle = (call: DuplexCall): void => {
       for (const length of lengths) call.write(numbered(1, length))
     }
@@ -237,14 +237,14 @@ describe('interrupted calls', () => {
     ['a message', [10, 11]],
     ['a length prefix', [10, 8, 10]],
   ])('a deadline in the middle of %s resets the stream without trailers', async (_, lengths) => {
-    await using own = await answering(lengths)
+    await using own = await startRespondingServer(lengths)
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.CANCEL)
     expect(typesOn(client).slice(-2)).toEqual([FrameType.DATA, FrameType.RST_STREAM])
   })
 
   test('a deadline at a message boundary sends DEADLINE_EXCEEDED trailers', async () => {
-    await using own = await answering([10, 10, 10])
+    await using own = await startRespondingServer([10, 10, 10])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
     const blocks = client.received.filter(({ type }) => type === FrameType.HEADERS)
@@ -252,9 +252,9 @@ describe('interrupted calls', () => {
   })
 
   test('a shutdown mid-message closes the connection without RST_STREAM, so the client retries', async () => {
-    await using own = await answering([100])
+    await using own = await startRespondingServer([100])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, OPEN)))
-    await client.answered()
+    await client.pingRoundTrip()
     await Promise.all([once(client.socket, 'close'), own[Symbol.asyncDispose]()])
     expect(typesOn(client)).toEqual([FrameType.HEADERS, FrameType.DATA])
   })
@@ -267,7 +267,7 @@ describe('multi-chunk message', () => {
     using client = await opened(1)
     calls[0]!.write(PARTS)
     calls[0]!.write([])
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toEqual(
       join(message(join(...PARTS)), message(new Uint8Array(0))),
     )

@@ -107,7 +107,7 @@ export class Connection implements GrpcConnection, HttpConnection {
       shutdown: this.#shutdown,
       events: {
         onRequest: (streamId, endsStream, head) => this.#request(streamId, endsStream, head),
-        onRefused: (streamId, code) => this.#refuse(streamId, code),
+        onRefused: (streamId, code) => this.#reject(streamId, code),
         onClientGoAway: () => this.goAway(),
         onShutdownAcknowledged: () => this.#sendFinalGoAway(),
       },
@@ -151,11 +151,11 @@ export class Connection implements GrpcConnection, HttpConnection {
   #request(streamId: number, endsStream: boolean, head: RequestHead): void {
     if (this.#shutdown.isIgnored(streamId)) return
     if (this.#streams.size >= this.#limits.maxConcurrentStreams)
-      return this.#refuse(streamId, ErrorCode.REFUSED_STREAM)
+      return this.#reject(streamId, ErrorCode.REFUSED_STREAM)
     this.#open(streamId, endsStream, head)
   }
 
-  #refuse(streamId: number, code: number): void {
+  #reject(streamId: number, code: number): void {
     this.#guard.countReset()
     this.#reset(streamId, code)
   }
@@ -165,7 +165,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     const { onHttp2 } = this.#context
     if (head.http === null || onHttp2 === undefined)
       return this.#openCall(streamId, endsStream, head)
-    if (isContentMissing(endsStream, head)) return this.#refuse(streamId, ErrorCode.PROTOCOL_ERROR)
+    if (isContentMissing(endsStream, head)) return this.#reject(streamId, ErrorCode.PROTOCOL_ERROR)
     this.#guard.callStarted()
     const stream = new HttpStream(streamId, head, head.http, this, this.#frames.initialWindow)
     this.#startExchange(stream, endsStream, onHttp2)
@@ -173,16 +173,16 @@ export class Connection implements GrpcConnection, HttpConnection {
 
   #openCall(streamId: number, endsStream: boolean, head: RequestHead): void {
     const handler = this.#context.routes.find(head.path)
-    if (head.refusal !== null || handler === undefined) {
-      const refusal = head.refusal ?? {
+    if (head.rejection !== null || handler === undefined) {
+      const rejection = head.rejection ?? {
         httpStatus: 200,
-        ...this.#context.routes.refusal(head.path),
+        ...this.#context.routes.rejection(head.path),
       }
-      this.#sender.refusal(streamId, refusal)
+      this.#sender.rejection(streamId, rejection)
       if (!endsStream) this.#reset(streamId, ErrorCode.NO_ERROR)
       return
     }
-    if (isContentMissing(endsStream, head)) return this.#refuse(streamId, ErrorCode.PROTOCOL_ERROR)
+    if (isContentMissing(endsStream, head)) return this.#reject(streamId, ErrorCode.PROTOCOL_ERROR)
     this.#guard.callStarted()
     this.#startCall(streamId, endsStream, head, handler)
   }
@@ -226,9 +226,9 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#end(stream)
   }
 
-  sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void {
-    this.#sender.httpHead(stream.id, fields, isAll)
-    if (isAll) this.#end(stream)
+  sendHead(stream: HttpStream, fields: Fields, endsStream: boolean): void {
+    this.#sender.httpHead(stream.id, fields, endsStream)
+    if (endsStream) this.#end(stream)
   }
 
   sendBodyEnd(stream: HttpStream): void {

@@ -7,7 +7,7 @@ import { ErrorCode } from '../http2/frames.ts'
 import { RequestHeadCache } from './request-head-cache.ts'
 import {
   areTrailers,
-  type KnownHead,
+  type ParsedHead,
   type RequestHead,
   requestHead,
   withOtherTimeout,
@@ -16,7 +16,7 @@ import {
 export class RequestDecoder {
   readonly #decoder: HpackDecoder
   readonly #cache = new RequestHeadCache()
-  #last: KnownHead | null = null
+  #last: ParsedHead | null = null
 
   constructor(maxHeaderListBytes: number) {
     this.#decoder = new HpackDecoder(maxHeaderListBytes)

@@ -20,7 +20,7 @@ import {
 } from '../http2/frames.ts'
 import type { Http2Stream } from '../stream/http2-stream.ts'
 import { WriteBuffer } from '../http2/write-buffer.ts'
-import type { Refusal } from '../stream/request-head.ts'
+import type { Rejection } from '../stream/request-head.ts'
 
 /** The server stops reading requests when unsent data reaches this multiple of `maxSocketBytes`. */
 const PAUSE_FACTOR = 4
@@ -135,8 +135,8 @@ export class Sender {
   }
 
   /** Rejects a request that does not reach a handler. */
-  refusal(streamId: number, refusal: Refusal): void {
-    const block = this.encoder.fields(trailersOnly(refusal))
+  rejection(streamId: number, rejection: Rejection): void {
+    const block = this.encoder.fields(trailersOnly(rejection))
     this.buffer.frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, streamId, block)
   }
 
@@ -144,11 +144,11 @@ export class Sender {
    * Sends HTTP response headers, using CONTINUATION frames if necessary. Set `endsStream` if the
    * response has no body.
    */
-  httpHead(streamId: number, fields: Fields, isAll: boolean): void {
+  httpHead(streamId: number, fields: Fields, endsStream: boolean): void {
     this.#wasActive = true
     const block = this.encoder.fields(fields)
     let type: number = FrameType.HEADERS
-    let flags = isAll ? Flag.END_STREAM : 0
+    let flags = endsStream ? Flag.END_STREAM : 0
     for (let at = 0; at < block.length; at += this.maxFrameBytes) {
       const end = at + this.maxFrameBytes
       if (end >= block.length) flags |= Flag.END_HEADERS
@@ -192,7 +192,7 @@ export class Sender {
     try {
       for (const stream of this.#waiting) {
         if (this.#window <= 0) return
-        if (this.#isFull) return this.#awaitRoom()
+        if (this.#isFull) return this.#awaitCapacity()
         if (this.#encodingMs >= ENCODING_SLICE_MS) return this.#continueLater()
         this.#waiting.delete(stream)
         this.#sendFrame(stream)
@@ -208,7 +208,7 @@ export class Sender {
    * Waits for socket capacity. No `drain` event is emitted if the kernel accepts the entire pending
    * write, so retry on the next event-loop iteration unless `writableNeedDrain` is set.
    */
-  #awaitRoom(): void {
+  #awaitCapacity(): void {
     if (!this.#socket.writableNeedDrain) this.#continueLater()
   }
 
@@ -299,7 +299,7 @@ function trailers(code: number, message: string): Fields {
   ]
 }
 
-function trailersOnly({ httpStatus, code, message, accepted }: Refusal): Fields {
+function trailersOnly({ httpStatus, code, message, accepted }: Rejection): Fields {
   const status: Fields = [
     [':status', String(httpStatus)],
     ['content-type', 'application/grpc'],

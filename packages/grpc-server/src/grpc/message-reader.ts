@@ -59,7 +59,7 @@ export class MessageReader {
       if (this.#body === null && end - at >= this.#length) {
         this.#prefixBytes = 0
         const to = at + this.#length
-        take(this.#whole(viewOf(bytes, at, to)))
+        take(this.#decompressIfNeeded(viewOf(bytes, at, to)))
         at = to
         continue
       }
@@ -93,11 +93,15 @@ export class MessageReader {
     this.#bodyBytes = 0
     this.#prefixBytes = 0
     this.#reserveBuffer(-body.length)
-    take(this.#whole(body.length === this.#length ? body : body.subarray(0, this.#length)))
+    take(
+      this.#decompressIfNeeded(
+        body.length === this.#length ? body : body.subarray(0, this.#length),
+      ),
+    )
     return to
   }
 
-  #whole(message: Uint8Array): Uint8Array {
+  #decompressIfNeeded(message: Uint8Array): Uint8Array {
     return isCompressed(this.#prefix, 0) ? decompress(message, this.#maxBytes) : message
   }
 

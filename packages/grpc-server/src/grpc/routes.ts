@@ -5,7 +5,7 @@ import { Code, type Status } from './status.ts'
 export interface Routes {
   find(path: string): Handler | undefined
   /** The status for an unknown path, with grpc-go's message. */
-  refusal(path: string): Status
+  rejection(path: string): Status
 }
 
 const KINDS: readonly Handler['kind'][] = ['unary', 'server-stream', 'duplex']
@@ -26,7 +26,7 @@ export function routesOf(services: Readonly<Record<string, Handler>>): Routes {
   }
   return {
     find: (path) => handlers.get(path),
-    refusal(path) {
+    rejection(path) {
       const [, service, method] = /^\/(.*)\/([^/]*)$/.exec(path) ?? []
       const unimplemented = (message: string): Status => ({ code: Code.UNIMPLEMENTED, message })
       if (service === undefined) return unimplemented(`malformed method name: "${path}"`)

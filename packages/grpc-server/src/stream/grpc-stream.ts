@@ -124,11 +124,11 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (handler.kind === 'duplex') this.#failOnRejection(handler.handle(this))
     else if (handler.kind === 'server-stream')
       this.#failOnRejection(handler.handle(this.#request as Uint8Array, this))
-    else this.#answer(handler.handle(this.#request as Uint8Array, this))
+    else this.#handleResponse(handler.handle(this.#request as Uint8Array, this))
     this.#request = null
   }
 
-  #answer(answer: OutgoingMessage | Promise<OutgoingMessage>): void {
+  #handleResponse(answer: OutgoingMessage | Promise<OutgoingMessage>): void {
     if (!isPromise(answer)) return this.#respond(answer)
     answer.then(
       (message) => this.#run(() => this.#respond(message)),
@@ -218,8 +218,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   halfClose(): void {
     this.isHalfClosed = true
     if (this.isClosed) return
-    const isCut = this.#reader !== null && !this.#reader.isAtBoundary
-    if (isCut) this.end({ code: Code.INTERNAL, message: 'unexpected EOF' })
+    const isTruncated = this.#reader !== null && !this.#reader.isAtBoundary
+    if (isTruncated) this.end({ code: Code.INTERNAL, message: 'unexpected EOF' })
     else if (this.#handler.kind === 'duplex') this.#deliverEnd()
     else if (this.#request !== null) this.#run(() => this.#start())
     else

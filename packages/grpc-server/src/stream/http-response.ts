@@ -12,7 +12,7 @@ export type Fields = readonly (readonly [name: string, value: string])[]
 
 /** The stream that sends the response. */
 export interface ResponseSink {
-  head(fields: Fields, isAll: boolean): void
+  head(fields: Fields, endsStream: boolean): void
   /** Sends a body chunk, subject to flow control, and calls `onSent` once it is fully sent. */
   piece(bytes: Uint8Array, onSent: () => void): void
   end(): void
@@ -83,11 +83,11 @@ export class Http2Response extends Writable implements HttpResponse {
     return !this.#isHead && this.#status !== 204 && this.#status !== 304
   }
 
-  #begin(isAll: boolean): void {
+  #begin(endsStream: boolean): void {
     if (this.#isHeadSent) return
     this.#isHeadSent = true
     this.headersSent = true
-    this.#sink.head(this.#fields(), isAll)
+    this.#sink.head(this.#fields(), endsStream)
   }
 
   #fields(): Fields {

@@ -14,7 +14,7 @@ import { type Fields, Http2Response } from './http-response.ts'
 export interface HttpConnection extends StreamConnection, Identity {
   readonly isSecure: boolean
   /** Sends the response headers. Set `endsStream` if the response has no body. */
-  sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void
+  sendHead(stream: HttpStream, fields: Fields, endsStream: boolean): void
   /** Ends the response after its body. */
   sendBodyEnd(stream: HttpStream): void
 }
@@ -57,7 +57,7 @@ export class HttpStream implements Http2Stream {
     })
     this.#response = new Http2Response(
       {
-        head: (fields, isAll) => connection.sendHead(this, fields, isAll),
+        head: (fields, endsStream) => connection.sendHead(this, fields, endsStream),
         piece: (bytes, onSent) => {
           this.queue = new Chunk(bytes, onSent)
           connection.scheduleSend(this)

@@ -6,7 +6,7 @@ import { isBinary, Metadata } from '../grpc/metadata.ts'
 import { Code } from '../grpc/status.ts'
 
 /** The response to a request that is rejected before it reaches a handler. */
-export interface Refusal {
+export interface Rejection {
   readonly httpStatus: number
   readonly code: number
   readonly message: string
@@ -27,7 +27,7 @@ export interface RequestHead {
   /** Messages may be compressed with gzip. */
   readonly isGzip: boolean
   /** The reason to reject the request as a gRPC call, or null. */
-  readonly refusal: Refusal | null
+  readonly rejection: Rejection | null
   /** Null for a gRPC request. */
   readonly http: HttpHead | null
 }
@@ -73,13 +73,13 @@ export function requestHead(fields: readonly string[]): RequestHead | null {
     timeoutMs: timeoutMs ?? null,
     contentLength,
     isGzip: parsed.encoding === GZIP,
-    refusal: refusalOf(parsed, method, timeoutMs),
+    rejection: findRejection(parsed, method, timeoutMs),
     http: isGrpc(parsed.contentType) ? null : httpHead(fields, method, pseudo[':authority']),
   }
 }
 
 /** Parsed request headers together with their raw fields. */
-export interface KnownHead {
+export interface ParsedHead {
   readonly fields: readonly string[]
   readonly head: RequestHead
 }
@@ -88,8 +88,8 @@ export interface KnownHead {
  * Reuses validated headers if `fields` differs only in `grpc-timeout`, and returns null otherwise.
  * This is the fast path for calls with deadlines, which always miss the header block cache.
  */
-export function withOtherTimeout(known: KnownHead, fields: readonly string[]): RequestHead | null {
-  if (known.head.refusal !== null || fields.length !== known.fields.length) return null
+export function withOtherTimeout(known: ParsedHead, fields: readonly string[]): RequestHead | null {
+  if (known.head.rejection !== null || fields.length !== known.fields.length) return null
   let timeoutMs: number | null | undefined = null
   for (let at = 0; at < fields.length; at += 2) {
     if (fields[at] !== known.fields[at]) return null
@@ -116,12 +116,12 @@ export function areTrailers(fields: readonly string[]): boolean {
   return parsed !== null && Object.keys(parsed.pseudo).length === 0
 }
 
-function refusalOf(
+function findRejection(
   { contentType, timeout, encoding, badBinary }: Parsed,
   method: string,
   timeoutMs: number | undefined | null,
-): Refusal | null {
-  const refuse = (httpStatus: number, code: number, message: string): Refusal => {
+): Rejection | null {
+  const refuse = (httpStatus: number, code: number, message: string): Rejection => {
     return { httpStatus, code, message }
   }
   if (!/^application\/grpc(?:$|[+;])/.test(contentType))
