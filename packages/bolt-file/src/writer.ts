@@ -61,7 +61,7 @@ export interface BoltWriterOptions {
 
 export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMeter {
   checkPageSize(pageSize)
-  const stage = new Stage()
+  const stage = new CallOrderGuard()
   const layout = new Layout(pageSize, () => {})
   const nameSizes: number[] = []
   const endBucket = (): void => {
@@ -100,16 +100,16 @@ export function boltWriter(size: BoltSize): BoltWriter {
 }
 
 /** Enforces the method call order for meters and writers. */
-class Stage {
-  #stage: 'empty' | 'bucket' | 'finished' = 'empty'
+class CallOrderGuard {
+  #state: 'empty' | 'bucket' | 'finished' = 'empty'
 
   enter(next: 'bucket' | 'finished'): void {
-    if (this.#stage === 'finished') throw new TypeError('the file is finished')
-    this.#stage = next
+    if (this.#state === 'finished') throw new TypeError('the file is finished')
+    this.#state = next
   }
 
   checkInBucket(): void {
-    if (this.#stage !== 'bucket')
+    if (this.#state !== 'bucket')
       throw new TypeError('add must be called after startBucket and before finish')
   }
 }
@@ -144,7 +144,7 @@ class Arena {
 }
 
 class Writer implements BoltWriter {
-  readonly #stage = new Stage()
+  readonly #state = new CallOrderGuard()
   readonly #size: BoltSize
   readonly #layout: Layout
   /** Elements not yet written to a page, indexed by tree level. */
@@ -164,14 +164,14 @@ class Writer implements BoltWriter {
 
   startBucket(name: Uint8Array): void {
     checkKey(name, this.#buckets.at(-1)?.name ?? null)
-    this.#stage.enter('bucket')
+    this.#state.enter('bucket')
     this.#endBucket()
     this.#buckets.push({ name: new Uint8Array(name), root: 0 })
     this.#lastKey = null
   }
 
   add(key: Uint8Array, value: Uint8Array): void {
-    this.#stage.checkInBucket()
+    this.#state.checkInBucket()
     checkKey(key, this.#lastKey)
     checkBytes('a value', value)
     this.#lastKey = this.#elementMemory.copy(key)
@@ -179,7 +179,7 @@ class Writer implements BoltWriter {
   }
 
   finish(): void {
-    this.#stage.enter('finished')
+    this.#state.enter('finished')
     this.#endBucket()
     this.#elementFlags = BUCKET_ELEMENT
     for (const { name, root } of this.#buckets) {

@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BoltFileError, boltMeter, boltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { hex, readAll, sourceOf, type TestBucket, writeAll } from './memory-file.ts'
-import { brokenInvariants } from './tree-invariants.ts'
+import { findViolations } from './tree-invariants.ts'
 
 const byHex = <T>(bytesOf: (item: T) => Uint8Array) => ({
   selector: (item: T) => hex(bytesOf(item)),
@@ -38,7 +38,7 @@ describe('written files', () => {
       fc.asyncProperty(buckets, pageSize, async (list, size) => {
         const file = writeAll(list, size)
         await checkBolt(sourceOf(file), { sizeBytes: file.length })
-        expect(brokenInvariants(file)).toEqual([])
+        expect(findViolations(file)).toEqual([])
         expect(await readAll(file)).toEqual(
           list.map((bucket) => [
             hex(bucket.name),
@@ -61,7 +61,7 @@ describe('written files', () => {
     'satisfy the B+tree invariants for any number of %i-byte keys',
     (keyBytes) => {
       for (let count = 0; count <= 90; count++)
-        expect(brokenInvariants(writeAll(numbered(count, keyBytes), 1_024))).toEqual([])
+        expect(findViolations(writeAll(numbered(count, keyBytes), 1_024))).toEqual([])
     },
   )
 
@@ -149,7 +149,7 @@ describe('corruption handling', () => {
 
   const key = Uint8Array.of(1)
   const intact = writeAll([{ name: key, entries: [[key, key]] }], 4_096)
-  const damaged = (change: (view: DataView) => void): Uint8Array => {
+  const corrupted = (change: (view: DataView) => void): Uint8Array => {
     const copy = intact.slice()
     change(new DataView(copy.buffer))
     return copy
@@ -157,7 +157,7 @@ describe('corruption handling', () => {
 
   test('falls back to the other meta page if one is torn', async () => {
     for (const offset of [20, 4_096 + 20])
-      expect(await readAll(damaged((view) => view.setUint8(offset, 9)))).toEqual([
+      expect(await readAll(corrupted((view) => view.setUint8(offset, 9)))).toEqual([
         ['01', [['01', '01']]],
       ])
   })
@@ -175,23 +175,23 @@ describe('corruption handling', () => {
     ],
     [
       'overflow pages past the end of the file',
-      () => damaged((view) => view.setUint32(2 * 4_096 + 12, 0xffff_ffff, true)),
+      () => corrupted((view) => view.setUint32(2 * 4_096 + 12, 0xffff_ffff, true)),
       'page 2 has an invalid overflow count of 4294967295, at byte 8192',
     ],
     [
       'a self-referencing bucket',
-      () => damaged((view) => view.setBigUint64(3 * 4_096 + 33, 3n, true)),
+      () => corrupted((view) => view.setBigUint64(3 * 4_096 + 33, 3n, true)),
       'page 3 is referenced twice',
     ],
     [
       'a value that overruns its page',
-      () => damaged((view) => view.setUint32(2 * 4_096 + 28, 5_000, true)),
+      () => corrupted((view) => view.setUint32(2 * 4_096 + 28, 5_000, true)),
       'the value ends beyond page 2, at byte 8208',
     ],
     [
       'a used page in the free list',
       () =>
-        damaged((view) => {
+        corrupted((view) => {
           view.setUint16(4 * 4_096 + 10, 1, true)
           view.setBigUint64(4 * 4_096 + 16, 2n, true)
         }),

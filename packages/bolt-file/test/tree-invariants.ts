@@ -11,14 +11,14 @@ interface Subtree {
 }
 
 /** Returns a description of each violated invariant. */
-export function brokenInvariants(file: Uint8Array): readonly string[] {
+export function findViolations(file: Uint8Array): readonly string[] {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const u32 = (at: number): number => view.getUint32(at, true)
   const pageSize = u32(24)
   const broken: string[] = []
 
   function visit(id: number, isRoot: boolean): Subtree {
-    const demand = (holds: boolean, invariant: string): void => {
+    const check = (holds: boolean, invariant: string): void => {
       if (!holds) broken.push(`page ${id}: ${invariant}`)
     }
     const start = id * pageSize
@@ -30,24 +30,24 @@ export function brokenInvariants(file: Uint8Array): readonly string[] {
       const keyAt = element + u32(element + (isLeaf ? 4 : 0))
       const keyEnd = keyAt + u32(element + (isLeaf ? 8 : 4))
       const key = hex(file.subarray(keyAt, keyEnd))
-      demand(key !== '', 'no key is empty')
-      demand(keyEnd + (isLeaf ? u32(element + 12) : 0) <= end, 'elements end within their page')
+      check(key !== '', 'no key is empty')
+      check(keyEnd + (isLeaf ? u32(element + 12) : 0) <= end, 'elements end within their page')
       if (isLeaf && u32(element) === 1) visit(u32(keyEnd), true)
       if (isLeaf) return { height: 0, keys: [key] }
       const child = visit(u32(element + 8), false)
-      demand(child.keys[0] === key, 'a separator equals the first key of its child')
+      check(child.keys[0] === key, 'a separator equals the first key of its child')
       return child
     })
     const keys = children.flatMap((child) => child.keys)
     const height = children[0]?.height ?? 0
-    demand(isLeaf || count >= 2, 'a branch has at least two children')
-    demand(isRoot || count >= 1, 'only a root is empty')
-    demand(count < 0xff_ff, 'a page has fewer than 65,535 elements')
-    demand(
+    check(isLeaf || count >= 2, 'a branch has at least two children')
+    check(isRoot || count >= 1, 'only a root is empty')
+    check(count < 0xff_ff, 'a page has fewer than 65,535 elements')
+    check(
       children.every((child) => child.height === height),
       'all leaves have the same depth',
     )
-    demand(
+    check(
       keys.every((key, i) => key > (keys[i - 1] ?? '')),
       'keys ascend',
     )
