@@ -4,9 +4,9 @@ import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'
 
 /**
- * When Node rejects a client certificate, it drops the certificate and the remote address before it
- * emits `tlsClientError`. So both are read during the handshake, at the `keylog` event; the keys
- * themselves are ignored. Returns a lookup: the certificate presented on a socket, or undefined.
+ * Returns a function that looks up a socket's client certificate. When Node rejects a certificate,
+ * it discards both the certificate and the remote address before emitting `tlsClientError`. The
+ * `keylog` event is used only as a hook to capture them during the handshake.
  */
 export function trackClientCertificates(
   server: Server,

@@ -45,7 +45,7 @@ export async function grpcServer(
   return server
 }
 
-/** Time for the final statuses of aborted calls to reach their clients. */
+/** Time allowed for flushing the statuses of aborted calls. */
 const FINAL_STATUS_MS = 500
 
 class Server implements GrpcServer {

@@ -104,7 +104,7 @@ describe('write coalescing', () => {
     expect(taken).toBe(0)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1_000)))
     await client.pingRoundTrip()
-    // Three messages of 305 bytes, and part of the fourth.
+    // The 1,000-byte window fits three 305-byte messages and part of a fourth.
     expect(taken).toBe(3)
     expect(payloads(client, 1)).toHaveLength(1)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))

@@ -29,14 +29,14 @@ import type { RequestHead } from '../stream/request-head.ts'
 import { Sender } from './sender.ts'
 import { writeSettings } from '../http2/settings.ts'
 
-/** Shared by all connections of a server. */
+/** State shared by all of a server's connections. */
 export interface ConnectionContext {
   readonly routes: Routes
-  /** Handles requests that are not gRPC; undefined to reject them. */
+  /** Handler for non-gRPC requests. If undefined, they are rejected. */
   readonly onHttp2: HttpHandler | undefined
   readonly limits: GrpcLimits
   readonly deadlines: Deadlines
-  /** The connection uses TLS. */
+  /** Whether the connection uses TLS. */
   readonly isSecure: boolean
 }
 
@@ -265,10 +265,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#maybeEnd()
   }
 
-  /**
-   * Graceful shutdown: accepts no more calls after the client has seen the GOAWAY, and closes after
-   * the last call.
-   */
+  /** Starts a graceful shutdown: sends GOAWAY, drains in-flight calls, then closes. */
   goAway(): void {
     if (!this.#isClosed) this.#shutdown.begin()
   }

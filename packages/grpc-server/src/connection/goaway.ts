@@ -1,6 +1,6 @@
 /**
- * Graceful shutdown of a connection with two GOAWAY frames, so that no call is lost (RFC 9113,
- * section 6.8): the first announces the shutdown, the second names the last stream that is served.
+ * Two-phase graceful shutdown (RFC 9113, section 6.8). The first GOAWAY announces the shutdown, and
+ * the second carries the last accepted stream id, so no in-flight call is lost.
  */
 import { ErrorCode, FrameType } from '../http2/frames.ts'
 import type { WriteBuffer } from '../http2/write-buffer.ts'
@@ -21,7 +21,7 @@ export class GracefulShutdown {
     this.#buffer = buffer
   }
 
-  /** The final GOAWAY was sent: the connection closes after the calls that are still open. */
+  /** Whether the final GOAWAY was sent. The connection closes once open calls have drained. */
   get isFinal(): boolean {
     return this.#lastStreamId !== LAST_STREAM_ID
   }
@@ -31,7 +31,7 @@ export class GracefulShutdown {
     return streamId > this.#lastStreamId
   }
 
-  /** Sends the first GOAWAY, which keeps all stream ids valid, and the PING. */
+  /** Sends the first GOAWAY, with the maximum stream id, followed by a PING. */
   begin(): void {
     if (this.#hasBegun) return
     this.#hasBegun = true
@@ -39,7 +39,7 @@ export class GracefulShutdown {
     this.#buffer.frame(FrameType.PING, 0, 0, SHUTDOWN_PING)
   }
 
-  /** Whether a PING ACK is for the PING after the first GOAWAY. */
+  /** Whether a PING ACK matches the shutdown PING. */
   isAcknowledgedBy(firstByte: number | undefined): boolean {
     return this.#hasBegun && firstByte === SHUTDOWN_PING[0]
   }

@@ -23,7 +23,7 @@ import { RequestDecoder } from './request-decoder.ts'
 import type { Sender } from './sender.ts'
 import { readSettings } from '../http2/settings.ts'
 
-/** The connection's flow-control window, as a multiple of a stream's. */
+/** Ratio of the connection window to the stream window. */
 const WINDOWS_PER_CONNECTION = 4
 /**
  * Interval between WINDOW_UPDATE frames during a slow upload. The client's keepalive PING is queued
@@ -235,10 +235,7 @@ export class IncomingFrames {
     this.#sender.buffer.header(FrameType.SETTINGS, Flag.ACK, 0, 0)
   }
 
-  /**
-   * A new initial window size changes the windows of all open streams by the difference (section
-   * 6.9.2).
-   */
+  /** Adjusts all open stream windows when the initial window size changes (section 6.9.2). */
   #changeInitialWindow(initialWindow: number): void {
     const difference = initialWindow - this.#initialWindow
     this.#initialWindow = initialWindow

@@ -52,7 +52,7 @@ export class OpenStreams {
     if (this.#current === stream) this.#current = null
   }
 
-  /** Records that the server has reset the stream while the client could still send. */
+  /** Records a server-initiated reset, so that late frames on the stream are ignored. */
   addReset(id: number): void {
     this.#resets.add(id)
   }

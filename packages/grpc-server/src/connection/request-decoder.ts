@@ -1,7 +1,4 @@
-/**
- * Decodes the header blocks of a client. They must be decoded in the order received, because each
- * can change the HPACK table.
- */
+/** Decodes request header blocks. They must be decoded in order, because HPACK is stateful. */
 import { HpackDecoder } from '../hpack/hpack-decoder.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import { RequestHeadCache } from './request-head-cache.ts'

@@ -46,7 +46,7 @@ export class Sender {
   /** Time spent on encoding in the current slice. */
   #encodingMs = 0
   #isYielding = false
-  /** HEADERS or DATA were sent since the last `takeActivity`. */
+  /** Whether HEADERS or DATA were sent since the last `takeActivity`. */
   #wasActive = false
 
   constructor(socket: Duplex, maxSocketBytes: number) {
@@ -134,7 +134,7 @@ export class Sender {
     this.buffer.frame(FrameType.HEADERS, flags, stream.id, this.encoder.fields(fields))
   }
 
-  /** Rejects a request that does not reach a handler. */
+  /** Rejects a request without invoking a handler. */
   rejection(streamId: number, rejection: Rejection): void {
     const block = this.encoder.fields(trailersOnly(rejection))
     this.buffer.frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, streamId, block)

@@ -16,8 +16,8 @@ export interface Call {
   /** The deadline as a `performance.now()` timestamp, or null if the client set none. */
   readonly deadline: number | null
   /**
-   * The call was cancelled: the client reset it, its deadline passed, or the connection closed.
-   * Responses written from now on are dropped.
+   * True if the client reset the call, the deadline expired or the connection closed. Further
+   * responses are dropped.
    */
   readonly cancelled: boolean
   /** The first value of a metadata field; `name` is in lower case. */
@@ -68,17 +68,14 @@ export interface ServerStreamCall extends Call {
 
 /** A bidirectional stream. */
 export interface DuplexCall extends ServerStreamCall {
-  /** Sets the receiver of the client's messages. Called once, before the handler returns. */
+  /** Sets the receiver for client messages. Call it once, before the handler returns. */
   receive(receiver: Receiver): void
-  /** Delivers no messages until `resume`. Flow control then limits the client to its window. */
+  /** Pauses message delivery until `resume`. Flow control applies backpressure to the client. */
   pause(): void
   resume(): void
 }
 
-/**
- * The implementation of a method. If it throws or rejects, the call ends with the status of that
- * error.
- */
+/** A method handler. If it throws or rejects, the error is converted to the call's status. */
 export type Handler =
   | {
       readonly kind: 'unary'

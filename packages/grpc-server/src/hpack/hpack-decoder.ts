@@ -21,10 +21,7 @@ export interface HeaderBlock {
 
 export class HpackDecoder {
   readonly #maxListBytes: number
-  /**
-   * Incremented when the dynamic table changes: within one generation, equal blocks decode to equal
-   * fields.
-   */
+  /** Incremented whenever the dynamic table changes. Used to invalidate cached header blocks. */
   generation = 0
   /** The dynamic table as alternating names and values, oldest first. */
   #entries: string[] = []
@@ -73,7 +70,7 @@ export class HpackDecoder {
   }
 
   /**
-   * The name (0) or the value (1) of an entry. Indexes of the dynamic table follow the static
+   * Looks up an entry's name (`part` 0) or value (`part` 1). Dynamic entries follow the static
    * table, newest first.
    */
   #lookup(index: number, part: 0 | 1): string {

@@ -66,7 +66,9 @@ export class HpackEncoder {
     return this.#inserted === 1 ? HEADERS_ALONE : HEADERS_SECOND
   }
 
-  /** The trailers of a successful call. Never the first block of a connection. */
+  /**
+   * Encodes the trailers for a successful call. Must not be the connection's first header block.
+   */
   okTrailers(): Uint8Array {
     if (this.#pendingSizeUpdate !== null) return this.#afterSizeUpdate(() => this.okTrailers())
     if (!this.#usesTable) return PLAIN_OK

@@ -2,8 +2,8 @@
 import { ErrorCode, Http2Error } from '../http2/frames.ts'
 
 /**
- * The code length of each byte. The code is canonical: codes of equal length are consecutive, in
- * the order of the bytes, so the lengths define all codes.
+ * Code length for each byte value. The Huffman code is canonical, so the lengths determine the
+ * codes.
  */
 const CODE_BITS: readonly number[] = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
@@ -29,10 +29,7 @@ interface Machine {
   readonly next: Uint16Array
   /** The byte emitted by a step, or NONE. */
   readonly emitted: Int16Array
-  /**
-   * Whether the input may end in this state: padding is up to seven ones, the prefix of the
-   * end-of-string code.
-   */
+  /** Accepting states. Valid padding is at most seven 1 bits (a prefix of the EOS code). */
   readonly accepts: Uint8Array
 }
 

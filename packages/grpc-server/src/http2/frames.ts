@@ -76,9 +76,8 @@ export type FrameSink = (
 ) => void
 
 /**
- * Parses frames from a stream of bytes. A frame that lies completely within one read is passed on
- * without copying. A frame split between reads is assembled in a buffer of its own, which is never
- * reused, because messages may be views of it.
+ * Parses frames from a byte stream. Frames contained in one read are not copied. A split frame is
+ * assembled in a fresh buffer, because messages may keep views into it.
  */
 export class FrameReader {
   readonly #sink: FrameSink

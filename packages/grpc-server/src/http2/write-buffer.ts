@@ -201,10 +201,7 @@ export class WriteBuffer {
     }
   }
 
-  /**
-   * Moves the content of the scratch buffer to the list of chunks, so that another chunk can
-   * follow.
-   */
+  /** Moves the scratch buffer's contents to the chunk list, to preserve write order. */
   #moveScratch(): void {
     if (this.#used === 0) return
     const piece = this.#copy()

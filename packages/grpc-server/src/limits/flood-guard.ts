@@ -1,7 +1,6 @@
 /**
- * Rate limits on frames that cost the server work without carrying a call (RFC 9113, section 10.5):
- * control frames (floods of PING and SETTINGS), RST_STREAM (Rapid Reset, CVE-2023-44487), and
- * frames that make the server reset a stream (MadeYouReset, CVE-2025-8671).
+ * Rate limits for abusive frames (RFC 9113, section 10.5): PING and SETTINGS floods, Rapid Reset
+ * (CVE-2023-44487) and MadeYouReset (CVE-2025-8671).
  */
 import { ErrorCode, Http2Error } from '../http2/frames.ts'
 import type { GrpcLimits } from '../options.ts'
@@ -11,7 +10,7 @@ import { PingPolicy } from './ping-policy.ts'
 /** Rate limit for control frames: burst size and sustained rate. Each new call resets the limit. */
 const CONTROL_BURST = 1_000
 const CONTROLS_PER_SECOND = 100
-/** Burst size of resets, as a multiple of the rate per second. */
+/** Burst allowance for stream resets, in seconds at the configured rate. */
 const RESET_BURST_SECONDS = 5
 
 /**

@@ -1,4 +1,4 @@
-/** Keepalive pings, their timeout, and the idle timeout of a connection. */
+/** Tracks a connection's keepalive and idle timeouts. */
 import type { GrpcLimits } from '../options.ts'
 
 export class Keepalive {

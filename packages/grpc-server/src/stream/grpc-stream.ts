@@ -18,14 +18,12 @@ import { decodeBinary } from '../grpc/metadata.ts'
 import type { OutgoingMessage } from '../grpc/outgoing-message.ts'
 import { Code, GrpcError, type Status, statusOf } from '../grpc/status.ts'
 
-/** The connection as seen by a gRPC call. */
+/** The connection interface used by gRPC calls. */
 export interface GrpcConnection extends StreamConnection {
   readonly peer: string
   readonly commonName: string | undefined
   readonly maxMessageBytes: number
-  /**
-   * Sends the only message and the trailers together; false if flow control does not allow it now.
-   */
+  /** Sends a unary response and its trailers together. Returns false if blocked by flow control. */
   sendUnary(stream: GrpcStream, message: OutgoingMessage): boolean
   /** Sends one message immediately; false if it must be queued. */
   sendMessage(stream: GrpcStream, message: OutgoingMessage): boolean
@@ -112,9 +110,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     else (this.#closeListeners ??= []).push(bindContext(listener))
   }
 
-  /**
-   * Starts a bidirectional call on its HEADERS; other calls start when their request is complete.
-   */
+  /** Starts a bidirectional handler immediately. Other handlers wait for the complete request. */
   open(): void {
     if (this.#handler.kind === 'duplex') this.#run(() => this.#start())
   }
@@ -161,8 +157,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   }
 
   /**
-   * Receives the payload of a DATA frame. The flow-control window is restored even while a message
-   * is incomplete: the message length is limited, and the client must not stall.
+   * Handles a DATA payload. The window is replenished even mid-message so that the client cannot
+   * stall. Memory is bounded by the message size limit.
    */
   takeData(bytes: Uint8Array, start: number, end: number): void {
     if (this.isClosed) return
@@ -175,7 +171,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
 
   #read(bytes: Uint8Array, start: number, end: number): void {
     const { maxMessageBytes } = this.#connection
-    // Fast path: most messages are uncompressed and alone in one frame.
+    // Fast path for a frame that contains exactly one uncompressed message.
     const isWhole = this.#reader === null && end - start >= PREFIX_BYTES
     if (isWhole && !isCompressed(bytes, start)) {
       const length = messageLength(bytes, start, maxMessageBytes)

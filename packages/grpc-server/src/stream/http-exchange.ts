@@ -11,11 +11,9 @@ import type { Readable, Writable } from 'node:stream'
 export interface HttpRequest extends Readable {
   readonly method?: string | undefined
   readonly url?: string | undefined
-  /**
-   * Names are in lower case. `host` is the `:authority` pseudo-header field of HTTP/2, if present.
-   */
+  /** Request headers with lowercase names. `host` is taken from `:authority`, if present. */
   readonly headers: IncomingHttpHeaders
-  /** Has `encrypted: true`, like sockets of `node:tls`, if the connection uses TLS. */
+  /** The underlying socket. As in `node:tls`, it has `encrypted: true` on TLS connections. */
   readonly socket?: object
 }
 

@@ -61,7 +61,7 @@ export class Http2Request extends Readable implements HttpRequest {
     this.method = head.method
     this.url = path
     this.headers = headersOf(head)
-    // Without a listener, an aborted request would throw in handlers that do not handle `error`.
+    // Prevent an unhandled `error` event if the request is aborted.
     this.on('error', () => {})
   }
 
@@ -71,7 +71,7 @@ export class Http2Request extends Readable implements HttpRequest {
 }
 
 function headersOf({ authority, fields }: HttpHead): IncomingHttpHeaders {
-  // No prototype, because field names come from the client.
+  // Use a null prototype, because header names are untrusted.
   const headers = Object.create(null) as Record<string, string>
   if (authority !== '') headers['host'] = authority
   for (let at = 0; at < fields.length; at += 2) {

@@ -41,7 +41,7 @@ export class Http2Response extends Writable implements HttpResponse {
     super({ highWaterMark: options.highWaterMark })
     this.#sink = sink
     this.#isHead = options.isHead
-    // Without a listener, an aborted request would throw in handlers that do not handle `error`.
+    // Prevent an unhandled `error` event if the request is aborted.
     this.on('error', () => {})
   }
 

@@ -10,7 +10,7 @@ import type { HttpHandler } from './http-exchange.ts'
 import { Http2Request } from './http-request.ts'
 import { type Fields, Http2Response } from './http-response.ts'
 
-/** The connection as seen by an HTTP request. */
+/** The connection interface used by HTTP requests. */
 export interface HttpConnection extends StreamConnection, Identity {
   readonly isSecure: boolean
   /** Sends the response headers. Set `endsStream` if the response has no body. */
@@ -70,7 +70,7 @@ export class HttpStream implements Http2Stream {
   }
 
   open(handler: HttpHandler): void {
-    // The server accepts every body, so `Expect: 100-continue` is answered immediately.
+    // Always respond to `Expect: 100-continue` immediately.
     if (this.#request.headers.expect?.toLowerCase() === '100-continue')
       this.#connection.sendHead(this, [[':status', '100']], false)
     this.#run(() => handler(this.#request, this.#response))

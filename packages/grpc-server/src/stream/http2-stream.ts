@@ -7,9 +7,7 @@ import type { PendingData } from './send-queue.ts'
 export interface Http2Stream extends Expiring {
   readonly id: number
   readonly received: ReceiveWindow
-  /**
-   * Flow-control window for sending; negative after the client has reduced its initial window size.
-   */
+  /** The send window. It can go negative if the client reduces its initial window size. */
   sendWindow: number
   /** The response HEADERS were sent. */
   hasSentHeaders: boolean
@@ -40,7 +38,7 @@ export interface Http2Stream extends Expiring {
   close(): void
 }
 
-/** The connection as seen by any stream. */
+/** The connection interface shared by all stream types. */
 export interface StreamConnection {
   readonly windowBytes: number
   readonly maxQueuedBytes: number

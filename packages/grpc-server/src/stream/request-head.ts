@@ -26,9 +26,9 @@ export interface RequestHead {
   readonly contentLength: number | null
   /** Messages may be compressed with gzip. */
   readonly isGzip: boolean
-  /** The reason to reject the request as a gRPC call, or null. */
+  /** The error to send if this is not a valid gRPC request, otherwise null. */
   readonly rejection: Rejection | null
-  /** Null for a gRPC request. */
+  /** Plain HTTP request data, or null for a gRPC request. */
   readonly http: HttpHead | null
 }
 
@@ -192,8 +192,7 @@ function takePseudo(pseudo: PseudoFields, name: string, value: string): boolean 
 }
 
 /**
- * Stores a field, as metadata unless HTTP or gRPC reserves it. False if the field is invalid in a
- * request.
+ * Parses a reserved header, or stores any other header as metadata. Returns false if it is invalid.
  */
 function takeField(parsed: Parsed, name: string, value: string): boolean {
   switch (name) {
@@ -229,7 +228,7 @@ function takeField(parsed: Parsed, name: string, value: string): boolean {
   }
 }
 
-/** A token in lower case (RFC 9113, section 8.2.1). */
+/** Header names must be lowercase tokens (RFC 9113, section 8.2.1). */
 function isName(name: string): boolean {
   return /^[!#$%&'*+\-.^_`|~0-9a-z]+$/.test(name)
 }

@@ -26,8 +26,7 @@ export interface PendingData {
    */
   prepare(bytes: number): Promise<void> | void
   /**
-   * Writes the next `bytes`, which are prepared, to `sink`. Returns the callbacks of the messages
-   * that are now completely sent.
+   * Writes `bytes` prepared bytes to `sink`. Returns the callbacks of any messages this completes.
    */
   take(bytes: number, sink: PayloadSink): readonly (() => void)[]
 }
