@@ -112,7 +112,7 @@ describe('permission merging', () => {
             (each) => each.type === wanted || each.type === 'readwrite',
           )
           const asked = points.filter((point) => holds(from, to, point))
-          // An unbounded interval contains keys after all letters.
+          // An unbounded range extends past the sampled keys, so it needs an unbounded permission.
           const isOpen = to !== '\0' || granted.some((each) => each.end === '\0')
           const isAllowed =
             isOpen &&

@@ -3,7 +3,7 @@ import type { AuthRole, Permission } from '../commands/auth-types.ts'
 
 interface Interval {
   readonly from: Key
-  /** Exclusive; null if unbounded. */
+  /** Exclusive upper bound, or null if unbounded. */
   readonly to: Key | null
 }
 

@@ -22,7 +22,7 @@ export class AuthStore implements Auth {
   enabled = false
   revision = 1
   readonly tokens: TokenStore = new TokenStore()
-  /** The records are immutable: a snapshot may refer to them. */
+  /** Records are immutable, so that snapshots can share them. */
   readonly #users = new Map<string, AuthUser>()
   readonly #roles = new Map<string, AuthRole>()
   /**

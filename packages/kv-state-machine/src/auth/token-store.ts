@@ -1,6 +1,6 @@
 /**
- * Valid tokens and their expiry times. They are replicated, so that restarted and new members
- * accept them. Only digests are stored, which are useless to a reader of a snapshot or a backup.
+ * Stores valid tokens and their expiry times. They are replicated so that restarted and new members
+ * accept them. Only digests are stored, so snapshots and backups do not leak tokens.
  */
 import type { KeptToken } from '../commands/auth-types.ts'
 

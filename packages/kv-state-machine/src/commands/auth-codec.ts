@@ -21,7 +21,7 @@ const REQUESTS = [
 ] as const
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 
-/** Minimum encoded sizes, to validate counts. */
+/** Minimum encoded sizes, used to validate list lengths. */
 const LEAST_PERMISSION_BYTES = 9
 const LEAST_NAME_BYTES = 4
 const LEAST_TOKEN_BYTES = 16

@@ -1,8 +1,8 @@
 /**
- * Users, roles and permissions, with etcd's names.
+ * Types for users, roles and permissions, named after their etcd equivalents.
  *
- * A request carries the identity of its user and the auth revision at which the user was
- * authenticated. It is authorized when it is applied, against the state at that moment.
+ * Each request carries a user name and the auth revision at which the user authenticated.
+ * Authorization is checked at apply time.
  */
 import type { KeyInterval } from '../engine/key-interval.ts'
 

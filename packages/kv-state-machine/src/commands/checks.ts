@@ -102,10 +102,10 @@ interface Interval {
 }
 
 /**
- * Collects the written keys, or returns null if a key is put twice, or put and deleted. Like etcd,
- * it processes the deletes of a list first, then nested transactions in order, then the puts; so a
- * nested put may precede a nested delete of its key, but not follow it. The two branches of one
- * transaction may put the same key.
+ * Collects the written keys, or returns null if a key is put twice or both put and deleted. As in
+ * etcd, deletes are processed first, then nested transactions, then puts. A nested put may
+ * therefore precede a nested delete of the same key, but not follow it. The success and failure
+ * branches may put the same key.
  */
 function* collectWrittenKeys(operations: readonly Operation[]): Task<Keys | null> {
   const puts = new Set<Key>()
@@ -147,7 +147,8 @@ function isIn(intervals: readonly Interval[], key: Key): boolean {
 }
 
 /**
- * As in etcd, an end of one zero byte is taken literally here: such a delete conflicts with no put.
+ * As in etcd, a zero-byte range end is taken literally here, so unbounded deletes never conflict
+ * with puts.
  */
 function toInterval(interval: KeyInterval): Interval {
   const { from, to, single } = toBounds(interval)

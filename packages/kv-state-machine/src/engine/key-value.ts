@@ -1,11 +1,11 @@
 export interface KeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** The revision of the first put since the key was last deleted. */
+  /** The revision at which the key was last created. */
   readonly createRevision: number
-  /** The revision of the last change. */
+  /** The revision at which the key was last modified. */
   readonly modRevision: number
-  /** The number of puts since creation: 1 when just created. */
+  /** The key's version, which starts at 1 and increments with each put. */
   readonly version: number
   /** The attached lease, or 0n. */
   readonly lease: bigint

@@ -17,7 +17,7 @@ const PROPERTY = { put: 'prevKv', 'delete-range': 'prevKvs', range: 'kvs' } as c
  * the responding member.
  */
 export class ReturnedPairs {
-  /** Null unless pairs are deferred. */
+  /** Creates lazy results. Null unless `deferValues` is enabled. */
   readonly #views: ReadViews | null
   readonly #missing: { readonly result: Returning; readonly selection: Selection }[] = []
   readonly #unpins: Unpin[] = []

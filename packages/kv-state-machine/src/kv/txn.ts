@@ -42,7 +42,7 @@ export function* executeTxn(
   const path = yield* findPath(store, store.counts, request)
   const code = checkPath(store, path)
   if (code !== null) return failure(code)
-  // etcd's storage counts the checks as a separate transaction.
+  // etcd's metrics count the validation phase as a separate transaction.
   store.counts.endTxn()
   const results = yield* runSteps(store, path, returned)
   return { type: 'txn', succeeded: path.succeeded, results, revision: store.readRevision }
@@ -71,7 +71,8 @@ export interface TxnOf<Result> extends Omit<TxnResult, 'results'> {
 }
 
 /**
- * Whether both branches contain only ranges. As in etcd, a nested transaction counts as a write.
+ * Whether both branches contain only range reads. As in etcd, a nested transaction counts as a
+ * write.
  */
 export function isReadOnly(request: TxnRequest): boolean {
   const isRange = (operation: Operation): boolean => operation.type === 'range'

@@ -33,7 +33,10 @@ function checkLease(store: Store, lease: bigint): KvErrorCode | null {
 
 const NEWEST = { revision: null, limit: Infinity }
 
-/** Checks the lease before the key, as etcd does; in a transaction, etcd checks the key first. */
+/**
+ * Executes a standalone put. As in etcd, the lease is validated before the key (transactions use
+ * the opposite order).
+ */
 export function executePut(
   store: Store,
   request: PutRequest,

@@ -44,7 +44,7 @@ export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
   const isVisible = yield* visibleBefore(view, to)
-  // As in etcd, if no key is visible, nothing is excluded.
+  // Match etcd, which skips this filter if there are no live keys.
   const isExcluded: Filter = (segment, slot) =>
     isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
   const { hash } = yield* hashLog(view, { to, isExcluded })

@@ -135,7 +135,7 @@ export async function* writeSnapshot(
   yield HEADER.slice()
   const state = new BlockWriter(STATE_BLOCK, crc32c(HEADER))
   state.writer.u64(contents.revision)
-  // The compacted revision starts at -1.
+  // Add 1, because the compacted revision can be -1.
   state.writer.u64(contents.compactRevision + 1)
   const members = [...cluster.members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
   state.writer.u32(members.length)

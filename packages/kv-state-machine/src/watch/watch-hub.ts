@@ -53,7 +53,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   #store: Store
   /** The last published revision. */
   #published: number
-  /** The revision whose events are being collected, or the last published one. */
+  /** The revision being collected. Equals `#published` between revisions. */
   #collecting: number
   /** Log position of the next change to collect. */
   #position: Sequence

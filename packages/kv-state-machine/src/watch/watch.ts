@@ -70,7 +70,8 @@ export interface Watcher {
 }
 
 /**
- * Watchers that share a connection, and thus backpressure. Disposing the stream cancels them all.
+ * A group of watchers that share a connection and its backpressure. Disposing the stream cancels
+ * them all.
  */
 export interface WatchStream extends Disposable {
   /**

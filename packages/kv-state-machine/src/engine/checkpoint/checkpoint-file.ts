@@ -69,7 +69,7 @@ export function writeKeysInfo(writer: Writer, { numbering, end, sweep, keyBytes 
   writer.u64(end)
   writer.u64(sweep.next)
   writer.u64(sweep.end)
-  // The compacted revision starts at -1.
+  // Add 1, because the compacted revision can be -1.
   writer.u64(sweep.revision + 1)
   writer.u64(keyBytes)
 }

@@ -172,9 +172,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Rewrites some mostly dead segments, merged with small neighbours, so that memory and the number
-   * of segments are proportional to the live data. At least half of the rewritten data is freed or
-   * merged.
+   * Rewrites a few mostly dead segments and merges small neighbours, keeping memory and segment
+   * count proportional to live data. At least half of the data processed is freed or merged.
    */
   reclaim(): void {
     let left = SEGMENTS_AT_ONCE
@@ -283,9 +282,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Each version refers to the previous one and to one further back. Together they form a
-   * skew-binary list (Myers 1983), in which every earlier version is reachable in a logarithmic
-   * number of steps.
+   * Computes a version's predecessor link and skip pointer. They form a skew-binary list (Myers
+   * 1983), so any earlier version is reachable in O(log n) steps.
    */
   #ancestry(previous: Ref): Ancestry {
     const found = previous === NO_REF ? null : this.locate(previous)
@@ -324,7 +322,7 @@ function needsNoFile({ records, liveCount }: Segment): boolean {
   return records.findExtent() === null || liveCount === 0
 }
 
-/** Whether rewriting a segment would free no memory. */
+/** Whether the segment has no reclaimable memory. */
 function isDefragmented(segment: Segment): boolean {
   return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }

@@ -42,7 +42,7 @@ export class Columns {
   #revisions: Uint32Array | Float64Array
   /** Sequence number deltas, or null if the numbers are consecutive. */
   #sequences: Uint32Array | null = null
-  /** Previous version, jump and span of each record; null while no key has an earlier version. */
+  /** The (previous, jump, span) links for each record. Allocated on first use. */
   #links: Float64Array | null = null
 
   /** `slots` is the initial capacity. */

@@ -140,7 +140,7 @@ export function readKey(record: Uint8Array): Uint8Array {
   return key
 }
 
-/** The index of the change within its revision. */
+/** Reads the record's sub-revision. */
 export function readSub(record: Uint8Array): number {
   reader.bytes = record
   reader.at = CHECKSUM_BYTES

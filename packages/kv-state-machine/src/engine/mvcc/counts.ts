@@ -30,7 +30,7 @@ export class Counts implements KvCounts {
   compactedChanges = 0
   openSnapshots = 0
   isRestoring = false
-  /** Puts, deletes and ranges up to the last {@link endTxn}. */
+  /** Total operation count at the last {@link endTxn}. */
   #counted = 0
 
   /**

@@ -143,7 +143,7 @@ export class Store implements Readable {
     this.#dropLinks(0, keys.sweep.next)
   }
 
-  /** The revision before the current request. */
+  /** The last committed revision. */
   get revision(): number {
     return this.#revision
   }
@@ -180,12 +180,12 @@ export class Store implements Readable {
     this.#log.rewrite(segment, bytes)
   }
 
-  /** The end of the log after the last complete request. */
+  /** The log's end position, excluding uncommitted changes. */
   get end(): Sequence {
     return this.#log.end - this.#changes
   }
 
-  /** The number of keys with any version, including deleted ones. */
+  /** Number of index entries, including tombstones. */
   get entries(): number {
     return this.#tree.entries
   }
@@ -288,7 +288,7 @@ export class Store implements Readable {
     finish(this.finishSweep())
   }
 
-  /** Continues a sweep, then defragments the log. */
+  /** Runs one step of the compaction sweep or, once that is done, of defragmentation. */
   tidySome(): boolean {
     if (this.isSweeping) {
       this.#sweepUpTo(SWEEP_BATCH)
