@@ -103,7 +103,7 @@ export class WriteAheadLog {
   #free: LogFile[] = []
   #nextFile = 1
   #nextSegment = 1
-  /** The number of the last durable record. */
+  /** Sequence number of the last durable record. */
   #lastRecord = 0
   /** Moving average of the record size. */
   #averageRecordBytes = 0
