@@ -2,8 +2,7 @@ import type { Database } from './database.ts'
 import type { KeyRange } from './keys.ts'
 
 /**
- * The number of keys deleted per write. A write of this size delays an append by less than one
- * fsync.
+ * Keys deleted per batch. Small enough that a batch delays an append by less than one fsync would.
  */
 const STEP_KEYS = 500
 

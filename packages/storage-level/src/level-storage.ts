@@ -83,7 +83,7 @@ export class LevelStorage implements Storage {
     if (reset !== null) collector.add(entryKeys(before.compacted.index + 1, reset.index + 1))
   }
 
-  /** The truncation that the batch causes, if any. */
+  /** Plans the log truncation that the batch requires, if any. */
   async #truncation({ reset, entries }: AppendBatch): Promise<Truncation> {
     const { compacted, lastIndex } = this.#outline
     const from = reset === null ? entries[0]?.index : reset.index + 1

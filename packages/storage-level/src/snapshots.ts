@@ -11,10 +11,7 @@ import { CHUNK_KEYS, chunkKey, chunkKeys, numberIn, SNAPSHOT_KEY } from './keys.
 import type { WriteSequence } from './write-sequence.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 
-/**
- * Large enough to keep the cost of one fsync per chunk low, small enough not to delay appends for
- * long.
- */
+/** Chunk size: large enough to amortize each fsync, but small enough not to stall appends. */
 const CHUNK_BYTES = 256 << 10
 
 interface StoredMeta {
