@@ -4,8 +4,9 @@ import { type BoltSource, findMeta, type Page, Pages } from './pages.ts'
 import { type BoltBucket, type BoltFileOptions, fileOf } from './reader.ts'
 
 /**
- * Reads the whole file, and checks that each page belongs to one bucket or is free, as bbolt's own
- * check does. Rejects with a {@link BoltFileError} at the first damage.
+ * Runs a consistency check like `bbolt check`: reads the entire file and verifies that every page
+ * is either free or owned by exactly one bucket. Rejects with a {@link BoltFileError} on the first
+ * inconsistency.
  */
 export async function checkBolt(source: BoltSource, options: BoltFileOptions): Promise<void> {
   const meta = await findMeta(source, options?.sizeBytes)
@@ -16,11 +17,14 @@ export async function checkBolt(source: BoltSource, options: BoltFileOptions): P
   }
   const pages = new Pages(source, meta, use)
   await checkBucket(fileOf(pages).root)
-  // Without a free list, bbolt takes all other pages as free.
+  // If there is no free list, bbolt treats all unreachable pages as free.
   if (meta.freeList === null) return
   for (const page of freePages(await pages.read(meta.freeList, 0)))
     if (page < 2 || page >= meta.highWater || !used.add(page))
-      throw new BoltFileError(`page ${page} cannot be free`, meta.freeList * meta.pageSize)
+      throw new BoltFileError(
+        `invalid free list entry: page ${page}`,
+        meta.freeList * meta.pageSize,
+      )
   for (let page = 2; page < meta.highWater; page++)
     if (used.add(page))
       throw new BoltFileError(`page ${page} is neither used nor free`, page * meta.pageSize)
@@ -32,17 +36,18 @@ async function checkBucket(bucket: BoltBucket): Promise<void> {
 }
 
 function* freePages({ id, flags, count, bytes, offset }: Page): Generator<number, void, undefined> {
-  if (flags !== FREE_LIST_PAGE) throw new BoltFileError(`page ${id} is no free list`, offset)
+  if (flags !== FREE_LIST_PAGE)
+    throw new BoltFileError(`page ${id} is not a free list page`, offset)
   const view = viewOf(bytes)
   const first = PAGE_HEADER_BYTES + (count === MANY_FREE_PAGES ? 8 : 0)
   const length =
     count === MANY_FREE_PAGES ? Number(view.getBigUint64(PAGE_HEADER_BYTES, true)) : count
   if (first + length * 8 > bytes.length)
-    throw new BoltFileError(`page ${id} has no room for ${length} free pages`, offset)
+    throw new BoltFileError(`page ${id} is too small for ${length} free list entries`, offset)
   for (let i = 0; i < length; i++) yield Number(view.getBigUint64(first + i * 8, true))
 }
 
-/** One bit for each page. */
+/** A bitmap of page ids. */
 class PageSet {
   readonly #bits: Uint8Array
 
@@ -50,7 +55,7 @@ class PageSet {
     this.#bits = new Uint8Array(Math.ceil(pages / 8))
   }
 
-  /** Whether the page was not in the set. */
+  /** Adds a page id. Returns false if it was already present. */
   add(page: number): boolean {
     const bit = 1 << (page & 7)
     const at = Math.floor(page / 8)

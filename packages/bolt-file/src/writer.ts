@@ -17,17 +17,17 @@ import {
 import { type FullPage, Layout } from './layout.ts'
 import { MAX_PAGE_BYTES, MIN_PAGE_BYTES } from './pages.ts'
 
-/** The size of a file, which {@link boltWriter} needs before it writes. */
+/** Precomputed file dimensions, required by {@link boltWriter}. */
 export interface BoltSize {
   readonly pageSize: number
-  /** The number of pages. */
+  /** Total number of pages. */
   readonly pages: number
-  /** The page of the bucket that holds all others. */
+  /** Page id of the root bucket. */
   readonly root: number
   readonly sizeBytes: number
 }
 
-/** Measures a file from the sizes of its content, in the order in which it will be written. */
+/** Computes a file's size in advance. Pass bucket name, key and value sizes in write order. */
 export interface BoltMeter {
   startBucket(nameBytes: number): void
   add(keyBytes: number, valueBytes: number): void
@@ -35,27 +35,33 @@ export interface BoltMeter {
 }
 
 /**
- * Writes a file from its first byte to its last. Names of buckets, and keys within a bucket, must
- * ascend by their bytes: otherwise the call throws a RangeError.
+ * Writes a database file sequentially. Buckets, and keys within a bucket, must be added in
+ * ascending byte order, or a RangeError is thrown.
  */
 export interface BoltWriter {
   startBucket(name: Uint8Array): void
-  /** Copies key and value. Throws a TypeError before the first bucket, and after `finish`. */
+  /**
+   * Copies a key and value into the current bucket. Throws a TypeError if called before
+   * `startBucket` or after `finish`.
+   */
   add(key: Uint8Array, value: Uint8Array): void
-  /** Throws if the content was not the measured one. */
+  /** Completes the file. Throws if the written content does not match the measured size. */
   finish(): void
-  /** The next bytes of the file, whole pages, as far as they are complete. */
+  /** Returns the pages completed since the last call, in file order. */
   takePages(): readonly Uint8Array[]
 }
 
 export interface BoltWriterOptions {
-  /** In bytes, a power of two from 1 KiB to 32 MiB. Default 4096, which every system reads. */
+  /**
+   * Page size in bytes: a power of two from 1 KiB to 32 MiB. The default, 4096, is readable on
+   * every platform.
+   */
   readonly pageSize?: number
 }
 
 export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMeter {
   checkPageSize(pageSize)
-  const stage = new Stage()
+  const stage = new CallOrderGuard()
   const layout = new Layout(pageSize, () => {})
   const nameSizes: number[] = []
   const endBucket = (): void => {
@@ -93,21 +99,22 @@ export function boltWriter(size: BoltSize): BoltWriter {
   return new Writer({ ...size })
 }
 
-/** The order of calls, of a meter and of a writer. */
-class Stage {
-  #stage: 'empty' | 'bucket' | 'finished' = 'empty'
+/** Enforces the method call order for meters and writers. */
+class CallOrderGuard {
+  #state: 'empty' | 'bucket' | 'finished' = 'empty'
 
   enter(next: 'bucket' | 'finished'): void {
-    if (this.#stage === 'finished') throw new TypeError('the file is finished')
-    this.#stage = next
+    if (this.#state === 'finished') throw new TypeError('the file is finished')
+    this.#state = next
   }
 
   checkInBucket(): void {
-    if (this.#stage !== 'bucket') throw new TypeError('add belongs between startBucket and finish')
+    if (this.#state !== 'bucket')
+      throw new TypeError('add must be called after startBucket and before finish')
   }
 }
 
-/** The value of a branch's element is the number of a page. */
+/** A page element. In a branch page, the value is the child's page id. */
 interface Element {
   readonly key: Uint8Array
   readonly value: Uint8Array | number
@@ -115,7 +122,7 @@ interface Element {
 
 const BUFFER_BYTES = 64 << 10
 
-/** Hands out parts of larger buffers: a buffer for each would cost more than filling it. */
+/** Arena allocator that avoids the overhead of many small buffer allocations. */
 class Arena {
   #buffer = new Uint8Array(0)
   #used = 0
@@ -137,10 +144,10 @@ class Arena {
 }
 
 class Writer implements BoltWriter {
-  readonly #stage = new Stage()
+  readonly #state = new CallOrderGuard()
   readonly #size: BoltSize
   readonly #layout: Layout
-  /** For each level, the elements whose page is not full. */
+  /** Elements not yet written to a page, indexed by tree level. */
   readonly #elements: Element[][] = []
   #elementFlags = 0
   readonly #buckets: { readonly name: Uint8Array; root: number }[] = []
@@ -157,14 +164,14 @@ class Writer implements BoltWriter {
 
   startBucket(name: Uint8Array): void {
     checkKey(name, this.#buckets.at(-1)?.name ?? null)
-    this.#stage.enter('bucket')
+    this.#state.enter('bucket')
     this.#endBucket()
     this.#buckets.push({ name: new Uint8Array(name), root: 0 })
     this.#lastKey = null
   }
 
   add(key: Uint8Array, value: Uint8Array): void {
-    this.#stage.checkInBucket()
+    this.#state.checkInBucket()
     checkKey(key, this.#lastKey)
     checkBytes('a value', value)
     this.#lastKey = this.#elementMemory.copy(key)
@@ -172,7 +179,7 @@ class Writer implements BoltWriter {
   }
 
   finish(): void {
-    this.#stage.enter('finished')
+    this.#state.enter('finished')
     this.#endBucket()
     this.#elementFlags = BUCKET_ELEMENT
     for (const { name, root } of this.#buckets) {
@@ -181,12 +188,12 @@ class Writer implements BoltWriter {
       this.#add(name, value)
     }
     const root = this.#endTree()
-    // Nothing is free.
+    // Write an empty free list.
     this.#newPage({ id: this.#layout.takePage(), flags: FREE_LIST_PAGE, count: 0, pages: 1 })
     const { nextPage } = this.#layout
     if (root !== this.#size.root || nextPage !== this.#size.pages)
       throw new RangeError(
-        `the content was measured as ${this.#size.pages} pages, and has ${nextPage}`,
+        `the content was measured as ${this.#size.pages} pages, but ${nextPage} were written`,
       )
   }
 
@@ -238,7 +245,7 @@ class Writer implements BoltWriter {
       at += key.length + (typeof value === 'number' ? 0 : value.length)
     })
     const first = elements[0]
-    // A copy, for a view may keep much more in memory until the branch is full.
+    // Copy the key, because a view would retain its whole backing buffer until the branch is full.
     if (first !== undefined) this.#elementsAt(level + 1).push({ key: first.key.slice(), value: id })
   }
 
@@ -267,7 +274,8 @@ function checkKey(key: Uint8Array, last: Uint8Array | null): void {
   checkBytes('a key or name', key)
   if (key.length === 0 || key.length > MAX_KEY_BYTES)
     throw new RangeError(`a key must have 1 to ${MAX_KEY_BYTES} bytes: ${key.length}`)
-  if (last !== null && compareKeys(last, key) >= 0) throw new RangeError('keys must ascend')
+  if (last !== null && compareKeys(last, key) >= 0)
+    throw new RangeError('keys must be in ascending order')
 }
 
 function checkPageSize(bytes: number): void {

@@ -11,7 +11,7 @@ import { readAll, sourceOf } from './memory-file.ts'
 
 const one = Uint8Array.of(1)
 
-/** A writer for one bucket with two entries, all of one byte. */
+/** Creates a writer sized for one bucket with two one-byte entries. */
 function writer({ inBucket } = { inBucket: true }): BoltWriter {
   const meter = boltMeter()
   meter.startBucket(1)
@@ -31,12 +31,12 @@ test.each<[string, () => unknown]>([
   ['size must be the result of', () => boltWriter(boltMeter() as never)],
   ['a key or name must be a Uint8Array', () => writer().add('k' as never, one)],
   ['a value must be a Uint8Array', () => writer().add(one, 'v' as never)],
-  ['add belongs between', () => writer({ inBucket: false }).add(one, one)],
-])('%s', async (message, call) => {
+  ['add must be called after startBucket', () => writer({ inBucket: false }).add(one, one)],
+])('rejects an invalid argument: %s', async (message, call) => {
   await expect(async () => call()).rejects.toThrow(message)
 })
 
-test('a writer takes entries from one reused buffer, and finishes once', async () => {
+test('the writer copies reused input buffers and rejects a second finish()', async () => {
   const file = writer()
   const reused = new Uint8Array(1)
   for (const byte of [2, 3]) file.add(reused.fill(byte), reused)

@@ -1,4 +1,4 @@
-/** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
+/** Callbacks must run in the `AsyncLocalStorage` context in which they were registered. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { connect } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -9,7 +9,9 @@ import { type DuplexCall, grpcServer } from '../src/index.ts'
 const user = new AsyncLocalStorage<string>()
 const EMPTY_MESSAGE = new Uint8Array(5)
 
-/** Returns the function that starts a call. The connection is in memory. */
+/**
+ * Starts a server on an in-memory connection. Returns its socket and a function that starts a call.
+ */
 async function serve(handle: (call: DuplexCall) => void) {
   const server = await grpcServer({ services: { '/test/Call': { kind: 'duplex', handle } } })
   const [near, far] = duplexPair()
@@ -27,7 +29,7 @@ async function serve(handle: (call: DuplexCall) => void) {
   return { socket: far, call: () => session.request(headers).resume() }
 }
 
-test('the listeners of a call have the context in which they were added', async () => {
+test('call listeners run in the async context in which they were registered', async () => {
   const seen: Record<string, unknown> = {}
   const note = (name: string) => (): void => void (seen[name] = user.getStore())
   const { call } = await serve((call) =>
@@ -47,7 +49,7 @@ test('the listeners of a call have the context in which they were added', async 
   expect(seen).toEqual(Object.fromEntries(names.map((name) => [name, 'ada'])))
 })
 
-test('a handler has the context of its connection, whoever lets that read on', async () => {
+test("handlers run in the connection's async context even if other code resumes the socket", async () => {
   const seen: unknown[] = []
   const { socket, call } = await serve(() => void seen.push(user.getStore()))
   socket.pause()

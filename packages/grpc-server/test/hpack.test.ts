@@ -9,10 +9,7 @@ import { HpackDecoder } from '../src/hpack/hpack-decoder.ts'
 import { HpackEncoder } from '../src/hpack/hpack-encoder.ts'
 import { PREFACE, SETTINGS } from './raw-client.ts'
 
-/**
- * RFC 7541, appendix C: requests and responses, with and without Huffman coding, with one table
- * each.
- */
+/** Examples from RFC 7541, appendix C. The blocks in each example share a dynamic table. */
 const EXAMPLES: Record<string, [hex: string, fields: string][]> = {
   'C.2.1 literal with incremental indexing': [
     ['400a637573746f6d2d6b65790d637573746f6d2d686561646572', 'custom-key: custom-header'],
@@ -58,7 +55,7 @@ function decode(decoder: HpackDecoder, hex: string): string {
   return pairs.join(', ')
 }
 
-/** C.5, whose table has 256 bytes: the first block starts with that size update. */
+/** Example C.5 assumes a 256-byte table, so a size update is prepended to its first block. */
 const RESIZED: Record<string, [hex: string, fields: string][]> = {
   'C.5 responses, with eviction': [
     [
@@ -78,18 +75,18 @@ const RESIZED: Record<string, [hex: string, fields: string][]> = {
 }
 
 describe('RFC 7541, appendix C', () => {
-  test.each(Object.entries(RESIZED))('%s', (_name, blocks) => {
+  test.each(Object.entries(RESIZED))('decodes example %s', (_name, blocks) => {
     const decoder = new HpackDecoder(4_096)
     for (const [hex, fields] of blocks) expect(decode(decoder, hex)).toBe(fields)
   })
 
-  test.each(Object.entries(EXAMPLES))('%s', (_name, blocks) => {
+  test.each(Object.entries(EXAMPLES))('decodes example %s', (_name, blocks) => {
     const decoder = new HpackDecoder(4_096)
     for (const [hex, fields] of blocks) expect(decode(decoder, hex)).toBe(fields)
   })
 })
 
-describe('COMPRESSION_ERROR for', () => {
+describe('invalid HPACK input', () => {
   test.each([
     ['index 0 (6.1)', '80'],
     ['an index beyond the table (2.3.3)', 'ff00'],
@@ -101,15 +98,15 @@ describe('COMPRESSION_ERROR for', () => {
     ['Huffman data with the end-of-string code (5.2)', '0084ffffffff00'],
     ['a table size above SETTINGS_HEADER_TABLE_SIZE (6.3)', '3fe21f'],
     ['a table size update after a field (4.2)', '823f'],
-  ])('%s', (_what, hex) => {
+  ])('throws COMPRESSION_ERROR for %s', (_what, hex) => {
     expect(() => decode(new HpackDecoder(4_096), hex)).toThrow(
       expect.objectContaining({ code: 9 }) as Error,
     )
   })
 })
 
-describe('compared with nghttp2', () => {
-  test('the decoder restores what nghttp2 encodes', async () => {
+describe('nghttp2 interoperability', () => {
+  test('decodes random headers encoded by nghttp2', async () => {
     const blocks: string[][] = []
     const decoder = new HpackDecoder(1 << 20)
     const server = createServer((socket: Socket) => {
@@ -154,11 +151,11 @@ describe('compared with nghttp2', () => {
   })
 })
 
-describe('the encoder', () => {
+describe('HpackEncoder', () => {
   const read = (decoder: HpackDecoder, bytes: Uint8Array): readonly string[] =>
     decoder.decode(bytes, 0, bytes.length).fields
 
-  test('encodes repeated HEADERS in two bytes and trailers in one', () => {
+  test('compresses repeated response headers to two bytes and trailers to one byte', () => {
     const encoder = new HpackEncoder()
     const decoder = new HpackDecoder(4_096)
     for (let at = 0; at < 3; at += 1) {
@@ -169,7 +166,7 @@ describe('the encoder', () => {
     }
   })
 
-  test('stays correct when the peer changes its table size', () => {
+  test('handles table size changes from the peer', () => {
     const step = fc.oneof(
       fc.constantFrom('headers', 'trailers', 'error'),
       fc.nat(300).map((size) => ({ size })),

@@ -1,4 +1,4 @@
-/** HTTP/2 requests other than gRPC, which go to a handler in the style of node:http. */
+/** Tests non-gRPC HTTP/2 requests, which are served by a node:http-style handler. */
 import { once } from 'node:events'
 import { createServer, request as httpRequest } from 'node:http'
 import {
@@ -58,13 +58,13 @@ function open(on: ClientHttp2Session, fields: OutgoingHttpHeaders): ClientHttp2S
   return stream
 }
 
-interface Answer {
+interface TestResponse {
   readonly fields: IncomingHttpHeaders
   readonly trailers: IncomingHttpHeaders | null
   readonly body: string
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<TestResponse> {
   let fields: IncomingHttpHeaders = {}
   let trailers: IncomingHttpHeaders | null = null
   stream.on('response', (arrived) => (fields = arrived))
@@ -75,14 +75,14 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   return { fields, trailers, body: Buffer.concat(pieces).toString() }
 }
 
-function ask(
+function sendRequest(
   on: ClientHttp2Session,
   fields: OutgoingHttpHeaders,
   body?: string | Uint8Array,
-): Promise<Answer> {
+): Promise<TestResponse> {
   const stream = open(on, fields)
   stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
 /** Responds with the request as JSON. */
@@ -113,48 +113,45 @@ function held(): { handler: HttpHandler; exchange: () => Promise<[HttpRequest, H
   }
 }
 
-describe('an HTTP/2 request that is not gRPC', () => {
+describe('non-gRPC HTTP/2 request', () => {
   const identity = certify('server', '127.0.0.1')
 
   test.each([
     ['with prior knowledge', {}, {}],
     ['by TLS', { tls: identity }, { ca: identity.cert }],
-  ])(
-    'reaches the handler completely, and so does the response, %s',
-    async (_how, options, client) => {
-      const server = await startServer(mirror, options)
-      const { fields, trailers, body } = await ask(
-        session(server, client),
-        {
-          ':method': 'PUT',
-          ':path': '/some/where?a=b',
-          ':authority': 'example.com:2379',
-          'content-type': 'text/plain',
-          cookie: ['a=1', 'b=2'],
-          accept: 'x',
-          __proto__x: 'y',
-        },
-        'the body',
-      )
-      expect(fields).toMatchObject({ ':status': 201, 'content-type': 'application/json' })
-      expect(fields['x-set']).toBe('one, two')
-      expect(fields['connection']).toBeUndefined()
-      expect(Date.parse(fields['date']!)).not.toBeNaN()
-      expect(trailers).toBeNull()
-      expect(JSON.parse(body)).toEqual({
-        method: 'PUT',
-        url: '/some/where?a=b',
-        headers: {
-          host: 'example.com:2379',
-          'content-type': 'text/plain',
-          cookie: 'a=1; b=2',
-          accept: 'x',
-          __proto__x: 'y',
-        },
-        body: 'the body',
-      })
-    },
-  )
+  ])('round-trips headers and body (%s)', async (_how, options, client) => {
+    const server = await startServer(mirror, options)
+    const { fields, trailers, body } = await sendRequest(
+      session(server, client),
+      {
+        ':method': 'PUT',
+        ':path': '/some/where?a=b',
+        ':authority': 'example.com:2379',
+        'content-type': 'text/plain',
+        cookie: ['a=1', 'b=2'],
+        accept: 'x',
+        __proto__x: 'y',
+      },
+      'the body',
+    )
+    expect(fields).toMatchObject({ ':status': 201, 'content-type': 'application/json' })
+    expect(fields['x-set']).toBe('one, two')
+    expect(fields['connection']).toBeUndefined()
+    expect(Date.parse(fields['date']!)).not.toBeNaN()
+    expect(trailers).toBeNull()
+    expect(JSON.parse(body)).toEqual({
+      method: 'PUT',
+      url: '/some/where?a=b',
+      headers: {
+        host: 'example.com:2379',
+        'content-type': 'text/plain',
+        cookie: 'a=1; b=2',
+        accept: 'x',
+        __proto__x: 'y',
+      },
+      body: 'the body',
+    })
+  })
 
   test('can share one handler with HTTP/1.1', async () => {
     const http = createServer(mirror)
@@ -165,7 +162,7 @@ describe('an HTTP/2 request that is not gRPC', () => {
     const asked = httpRequest({ host, port, path: '/x', agent: false, headers: fields }).end()
     const [response] = (await once(asked, 'response')) as [NodeJS.ReadableStream]
     const [body] = (await once(response, 'data')) as [Buffer]
-    const overHttp2 = await ask(session(server), {
+    const overHttp2 = await sendRequest(session(server), {
       ':path': '/x',
       ':authority': 'h',
       'content-type': 'text/plain',
@@ -180,30 +177,34 @@ describe('an HTTP/2 request that is not gRPC', () => {
     const client = session(server)
     const call = { ':method': 'POST', ':path': '/test.Test/Echo', te: 'trailers' }
     for (const type of ['application/grpc', 'application/grpc+proto']) {
-      expect((await ask(client, { ':path': '/' })).fields[':status']).toBe(201)
-      const echo = await ask(client, { ...call, 'content-type': type }, hello)
+      expect((await sendRequest(client, { ':path': '/' })).fields[':status']).toBe(201)
+      const echo = await sendRequest(client, { ...call, 'content-type': type }, hello)
       expect(echo.trailers).toMatchObject({ 'grpc-status': '0' })
       expect(echo.body).toBe(Buffer.from(hello).toString())
     }
-    const web = await ask(client, { ...call, 'content-type': 'application/grpc-web' }, hello)
+    const web = await sendRequest(
+      client,
+      { ...call, 'content-type': 'application/grpc-web' },
+      hello,
+    )
     expect(web.fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
-  test('is rejected without a handler, as by grpc-go', async () => {
+  test('is rejected with 415 if there is no HTTP handler, as in grpc-go', async () => {
     const server = await startServer(undefined)
-    const { fields } = await ask(session(server), { ':path': '/health' })
+    const { fields } = await sendRequest(session(server), { ':path': '/health' })
     expect(fields).toMatchObject({ ':status': 415, 'grpc-status': '3' })
   })
 
-  test('gets 100 Continue if it expects it', async () => {
+  test('receives 100 Continue when it sends Expect: 100-continue', async () => {
     const server = await startServer(mirror)
     const stream = open(session(server), { ':method': 'POST', expect: '100-continue' })
     await once(stream, 'continue')
     stream.end('now')
-    expect(JSON.parse((await answerOf(stream)).body)).toMatchObject({ body: 'now' })
+    expect(JSON.parse((await readResponse(stream)).body)).toMatchObject({ body: 'now' })
   })
 
-  test('must match its content-length', async () => {
+  test('is reset if its body does not match content-length', async () => {
     const { handler, exchange } = held()
     using client = await rawClient((await startServer(handler)).addresses[0]!)
     const announced = requestWith({ 'content-type': 'text/plain', 'content-length': '2' })
@@ -218,8 +219,8 @@ describe('an HTTP/2 request that is not gRPC', () => {
   })
 })
 
-describe('an HTTP/2 response', () => {
-  test('to HEAD has header fields and no body', async () => {
+describe('HTTP/2 response', () => {
+  test('omits the body for a HEAD request', async () => {
     const server = await startServer((_request, response) => {
       response.writeHead(200, { 'Content-Length': 5 }).end('12345')
     })
@@ -232,22 +233,22 @@ describe('an HTTP/2 response', () => {
       flags: Flag.END_HEADERS | Flag.END_STREAM,
     })
     expect(client.fields(answer)).toMatchObject({ ':status': '200', 'content-length': '5' })
-    await client.answered()
+    await client.pingRoundTrip()
     expect(client.received.filter(({ streamId }) => streamId === 1)).toHaveLength(1)
   })
 
-  test('may have header fields larger than a frame', async () => {
+  test('supports headers larger than one frame', async () => {
     const long = 'x'.repeat(20_000)
     const server = await startServer((_request, response) => {
       response.writeHead(200, { 'X-One': long, 'X-Two': long }).end()
     })
-    const { fields } = await ask(session(server), {})
+    const { fields } = await sendRequest(session(server), {})
     expect(fields).toMatchObject({ ':status': 200, 'x-one': long, 'x-two': long })
   })
 
-  test('rejects invalid header fields, and any after the headers were sent', async () => {
+  test('setHeader throws for invalid headers or after headers are sent', async () => {
     const { handler, exchange } = held()
-    const answer = ask(session(await startServer(handler)), {})
+    const answer = sendRequest(session(await startServer(handler)), {})
     const [, response] = await exchange()
     expect(() => response.setHeader('x', 'a\r\nb')).toThrow('Invalid character')
     expect(() => response.setHeader(':status', '1')).toThrow('valid HTTP token')
@@ -267,8 +268,8 @@ describe('an HTTP/2 response', () => {
       stream.write(piece)
       const [asked] = (await once(request, 'data')) as [Uint8Array]
       response.write(asked)
-      const [answered] = (await once(stream, 'data')) as [Buffer]
-      expect(answered.toString()).toBe(piece)
+      const [pingRoundTrip] = (await once(stream, 'data')) as [Buffer]
+      expect(pingRoundTrip.toString()).toBe(piece)
     }
     const closed = once(response, 'close')
     response.end()
@@ -277,7 +278,7 @@ describe('an HTTP/2 response', () => {
     expect(stream.rstCode).toBe(constants.NGHTTP2_NO_ERROR)
   })
 
-  test('has backpressure from a client that does not read', async () => {
+  test('applies backpressure when the client stops reading', async () => {
     const { handler, exchange } = held()
     const server = await startServer(handler, { limits: { maxQueuedBytes: 50_000 } })
     const client = session(server)
@@ -288,7 +289,7 @@ describe('an HTTP/2 response', () => {
     let written = 0
     do written += 1
     while (response.write(piece))
-    // The flow-control window, the write buffer, and the chunk that exceeded it.
+    // The bound is the flow-control window plus the write buffer plus one chunk.
     expect(written * 10_000).toBeLessThanOrEqual(65_535 + 50_000 + 10_000)
     const drained = once(response, 'drain')
     await new Promise((resolve) => client.ping(resolve))
@@ -307,13 +308,13 @@ describe('an HTTP/2 response', () => {
     const client = session(server)
     const stream = open(client, { ':method': 'POST' })
     stream.write('a beginning')
-    expect(await answerOf(stream)).toMatchObject({ body: 'enough' })
+    expect(await readResponse(stream)).toMatchObject({ body: 'enough' })
     expect(stream.rstCode).toBe(constants.NGHTTP2_NO_ERROR)
   })
 })
 
-describe('an HTTP/2 request body', () => {
-  test('that the handler does not read is limited by its window, and arrives completely once it reads', async () => {
+describe('HTTP/2 request body', () => {
+  test('is held back by flow control until the handler reads it', async () => {
     const { handler, exchange } = held()
     const limits = { windowBytes: 100_000 }
     const client = session(await startServer(handler, { limits }))
@@ -323,7 +324,7 @@ describe('an HTTP/2 request body', () => {
     await until(() => request.readableLength === 100_000)
     // Other streams of the connection are not blocked.
     const call = { ':method': 'POST', ':path': '/test.Test/Echo' }
-    const echo = await ask(client, { ...call, 'content-type': 'application/grpc' }, hello)
+    const echo = await sendRequest(client, { ...call, 'content-type': 'application/grpc' }, hello)
     expect(echo.trailers).toMatchObject({ 'grpc-status': '0' })
     expect(request.readableLength).toBe(100_000)
     let arrived = 0
@@ -334,7 +335,7 @@ describe('an HTTP/2 request body', () => {
     await once(stream.resume(), 'close')
   })
 
-  test('counts towards the receive buffer of its connection until it is read or aborted', async () => {
+  test("counts towards the connection's receive buffer limit until released", async () => {
     const { handler, exchange } = held()
     const limits = { maxBufferedBytes: 100_000 }
     const client = session(await startServer(handler, { limits }))
@@ -359,25 +360,25 @@ describe('an HTTP/2 request body', () => {
   })
 })
 
-describe('an aborted HTTP/2 request', () => {
+describe('aborted HTTP/2 requests', () => {
   test.each([
     ['by RST_STREAM', (stream: ClientHttp2Stream) => stream.close(constants.NGHTTP2_CANCEL)],
     ['by closing the connection', (stream: ClientHttp2Stream) => stream.session?.destroy()],
-  ])('%s closes the streams of the handler', async (_how, breakOff) => {
+  ])('aborting %s closes the request and response streams', async (_how, abort) => {
     const { handler, exchange } = held()
     const stream = open(session(await startServer(handler)), { ':method': 'POST' })
     const [request, response] = await exchange()
     response.write('a beginning')
     await once(stream, 'data')
     const over = [once(response, 'close'), once(request, 'error')]
-    breakOff(stream)
+    abort(stream)
     await Promise.all(over)
     // Writes after an abort are dropped without an error.
     response.write('more')
     response.end()
   })
 
-  test('is reset if the handler destroys the response or throws', async () => {
+  test('the stream is reset if the handler throws or destroys the response', async () => {
     const server = await startServer((request, response) => {
       if (request.url === '/throw') throw new Error('a defect')
       response.destroy()
@@ -391,13 +392,13 @@ describe('an aborted HTTP/2 request', () => {
     expect(client.destroyed).toBe(false)
   })
 
-  test('is reset at the shutdown timeout; one that finishes before is not', async () => {
+  test('shutdown resets only requests that exceed the grace period', async () => {
     const { handler, exchange } = held()
     const server = await startServer(handler, { limits: { shutdownTimeoutMs: 300 } })
     const client = session(server)
     const endless = open(client, { ':path': '/endless' })
     const [, neverEnds] = await exchange()
-    const short = ask(client, { ':path': '/short' })
+    const short = sendRequest(client, { ':path': '/short' })
     const [, ends] = await exchange()
     const goingAway = once(client, 'goaway')
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })

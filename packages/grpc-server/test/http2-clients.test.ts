@@ -102,14 +102,14 @@ function open(
   return stream
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number
   readonly code: string | undefined
   readonly text: string | undefined
   readonly body: Buffer
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<TestResponse> {
   const fields: IncomingHttpHeaders = {}
   stream.on('response', (headers) => Object.assign(fields, headers))
   stream.on('trailers', (headers) => Object.assign(fields, headers))
@@ -124,38 +124,38 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   }
 }
 
-function ask(
+function sendRequest(
   on: ClientHttp2Session,
   method: string,
   body: Uint8Array,
   headers?: IncomingHttpHeaders,
-): Promise<Answer> {
+): Promise<TestResponse> {
   const stream = open(on, method, headers)
   stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
 const hello = message(bytes('hello'))
 
-describe('a client on node:http2', () => {
+describe('node:http2 client', () => {
   test('gets correct responses with any HPACK table size', async () => {
     const { server } = await startServer()
     for (const headerTableSize of [4_096, 0, 100, 150, 65_536]) {
       const client = session(server, { settings: { headerTableSize } })
       for (let at = 0; at < 3; at += 1) {
-        expect(await ask(client, 'Echo', hello)).toMatchObject({
+        expect(await sendRequest(client, 'Echo', hello)).toMatchObject({
           status: 200,
           code: '0',
           body: Buffer.from(hello),
         })
-        expect(await ask(client, 'Nothing', hello)).toMatchObject({ code: '12' })
+        expect(await sendRequest(client, 'Nothing', hello)).toMatchObject({ code: '12' })
       }
       client.settings({ headerTableSize: 50 })
       await until(() => client.localSettings.headerTableSize === 50)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
       client.settings({ headerTableSize: 8_192 })
       await until(() => client.localSettings.headerTableSize === 8_192)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
   })
 
@@ -189,17 +189,14 @@ describe('a client on node:http2', () => {
       '12',
       'grpc: Decompressor is not installed for grpc-encoding "snappy"',
     ],
-  ])(
-    'is rejected for %s, with the status of grpc-go',
-    async (_what, headers, status, code, text) => {
-      const { server } = await startServer()
-      expect(await ask(session(server), 'Echo', hello, headers)).toMatchObject({
-        status,
-        code,
-        text,
-      })
-    },
-  )
+  ])('gets the same error as from grpc-go for %s', async (_what, headers, status, code, text) => {
+    const { server } = await startServer()
+    expect(await sendRequest(session(server), 'Echo', hello, headers)).toMatchObject({
+      status,
+      code,
+      text,
+    })
+  })
 
   test.each([
     ['a truncated message', message(new Uint8Array(9)).subarray(0, 8), '13', 'unexpected EOF'],
@@ -216,34 +213,38 @@ describe('a client on node:http2', () => {
       '13',
       'grpc: compressed flag set with identity or empty encoding',
     ],
-  ])('is rejected for %s', async (_what, body, code, text) => {
+  ])('gets an error status for %s', async (_what, body, code, text) => {
     const { server } = await startServer()
-    expect(await ask(session(server), 'Echo', body)).toMatchObject({ status: 200, code, text })
+    expect(await sendRequest(session(server), 'Echo', body)).toMatchObject({
+      status: 200,
+      code,
+      text,
+    })
   })
 
-  test('may send compressed and uncompressed messages with grpc-encoding gzip, in any fragmentation', async () => {
+  test('can mix compressed and uncompressed messages with gzip encoding, even when fragmented', async () => {
     const { server } = await startServer()
     const client = session(server)
     const body = message(new Uint8Array(300).map((_, at) => at))
     const compressed = message(gzipSync(body.subarray(5)))
     compressed[0] = 1
     for (const sent of [compressed, body]) {
-      const whole = await ask(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
+      const whole = await sendRequest(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
       expect(whole.body.equals(body)).toBe(true)
       const stream = open(client, 'Echo', { 'grpc-encoding': 'gzip' })
       for (const byte of sent) stream.write(Uint8Array.of(byte))
       stream.end()
-      expect((await answerOf(stream)).body.equals(body)).toBe(true)
+      expect((await readResponse(stream)).body.equals(body)).toBe(true)
     }
   })
 
-  test('is rejected for a decompression bomb, and for invalid gzip data', async () => {
+  test('gets an error for a decompression bomb or invalid gzip data', async () => {
     const { server } = await startServer({ maxMessageBytes: 100_000 })
     const client = session(server)
-    const send = (compressed: Uint8Array): ReturnType<typeof ask> => {
+    const send = (compressed: Uint8Array): ReturnType<typeof sendRequest> => {
       const sent = message(compressed)
       sent[0] = 1
-      return ask(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
+      return sendRequest(client, 'Echo', sent, { 'grpc-encoding': 'gzip' })
     }
     expect(await send(gzipSync(new Uint8Array(100_000)))).toMatchObject({ code: '0' })
     expect(await send(gzipSync(new Uint8Array(50_000_000)))).toMatchObject({
@@ -255,31 +256,31 @@ describe('a client on node:http2', () => {
     expect(text).toMatch(/^grpc: failed to decompress the received message: /)
   })
 
-  test('gets the supported encodings when it uses an unknown one', async () => {
+  test('receives grpc-accept-encoding after using an unsupported encoding', async () => {
     const { server } = await startServer()
     const [fields] = await once(open(session(server), 'Echo', { 'grpc-encoding': 'x' }), 'response')
     expect(fields).toMatchObject({ 'grpc-accept-encoding': 'identity,gzip' })
   })
 
-  test('may send a message in any fragmentation', async () => {
+  test('can send a message one byte at a time', async () => {
     const { server } = await startServer()
     const client = session(server)
     const body = message(new Uint8Array(300).map((_, at) => at))
     const stream = open(client, 'Echo')
     for (const byte of body) stream.write(Uint8Array.of(byte))
     stream.end()
-    expect((await answerOf(stream)).body.equals(body)).toBe(true)
+    expect((await readResponse(stream)).body.equals(body)).toBe(true)
   })
 
-  test('that does not read causes backpressure, and receives everything once it reads', async () => {
+  test('causes backpressure while paused, and receives more data after resuming', async () => {
     const { server, shared } = await startServer({ maxQueuedBytes: 50_000 })
     const client = session(server)
     const stream = open(client, 'Flood')
     stream.pause()
     stream.end(hello)
     await until(() => shared.queuedBytes > 0)
-    await ask(client, 'Echo', hello)
-    // The flow-control window, the send queue, and the message that exceeded it.
+    await sendRequest(client, 'Echo', hello)
+    // The bound is the flow-control window plus the send queue plus one message.
     expect(shared.written * 10_005).toBeLessThanOrEqual(65_535 + 50_000 + 10_005)
     expect(shared.queuedBytes).toBeLessThan(60_010)
     const stuck = shared.written
@@ -288,7 +289,7 @@ describe('a client on node:http2', () => {
     stream.close()
   })
 
-  test('may have incomplete messages only up to the receive buffer', async () => {
+  test('gets RESOURCE_EXHAUSTED when partial messages exceed the receive buffer', async () => {
     const { server } = await startServer({ maxBufferedBytes: 100_000 })
     const client = session(server)
     const start = message(new Uint8Array(90_000)).subarray(0, 60_000)
@@ -296,28 +297,30 @@ describe('a client on node:http2', () => {
     first.write(start)
     const second = open(client, 'Echo')
     second.write(start)
-    expect(await answerOf(second)).toMatchObject({
+    expect(await readResponse(second)).toMatchObject({
       code: '8',
-      text: 'grpc: receive buffer of the connection exhausted by incomplete messages',
+      text: 'grpc: connection receive buffer exhausted by incomplete messages',
     })
     first.end(new Uint8Array(30_005))
-    expect((await answerOf(first)).body).toHaveLength(90_005)
-    expect(await ask(client, 'Echo', message(new Uint8Array(90_000)))).toMatchObject({ code: '0' })
+    expect((await readResponse(first)).body).toHaveLength(90_005)
+    expect(await sendRequest(client, 'Echo', message(new Uint8Array(90_000)))).toMatchObject({
+      code: '0',
+    })
   })
 
   test('gets DEADLINE_EXCEEDED even if it does not enforce the deadline itself', async () => {
     const { server, shared } = await startServer()
-    const late = await ask(session(server), 'Wait', hello, { 'grpc-timeout': '30m' })
+    const late = await sendRequest(session(server), 'Wait', hello, { 'grpc-timeout': '30m' })
     expect(late).toMatchObject({ code: '4', text: 'context deadline exceeded' })
     expect(shared.calls[0]).toMatchObject({ cancelled: true })
   })
 })
 
 describe('graceful shutdown', () => {
-  test('sends GOAWAY, lets running calls finish, and accepts no more', async () => {
+  test('sends GOAWAY, drains in-flight calls and stops accepting connections', async () => {
     const { server, shared } = await startServer({ shutdownTimeoutMs: 60_000 })
     const client = session(server)
-    const running = ask(client, 'Wait', hello)
+    const running = sendRequest(client, 'Wait', hello)
     await until(() => shared.calls.length === 1)
     const goingAway = once(client, 'goaway')
     const stopped = server[Symbol.asyncDispose]()
@@ -334,7 +337,7 @@ describe('graceful shutdown', () => {
   test('aborts calls after the shutdown timeout, and cancels their handlers', async () => {
     const { server, shared } = await startServer({ shutdownTimeoutMs: 20 })
     const client = session(server)
-    const running = ask(client, 'Wait', hello)
+    const running = sendRequest(client, 'Wait', hello)
     await until(() => shared.calls.length === 1)
     await Promise.all([server[Symbol.asyncDispose](), server[Symbol.asyncDispose]()])
     expect(shared.calls[0]).toMatchObject({ cancelled: true })
@@ -347,21 +350,21 @@ describe('keepalive and idle timeout', () => {
     const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 60_000 })
     const client = session(server)
     for (let at = 0; at < 3; at += 1) await once(client, 'ping')
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
-  test('a connection is closed if the client does not answer the ping', async () => {
+  test('a connection is closed if the client does not acknowledge a keepalive ping', async () => {
     const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 20 })
     using client = await rawClient(server.addresses[0]!)
     await client.frame(({ type, flags }) => type === FrameType.PING && flags === 0)
     await until(() => client.socket.closed)
   })
 
-  test('a slow upload is acknowledged long before it has used half the window', async () => {
+  test('a slow upload receives a WINDOW_UPDATE before half the window is used', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const client = session((await startServer()).server)
-    await ask(client, 'Echo', hello)
+    await sendRequest(client, 'Echo', hello)
     const before = client.state.remoteWindowSize!
     vi.advanceTimersByTime(500)
     open(client, 'Echo').write(message(new Uint8Array(100_000)).subarray(0, 16_000))
@@ -369,13 +372,13 @@ describe('keepalive and idle timeout', () => {
   })
 
   test('a connection without calls is closed after the idle timeout', async () => {
-    // Time stands still until the call is answered, or the connection might be closed before it.
+    // Freeze the clock so that the connection cannot time out before the call completes.
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const { server } = await startServer({ maxIdleMs: 30 })
     const client = session(server)
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
-    // The idle time counts from when the server next looks at the connection.
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    // The idle timer starts at the server's next periodic check.
     await until(() => {
       vi.advanceTimersByTime(31)
       return client.destroyed
@@ -390,7 +393,7 @@ describe('keepalive and idle timeout', () => {
     expect(await client.failure()).toEqual({ code: 11, text: 'too_many_pings' })
   })
 
-  test('TLS clients can have another minimum ping interval', async () => {
+  test('the minimum ping interval can be set separately for TLS connections', async () => {
     const tls = certify('server', '127.0.0.1')
     const limits = { keepaliveMinTimeMs: 60_000, secureKeepaliveMinTimeMs: 0 }
     const { server } = await startServer(limits, { tls })
@@ -400,11 +403,11 @@ describe('keepalive and idle timeout', () => {
       await new Promise<void>((resolve, reject) =>
         client.ping((error) => (error === null ? resolve() : reject(error))),
       )
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test.runIf(existsSync('/proc/net/tcp'))(
-    'TCP keepalive is enabled, with TLS and without',
+    'TCP keepalive is enabled on both TLS and plaintext connections',
     async () => {
       const tls = certify('server', '127.0.0.1')
       const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
@@ -413,7 +416,7 @@ describe('keepalive and idle timeout', () => {
       const secure = connect(`https://${server.addresses[1]}`, { ca: tls.cert })
       sessions.push(plain, secure)
       for (const client of [plain, secure])
-        expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+        expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
       const ports = [plain, secure].map(({ socket }) => socket.localPort!)
       await until(() => ports.every((port) => keptAlive().includes(port)))
     },
@@ -425,7 +428,7 @@ describe('keepalive and idle timeout', () => {
     for (let id = 1; id < 40; id += 2) {
       client.send(headers(id), data(id, hello))
       await client.frame(({ type, streamId }) => type === FrameType.DATA && streamId === id)
-      await client.answered()
+      await client.pingRoundTrip()
     }
   })
 })
@@ -441,7 +444,7 @@ function keptAlive(): readonly number[] {
 }
 
 describe('protocol detection on one port', () => {
-  test('an HTTP/1.1 connection is passed to its handler from the first byte', async () => {
+  test('an HTTP/1.1 connection is passed to onHttp1 with no data consumed', async () => {
     const http = createHttpServer((request, response) =>
       response.end(`you asked for ${request.url}`),
     )
@@ -454,7 +457,7 @@ describe('protocol detection on one port', () => {
     const [response] = (await once(asked, 'response')) as [NodeJS.ReadableStream]
     const [body] = (await once(response, 'data')) as [Buffer]
     expect(body.toString()).toBe('you asked for /health')
-    expect(await ask(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
   test('an HTTP/1.1 connection without a handler is closed', async () => {
@@ -465,7 +468,7 @@ describe('protocol detection on one port', () => {
     )
   })
 
-  test('one port accepts TLS and plain connections, so that clients can migrate one by one', async () => {
+  test('a single port accepts both TLS and plaintext connections', async () => {
     const tls = certify('server', '127.0.0.1')
     const onHttp1 = (socket: Socket): void => void socket.end('HTTP/1.1 204 No Content\r\n\r\n')
     const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
@@ -474,34 +477,34 @@ describe('protocol detection on one port', () => {
     expect(same).toBe(address)
     for (const client of [connect(`http://${address}`), session(server, { ca: tls.cert })]) {
       sessions.push(client)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
-    for (const [ask, options] of [
+    for (const [sendRequest, options] of [
       [httpRequest, {}],
       [httpsRequest, { ca: tls.cert }],
     ] as const) {
       const [host, port] = address!.split(':')
-      const asked = ask({ host, port, agent: false, ...options }).end()
+      const asked = sendRequest({ host, port, agent: false, ...options }).end()
       const [response] = (await once(asked, 'response')) as [{ statusCode: number }]
       expect(response.statusCode).toBe(204)
     }
   })
 
-  test('a silent client is disconnected, also on a port with optional TLS', async () => {
+  test('the handshake timeout applies on a mixed TLS and plaintext port', async () => {
     const tls = certify('server', '127.0.0.1')
     const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
     const { server } = await startServer({ handshakeTimeoutMs: 20 }, { tls, listen })
     const [host, port] = server.addresses[0]!.split(':')
     const silent = connectPlain({ host: host!, port: Number(port) })
     await once(silent, 'close')
-    // The first byte of a TLS handshake, and nothing after it.
+    // Send only the first byte of a TLS handshake.
     const half = connectPlain({ host: host!, port: Number(port) })
     half.on('error', () => {})
     half.write(Uint8Array.of(0x16))
     await once(half, 'close')
   })
 
-  test('a connection that is not admitted is closed before anything is read', async () => {
+  test('a connection rejected by admit is closed immediately', async () => {
     let room = 0
     const { server } = await startServer({}, { admit: () => room-- > 0 })
     const [host, port] = server.addresses[0]!.split(':')
@@ -509,10 +512,10 @@ describe('protocol detection on one port', () => {
     client.on('error', () => {})
     await once(client, 'close')
     room = 1
-    expect(await ask(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(session(server), 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
-  test('a silent client is disconnected after the handshake timeout', async () => {
+  test('a client that sends no data is disconnected after the handshake timeout', async () => {
     const { server } = await startServer({ handshakeTimeoutMs: 20 })
     const [host, port] = server.addresses[0]!.split(':')
     const { connect: connectSocket } = await import('node:net')
@@ -529,34 +532,38 @@ describe('TLS', () => {
     const tls = { ...identity, ca: alice.cert, requestCert: true, rejectUnauthorized: false }
     const { server } = await startServer({}, { tls })
     const ca = identity.cert
-    const known = await ask(session(server, { ca, ...alice }), 'Who', hello)
+    const known = await sendRequest(session(server, { ca, ...alice }), 'Who', hello)
     expect(known.body.subarray(5).toString()).toBe('alice')
     const stranger = certify('mallory', '127.0.0.1')
     for (const more of [{}, stranger]) {
-      const unknown = await ask(session(server, { ca, ...more }), 'Who', hello)
+      const unknown = await sendRequest(session(server, { ca, ...more }), 'Who', hello)
       expect(unknown.body.subarray(5).toString()).toBe('nobody')
     }
   })
 
-  test('of several common names the last counts, as in etcd', async () => {
+  test('uses the last common name if a certificate has several, as etcd does', async () => {
     const both = certify(['root', 'alice'], '127.0.0.1')
     const { server } = await startServer(
       {},
       { tls: { ...identity, ca: both.cert, requestCert: true } },
     )
-    const { body } = await ask(session(server, { ca: identity.cert, ...both }), 'Who', hello)
+    const { body } = await sendRequest(
+      session(server, { ca: identity.cert, ...both }),
+      'Who',
+      hello,
+    )
     expect(body.subarray(5).toString()).toBe('alice')
   })
 
-  test('certificates can be changed at run time', async () => {
+  test('certificates can be rotated without a restart', async () => {
     const { server } = await startServer({}, { tls: identity })
-    expect(await ask(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({
+    expect(await sendRequest(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({
       code: '0',
     })
     const renewed = certify('server', '127.0.0.1')
     server.setSecureContext(renewed)
     const client = session(server, { ca: renewed.cert })
-    expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     const { server: plain } = await startServer()
     expect(() => plain.setSecureContext(renewed)).toThrow(TypeError)
   })
@@ -572,7 +579,7 @@ describe('TLS', () => {
       [last, { ca }],
     ] as const) {
       const client = session({ ...server, addresses: [address ?? ''] }, options)
-      expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
     }
     await expect(startServer({}, { listen: ['https://127.0.0.1:0'] })).rejects.toThrow(TypeError)
   })
@@ -600,7 +607,7 @@ describe('TLS', () => {
         }),
       ]
       for (const socket of sockets)
-        expect(await ask(over(socket), 'Echo', hello)).toMatchObject({ code: '0' })
+        expect(await sendRequest(over(socket), 'Echo', hello)).toMatchObject({ code: '0' })
       for (const client of sessions.splice(0)) client.destroy()
       await server[Symbol.asyncDispose]()
       expect([plain, secure].map((path) => existsSync(path))).toEqual([false, false])
@@ -610,7 +617,7 @@ describe('TLS', () => {
     }
   })
 
-  test('an asynchronous checkClient rejects a client too', async () => {
+  test('an async checkClient can reject a client', async () => {
     const refused: string[] = []
     const checkClient = (): unknown => Promise.reject(new Error('not now'))
     const { server } = await startServer(
@@ -658,7 +665,7 @@ describe('options', () => {
     ['windowBytes', 1_000],
     ['maxConcurrentStreams', 0],
     ['keepaliveIntervalMs', 1.5],
-  ])('%s of %d is rejected', async (name, value) => {
+  ])('rejects %s = %d', async (name, value) => {
     await expect(startServer({ [name]: value })).rejects.toThrow(name)
   })
 
@@ -668,7 +675,7 @@ describe('options', () => {
     await expect(grpcServer({ services: {}, listen: ['localhost'] })).rejects.toThrow(RangeError)
   })
 
-  test('an address in use is an error, and leaves no listener open', async () => {
+  test('startup fails with EADDRINUSE if any address is in use', async () => {
     const { server } = await startServer()
     const [taken = ''] = server.addresses
     await expect(grpcServer({ services: {}, listen: ['127.0.0.1:0', taken] })).rejects.toThrow(

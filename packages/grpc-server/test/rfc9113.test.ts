@@ -67,7 +67,7 @@ const OPEN = requestWith({ ':path': '/test.Test/Open' })
 const LARGE = requestWith({ ':path': '/test.Test/Large' })
 const request = (streamId: number): Uint8Array => join(headers(streamId), data(streamId, echo))
 
-/** Frames from a client, and the code of the resulting connection error. */
+/** Invalid client frames and the expected connection error codes. */
 const CONNECTION_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   [
     '4.1 a frame of unknown type within a header block',
@@ -194,21 +194,24 @@ const CONNECTION_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = 
   ],
 ]
 
-describe('a connection error (RFC 9113)', () => {
-  test.each(CONNECTION_ERRORS)('%s', async (_sentence, code, sent) => {
-    using client = await start()
-    client.send(sent)
-    expect((await client.failure()).code).toBe(code)
-    await until(() => client.socket.closed)
-  })
+describe('connection errors (RFC 9113)', () => {
+  test.each(CONNECTION_ERRORS)(
+    'closes the connection: section %s',
+    async (_sentence, code, sent) => {
+      using client = await start()
+      client.send(sent)
+      expect((await client.failure()).code).toBe(code)
+      await until(() => client.socket.closed)
+    },
+  )
 
-  test('3.4 a first frame other than SETTINGS', async () => {
+  test('closes the connection if the first frame is not SETTINGS (3.4)', async () => {
     using client = await start(join(PREFACE, frame(PING, 0, 0, new Uint8Array(8))))
     expect((await client.failure()).code).toBe(PROTOCOL_ERROR)
   })
 })
 
-/** Frames from a client on stream 1, and the code with which the server resets it. */
+/** Invalid client frames on stream 1 and the expected RST_STREAM codes. */
 const STREAM_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   [
     '5.1 DATA on a half-closed stream',
@@ -294,8 +297,8 @@ const STREAM_ERRORS: [sentence: string, code: number, sent: Uint8Array][] = [
   ],
 ]
 
-describe('a stream error (RFC 9113)', () => {
-  test.each(STREAM_ERRORS)('%s', async (_sentence, code, sent) => {
+describe('stream errors (RFC 9113)', () => {
+  test.each(STREAM_ERRORS)('resets the stream: section %s', async (_sentence, code, sent) => {
     using client = await start()
     client.send(sent)
     expect(await client.reset(1)).toBe(code)
@@ -304,12 +307,12 @@ describe('a stream error (RFC 9113)', () => {
     await client.frame(({ type, streamId }) => type === DATA && streamId === 5)
   })
 
-  test('5.1.2 more streams than SETTINGS_MAX_CONCURRENT_STREAMS', async () => {
+  test('rejects streams above SETTINGS_MAX_CONCURRENT_STREAMS (5.1.2)', async () => {
     using client = await start()
     for (let at = 0; at <= MAX_STREAMS; at += 1) client.send(headers(1 + 2 * at, OPEN))
     expect(await client.reset(1 + 2 * MAX_STREAMS)).toBe(REFUSED_STREAM)
     client.send(frame(RST_STREAM, 0, 1, uint32(8)), headers(101, OPEN))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(client.received.filter(({ type }) => type === RST_STREAM)).toHaveLength(1)
   })
 })
@@ -340,7 +343,7 @@ describe('valid input (RFC 9113)', () => {
     await client.frame(({ type, streamId }) => type === DATA && streamId === 3)
   })
 
-  test('6.1 and 6.2 padding and priorities are removed', async () => {
+  test('6.1 and 6.2 padding and priority fields are stripped', async () => {
     using client = await start()
     const padded = join(Uint8Array.of(3, 0, 0, 0, 0, 16), block(REQUEST), new Uint8Array(3))
     const flags = Flag.PADDED | Flag.PRIORITY | Flag.END_HEADERS
@@ -380,10 +383,10 @@ describe('valid input (RFC 9113)', () => {
     client.send(request(1))
     await client.frame(({ type }) => type === DATA)
     client.send(frame(WINDOW_UPDATE, 0, 1, uint32(1)), frame(RST_STREAM, 0, 1, uint32(8)))
-    await client.answered()
+    await client.pingRoundTrip()
   })
 
-  test('5.1 frames in flight to a stream that the server has reset are ignored', async () => {
+  test('5.1 in-flight frames are ignored after the server resets a stream', async () => {
     using client = await start()
     const unknown = requestWith({ ':path': '/no.such/Method' })
     client.send(
@@ -393,7 +396,7 @@ describe('valid input (RFC 9113)', () => {
       headers(1, [['a', 'b']], 5),
     )
     expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
-    await client.answered()
+    await client.pingRoundTrip()
   })
 })
 
@@ -403,10 +406,10 @@ describe('flow control (RFC 9113, 6.9)', () => {
       .filter((each) => each.type === DATA && each.streamId === streamId)
       .reduce((sum, { payload }) => sum + payload.length, 0)
 
-  /** The answer to a PING goes before data that leaves in the same write; that to the next one after it. */
+  /** Ping twice, because the first ACK can overtake data sent in the same write. */
   const flushed = async (client: RawClient): Promise<void> => {
-    await client.answered()
-    await client.answered()
+    await client.pingRoundTrip()
+    await client.pingRoundTrip()
   }
 
   test('the server respects the stream window, which SETTINGS can make negative', async () => {
@@ -441,20 +444,20 @@ describe('flow control (RFC 9113, 6.9)', () => {
   test('a client that exceeds its window gets FLOW_CONTROL_ERROR', async () => {
     using client = await start()
     client.send(headers(1, OPEN))
-    await client.answered()
+    await client.pingRoundTrip()
     open.at(-1)!.pause()
     const piece = message(new Uint8Array(16_000))
     for (let at = 0; at < 17; at += 1) client.send(data(1, piece, 0))
     expect(await client.reset(1)).toBe(FLOW_CONTROL_ERROR)
   })
 
-  test('WINDOW_UPDATE restores the window of consumed data', async () => {
+  test('the server sends WINDOW_UPDATE as it consumes data', async () => {
     using client = await start()
     client.send(headers(1, OPEN))
     const piece = message(new Uint8Array(16_000))
     for (let round = 0; round < 10; round += 1) {
       for (let at = 0; at < 16; at += 1) client.send(data(1, piece, 0))
-      await client.answered()
+      await client.pingRoundTrip()
     }
     const updates = client.received.filter(({ type }) => type === WINDOW_UPDATE)
     const given = (streamId: number): number =>

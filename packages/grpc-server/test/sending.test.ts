@@ -46,12 +46,14 @@ beforeAll(async () => {
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
-/** A client with `count` open calls; `calls` holds their server sides. */
+/**
+ * Connects a client and opens `count` calls. The server-side call objects are stored in `calls`.
+ */
 async function opened(count: number, greeting: Uint8Array = SETTINGS): Promise<RawClient> {
   calls.length = 0
   const client = await rawClient(server.addresses[0] ?? '', join(PREFACE, greeting))
   for (let at = 0; at < count; at += 1) client.send(headers(1 + 2 * at, OPEN))
-  await client.answered()
+  await client.pingRoundTrip()
   return client
 }
 
@@ -65,55 +67,55 @@ function payloads(client: RawClient, streamId: number): Uint8Array[] {
 const numbered = (number: number, length: number): Uint8Array =>
   new Uint8Array(length).fill(number % 251)
 
-describe('messages of one stream written in one turn of the event loop', () => {
-  test('are batched in DATA frames up to the maximum size', async () => {
+describe('write coalescing', () => {
+  test('batches messages into DATA frames up to the maximum frame size', async () => {
     using client = await opened(1)
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     for (const each of messages) calls[0]!.write(each)
-    await client.answered()
+    await client.pingRoundTrip()
     const frames = payloads(client, 1)
     expect(join(...frames)).toEqual(join(...messages.map(message)))
     expect(frames.length).toBeLessThan(5)
     for (const each of frames) expect(each.length).toBeLessThanOrEqual(MAX_FRAME_BYTES)
   })
 
-  test('stay on their stream when writes to several streams alternate', async () => {
+  test('keeps interleaved writes to different streams separate', async () => {
     using client = await opened(2)
     for (let at = 0; at < 10; at += 1) for (const call of calls) call.write(numbered(at, 10))
-    await client.answered()
+    await client.pingRoundTrip()
     const expected = join(...Array.from({ length: 10 }, (_, at) => message(numbered(at, 10))))
     for (const id of [1, 3]) expect(join(...payloads(client, id))).toEqual(expected)
   })
 
-  test('keep their order around large messages that are sent without copying', async () => {
+  test('preserves order when mixing small messages with large zero-copy messages', async () => {
     using client = await opened(1)
     const messages = [10, 10, 9_000, 10, 9_000, 9_000, 10].map((length, at) => numbered(at, length))
     for (const each of messages) calls[0]!.write(each)
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
   })
 
-  test('are batched also after waiting for flow control', async () => {
+  test('batches messages that were blocked by flow control', async () => {
     using client = await opened(1, frame(FrameType.SETTINGS, 0, 0, setting(4, 0)))
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     let taken = 0
     for (const each of messages) calls[0]!.write(each, () => (taken += 1))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(taken).toBe(0)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1_000)))
-    await client.answered()
-    // Three messages of 305 bytes, and part of the fourth.
+    await client.pingRoundTrip()
+    // The 1,000-byte window fits three 305-byte messages and part of a fourth.
     expect(taken).toBe(3)
     expect(payloads(client, 1)).toHaveLength(1)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.answered()
+    await client.pingRoundTrip()
     expect(taken).toBe(100)
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
     expect(payloads(client, 1)).toHaveLength(3)
   })
 })
 
-test('a receiver that pauses and resumes within a delivery gets each message once', async () => {
+test('re-entrant pause and resume do not duplicate messages', async () => {
   using client = await opened(1)
   const call = calls[0]!
   const received: number[] = []
@@ -127,7 +129,7 @@ test('a receiver that pauses and resumes within a delivery gets each message onc
   })
   call.pause()
   for (const each of [1, 2, 3]) client.send(frame(FrameType.DATA, 0, 1, message(numbered(each, 1))))
-  await client.answered()
+  await client.pingRoundTrip()
   call.resume()
   expect(received).toEqual([1, 2, 3])
 })
@@ -136,10 +138,10 @@ function long(parts: readonly Uint8Array[]): LongMessage {
   return { byteLength: join(...parts).length, pieces: () => parts[Symbol.iterator]() }
 }
 
-describe('a message encoded while it is sent', () => {
+describe('lazily encoded message', () => {
   const PIECES = Array.from({ length: 20 }, (_, at) => numbered(at, 10_000))
 
-  test('is encoded one window ahead of flow control, and no further', async () => {
+  test('is encoded at most one window ahead of flow control', async () => {
     using client = await opened(1)
     let made = 0
     function* pieces(): Generator<Uint8Array> {
@@ -149,23 +151,23 @@ describe('a message encoded while it is sent', () => {
       }
     }
     calls[0]!.write({ byteLength: 200_000, pieces })
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toHaveLength(65_535)
     await until(() => made > 7)
-    await client.answered()
+    await client.pingRoundTrip()
     expect(made).toBe(14)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.answered()
+    await client.pingRoundTrip()
     assert.deepEqual(join(...payloads(client, 1)), message(join(...PIECES)))
   })
 
-  test('yields to the event loop even if flow control allows all of it', async () => {
+  test('yields to the event loop even when flow control does not block', async () => {
     using client = await opened(1)
     const all = 1 << 24
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(all)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(all)))
-    await client.answered()
+    await client.pingRoundTrip()
     const madeInTurn = new Map<number, number>()
     let turn = 0
     const counting = setInterval(() => (turn += 1), 0)
@@ -182,7 +184,7 @@ describe('a message encoded while it is sent', () => {
     expect(Math.max(...madeInTurn.values())).toBeLessThan(PIECES.length / 2)
   })
 
-  test('is refused if its length does not fit in the prefix', async () => {
+  test('is rejected if its size overflows the length prefix', async () => {
     using _ = await opened(1)
     expect(() => calls[0]!.write({ ...long([]), byteLength: 2 ** 32 })).toThrow(
       expect.objectContaining({ code: Code.RESOURCE_EXHAUSTED }),
@@ -193,7 +195,7 @@ describe('a message encoded while it is sent', () => {
     ['REFUSED_STREAM', {}],
     ['INTERNAL_ERROR', { isRepeatable: false }],
   ] as const)(
-    'that fails is reset with %s, without affecting other streams',
+    'resets its stream with %s on failure, without affecting other streams',
     async (code, kind) => {
       using client = await opened(2)
       function* pieces(): Generator<Uint8Array> {
@@ -202,7 +204,7 @@ describe('a message encoded while it is sent', () => {
       }
       calls[0]!.write({ byteLength: 40_000, pieces, ...kind })
       calls[1]!.write(bytes('other'))
-      await client.answered()
+      await client.pingRoundTrip()
       const resets = client.received.filter(({ type }) => type === FrameType.RST_STREAM)
       expect(resets.map(({ streamId, payload }) => [streamId, ...payload])).toEqual([
         [1, 0, 0, 0, ErrorCode[code]],
@@ -212,15 +214,15 @@ describe('a message encoded while it is sent', () => {
   )
 })
 
-describe('a call that is cut short', () => {
+describe('interrupted calls', () => {
   const TIMED = requestWith({ ':path': '/test.Test/Open', 'grpc-timeout': '50m' })
-  /** Two messages of 10 bytes fill it. */
+  /** A window that fits exactly two 10-byte messages. */
   const WINDOW = frame(FrameType.SETTINGS, 0, 0, setting(4, 30))
   const typesOn = ({ received }: RawClient): number[] =>
     received.filter(({ streamId }) => streamId === 1).map(({ type }) => type)
 
-  /** A server that answers each call with messages of these lengths. */
-  function answering(lengths: readonly number[]): Promise<GrpcServer> {
+  /** Starts a server that responds to each call with messages of the given lengths. */
+  function startRespondingServer(lengths: readonly number[]): Promise<GrpcServer> {
     const handle = (call: DuplexCall): void => {
       for (const length of lengths) call.write(numbered(1, length))
     }
@@ -233,45 +235,45 @@ describe('a call that is cut short', () => {
 
   test.each([
     ['a message', [10, 11]],
-    ['the prefix of a message', [10, 8, 10]],
-  ])('by its deadline within %s is reset, without trailers', async (_, lengths) => {
-    await using own = await answering(lengths)
+    ['a length prefix', [10, 8, 10]],
+  ])('a deadline in the middle of %s resets the stream without trailers', async (_, lengths) => {
+    await using own = await startRespondingServer(lengths)
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.CANCEL)
     expect(typesOn(client).slice(-2)).toEqual([FrameType.DATA, FrameType.RST_STREAM])
   })
 
-  test('by its deadline between two messages gets its status', async () => {
-    await using own = await answering([10, 10, 10])
+  test('a deadline at a message boundary sends DEADLINE_EXCEEDED trailers', async () => {
+    await using own = await startRespondingServer([10, 10, 10])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
     expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
     const blocks = client.received.filter(({ type }) => type === FrameType.HEADERS)
     expect(blocks.map((each) => client.fields(each)['grpc-status'])).toEqual([undefined, '4'])
   })
 
-  test('by a shutdown within a message ends with its connection, so that it is tried again', async () => {
-    await using own = await answering([100])
+  test('a shutdown mid-message closes the connection without RST_STREAM, so the client retries', async () => {
+    await using own = await startRespondingServer([100])
     using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, OPEN)))
-    await client.answered()
+    await client.pingRoundTrip()
     await Promise.all([once(client.socket, 'close'), own[Symbol.asyncDispose]()])
     expect(typesOn(client)).toEqual([FrameType.HEADERS, FrameType.DATA])
   })
 })
 
-describe('a message in parts', () => {
+describe('multi-chunk message', () => {
   const PARTS = [bytes('one'), new Uint8Array(0), numbered(2, 5_000), bytes('three')]
 
   test('arrives as one message', async () => {
     using client = await opened(1)
     calls[0]!.write(PARTS)
     calls[0]!.write([])
-    await client.answered()
+    await client.pingRoundTrip()
     expect(join(...payloads(client, 1))).toEqual(
       join(message(join(...PARTS)), message(new Uint8Array(0))),
     )
   })
 
-  test('is the same when sent in any number of fragments', () => {
+  test('produces the same bytes regardless of frame boundaries', () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 8 }), { maxLength: 4 })
     const sizes = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1 })
     fc.assert(

@@ -7,7 +7,7 @@ import {
   type PermissionType,
   type TxnRequest,
 } from '../src/index.ts'
-import { applyAs, codeOf, grant, guarded, manageAll, userAdd } from './auth-requests.ts'
+import { applyAs, codeOf, grant, storeWithAuth, manageAll, userAdd } from './auth-requests.ts'
 import { apply, bytes, compare, del, op, put, range, txn } from './requests.ts'
 
 const DENIED = 'PERMISSION_DENIED'
@@ -30,7 +30,7 @@ function ann(machine: KvStateMachine) {
   return machine.accessOf({ user: 'ann', revision: machine.auth.revision })
 }
 
-describe('the identity of a command', () => {
+describe('command identity', () => {
   test('is ignored until authentication is enabled', () => {
     const machine = kvStateMachine()
     expect(putAs(machine, '', 'k')).toBeNull()
@@ -45,7 +45,7 @@ describe('the identity of a command', () => {
   })
 
   test('must be an existing user, authenticated at the current auth revision', () => {
-    const machine = guarded(['readwrite', 'k'])
+    const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     const command: KvCommand = { type: 'put', request: put('k') }
     const code = (user: string, at = revision): string | null =>
@@ -59,8 +59,8 @@ describe('the identity of a command', () => {
     expect(code('root')).toBeNull()
   })
 
-  test('is authorized when the command is applied, at the current auth revision only', () => {
-    const machine = guarded(['readwrite', 'k'])
+  test('is checked against the auth state at apply time', () => {
+    const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-revoke-role', user: 'ann', role: 'r' })
     const command: KvCommand = { type: 'put', request: put('k') }
@@ -69,8 +69,8 @@ describe('the identity of a command', () => {
     expect(machine.keyCount).toBe(0)
   })
 
-  test('a denied command changes nothing', () => {
-    const machine = guarded(['readwrite', 'k'])
+  test('a denied command has no effect', () => {
+    const machine = storeWithAuth(['readwrite', 'k'])
     const before = machine.hash()
     const request = txn({ success: [op.put('k', 'v'), op.put('z', 'v')] })
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBe(DENIED)
@@ -78,8 +78,8 @@ describe('the identity of a command', () => {
   })
 })
 
-describe('the union of permissions', () => {
-  /** Keys are `a` to `h`, so that every key of an interval can be checked separately. */
+describe('permission merging', () => {
+  /** Use a small key space so that ranges can be checked exhaustively. */
   const key = fc.constantFrom(...letters('a', 'h'))
   const end = fc.constantFrom('', '\0', ...letters('b', 'i'))
   const type = fc.constantFrom<PermissionType>('read', 'write', 'readwrite')
@@ -87,24 +87,24 @@ describe('the union of permissions', () => {
     .record({ type, key, end })
     .filter((each) => each.end <= '\0' || each.key < each.end)
 
-  // A permission for the same interval would replace the first.
+  // Ranges must be unique, because a duplicate would replace the earlier permission.
   const permissionSet = fc.uniqueArray(permission, {
     maxLength: 6,
     selector: (each) => `${each.key} ${each.end}`,
   })
 
-  /** Includes the keys between two letters. */
+  /** Whether a range contains `point`, which may be a key between two letters. */
   function holds(from: string, to: string, point: string): boolean {
     if (to === '') return point === from
     return from <= point && (to === '\0' || point < to)
   }
 
-  test('permits exactly what the separate permissions permit together', () => {
+  test('grants exactly the union of the individual permissions', () => {
     const points = letters('a', 'i').flatMap((letter) => [letter, `${letter}\0`])
     fc.assert(
       fc.property(permissionSet, key, end, (permissions, from, to) => {
         fc.pre(to <= '\0' || from < to)
-        const machine = guarded(
+        const machine = storeWithAuth(
           ...permissions.map((each) => [each.type, each.key, each.end] as const),
         )
         for (const wanted of ['read', 'write'] as const) {
@@ -112,7 +112,7 @@ describe('the union of permissions', () => {
             (each) => each.type === wanted || each.type === 'readwrite',
           )
           const asked = points.filter((point) => holds(from, to, point))
-          // An unbounded interval contains keys after all letters.
+          // An unbounded range extends past the sampled keys, so it needs an unbounded permission.
           const isOpen = to !== '\0' || granted.some((each) => each.end === '\0')
           const isAllowed =
             isOpen &&
@@ -125,8 +125,8 @@ describe('the union of permissions', () => {
     )
   })
 
-  test('comprises all roles of a user, and merges adjacent intervals', () => {
-    const machine = guarded(['read', 'a', 'c'])
+  test("merges adjacent ranges across all of a user's roles", () => {
+    const machine = storeWithAuth(['read', 'a', 'c'])
     manageAll(machine, { type: 'role-add', role: 's' }, grant('s', 'read', 'c', 'e'), {
       type: 'user-grant-role',
       user: 'ann',
@@ -136,21 +136,21 @@ describe('the union of permissions', () => {
     expect(ann(machine).read(range('a', 'e\0'))).toBe(DENIED)
   })
 
-  test('treats an end of one zero byte as unbounded', () => {
-    const machine = guarded(['readwrite', 'k'])
+  test('treats a zero-byte range end as unbounded', () => {
+    const machine = storeWithAuth(['readwrite', 'k'])
     expect(ann(machine).read(range('k'))).toBeNull()
     expect(ann(machine).read(range('k', '\0'))).toBe(DENIED)
     expect(ann(machine).write(range('k', '\0'))).toBe(DENIED)
     expect(ann(machine).read(range('k', 'k\0'))).toBeNull()
-    expect(ann(guarded(['read', 'k', '\0'])).read(range('l', '\0'))).toBeNull()
-    expect(ann(guarded(['read', 'k', '\xff'])).read(range('l', '\0'))).toBe(DENIED)
+    expect(ann(storeWithAuth(['read', 'k', '\0'])).read(range('l', '\0'))).toBeNull()
+    expect(ann(storeWithAuth(['read', 'k', '\xff'])).read(range('l', '\0'))).toBe(DENIED)
   })
 })
 
 describe('required permissions', () => {
-  const machine = guarded(['read', 'r', 's'], ['write', 'w', 'x'], ['readwrite', 'b', 'c'])
+  const machine = storeWithAuth(['read', 'r', 's'], ['write', 'w', 'x'], ['readwrite', 'b', 'c'])
 
-  test('put: write, and read with prevKv', () => {
+  test('put requires write permission, plus read permission for prevKv', () => {
     expect(putAs(machine, 'ann', 'w1')).toBeNull()
     expect(putAs(machine, 'ann', 'r1')).toBe(DENIED)
     expect(putAs(machine, 'ann', 'w1', '', { prevKv: true })).toBe(DENIED)
@@ -159,7 +159,7 @@ describe('required permissions', () => {
     expect(putAs(machine, 'ann', 'w1', 'v', { ignoreLease: true })).toBeNull()
   })
 
-  test('delete: write for the whole interval, and read with prevKv', () => {
+  test('delete requires write permission on the entire range, plus read permission for prevKv', () => {
     const delAs = (...args: Parameters<typeof del>): string | null =>
       codeOf(applyAs(machine, 'ann', { type: 'delete-range', request: del(...args) }))
     expect(delAs('w', 'x')).toBeNull()
@@ -179,7 +179,7 @@ describe('required permissions', () => {
     'range in the other branch': { failure: [op.range('w')] },
     put: { success: [op.put('r')] },
     'put with prevKv': { success: [op.put('w', '', { prevKv: true })] },
-    'put with a lease of other users': { success: [op.put('w', '', { lease: 9n })] },
+    "put with another user's lease": { success: [op.put('w', '', { lease: 9n })] },
     delete: { failure: [op.del('r')] },
     'delete with prevKv': { failure: [op.del('w', '', { prevKv: true })] },
     'delete beyond': { success: [op.del('w', '\0')] },
@@ -202,7 +202,7 @@ describe('required permissions', () => {
     }
   })
 
-  test('a transaction of permitted operations', () => {
+  test('a transaction succeeds if all its operations are permitted', () => {
     const request = txn({
       compare: [compare('r', 'equal', { type: 'version', value: 0 })],
       success: [op.range('r', 's'), op.put('w'), op.del('b', 'c', { prevKv: true })],
@@ -211,8 +211,8 @@ describe('required permissions', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBeNull()
   })
 
-  test('leases: all users may grant; revoking, renewing and attaching require permission on all attached keys', () => {
-    const leases = guarded(['readwrite', 'k'], ['write', 'w'])
+  test('any user can grant a lease, but using it requires permission on all attached keys', () => {
+    const leases = storeWithAuth(['readwrite', 'k'], ['write', 'w'])
     const grantAs = (user: string, id: bigint): string | null =>
       codeOf(applyAs(leases, user, { type: 'lease-grant', request: { id, ttl: 60 } }))
     const revokeAs = (user: string, id: bigint, renewal = 0): string | null =>
@@ -234,11 +234,11 @@ describe('required permissions', () => {
     expect(putAs(leases, 'ann', 'w', '', { lease: 3n })).toBeNull()
     expect(ann(leases).keysOfLease(3n, 'read')).toBe(DENIED)
     for (const id of [1n, 3n]) expect(revokeAs('ann', id)).toBeNull()
-    // The leader requests the lease expiry.
+    // Lease expiry is proposed by the leader and needs no identity.
     expect(revokeAs('', 2n, leases.lease(2n)!.renewal)).toBeNull()
   })
 
-  test('root only: compaction and management; other users can read themselves and their roles', () => {
+  test('non-root users can view their own account and roles, but cannot compact or manage auth', () => {
     const compact: KvCommand = { type: 'compact', request: { revision: 1 } }
     expect(codeOf(applyAs(machine, 'ann', compact))).toBe(DENIED)
     expect(codeOf(applyAs(machine, '', compact))).toBe('USER_EMPTY')

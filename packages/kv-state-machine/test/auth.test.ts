@@ -10,7 +10,15 @@ import {
   type KvCommand,
   kvStateMachine,
 } from '../src/index.ts'
-import { applyAs, codeOf, grant, guarded, manage, manageAll, userAdd } from './auth-requests.ts'
+import {
+  applyAs,
+  codeOf,
+  grant,
+  storeWithAuth,
+  manage,
+  manageAll,
+  userAdd,
+} from './auth-requests.ts'
 import { bytes, put, read, text } from './requests.ts'
 
 function authenticate(user: string, revision: number): AuthRequest {
@@ -43,11 +51,11 @@ describe('users and roles, as in etcd', () => {
       manageAll(machine, request)
       expect([request.type, machine.auth.revision]).toEqual([request.type, revision])
     }
-    // The revision of the keys stays the same.
+    // Auth changes do not advance the store revision.
     expect(machine.revision).toBe(1)
   })
 
-  test('enabling requires the user root with the role root, which need not exist', () => {
+  test('enabling auth requires a root user with the root role', () => {
     const machine = kvStateMachine()
     expect(manage(machine, { type: 'enable' })).toBe('ROOT_USER_NOT_FOUND')
     manageAll(machine, userAdd('root'))
@@ -57,7 +65,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.role('root')).toBeNull()
   })
 
-  test('existing users and roles cannot be added, missing ones cannot be changed or deleted', () => {
+  test('rejects operations on duplicate or missing users and roles', () => {
     const machine = kvStateMachine()
     manageAll(machine, userAdd('ann'), { type: 'role-add', role: 'r' })
     const refused: readonly (readonly [AuthRequest, string])[] = [
@@ -85,7 +93,7 @@ describe('users and roles, as in etcd', () => {
   })
 
   test('root and its role cannot be deleted while authentication is enabled', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     manageAll(machine, { type: 'role-add', role: 'root' })
     const refused: readonly AuthRequest[] = [
       { type: 'user-revoke-role', user: 'root', role: 'root' },
@@ -96,7 +104,7 @@ describe('users and roles, as in etcd', () => {
     manageAll(machine, { type: 'disable' }, ...refused)
   })
 
-  test('a permission needs a key, and an end that is empty, unbounded, or greater than the key', () => {
+  test('rejects permissions with an empty key or an invalid range', () => {
     const machine = kvStateMachine()
     manageAll(machine, { type: 'role-add', role: 'r' })
     for (const [key, end] of [
@@ -117,7 +125,7 @@ describe('users and roles, as in etcd', () => {
       expect(manage(machine, grant('r', 'read', key!, end))).toBeNull()
   })
 
-  test('granting the same interval again replaces its type; others are inserted in key order', () => {
+  test('permissions are sorted by key, and regranting a range replaces its type', () => {
     const machine = kvStateMachine()
     manageAll(
       machine,
@@ -145,7 +153,7 @@ describe('users and roles, as in etcd', () => {
   })
 
   test('a deleted role is revoked from all users', () => {
-    const machine = guarded(['read', 'k'])
+    const machine = storeWithAuth(['read', 'k'])
     manageAll(machine, { type: 'role-delete', role: 'r' })
     expect(machine.auth.user('ann')?.roles).toEqual([])
   })
@@ -161,7 +169,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.user('a')?.roles).toEqual(sorted)
   })
 
-  test('a user without a password does not get one by a password change', () => {
+  test('changing the password of a passwordless user does not set a password', () => {
     const machine = kvStateMachine()
     manageAll(machine, userAdd('cn', true), {
       type: 'user-change-password',
@@ -174,7 +182,7 @@ describe('users and roles, as in etcd', () => {
 
 describe('tokens', () => {
   test('consist of the secret and the log index, and are reported to observers', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     const received: unknown[] = []
     const stop = machine.followAuth({
       authenticated: (...args) => void received.push(args),
@@ -193,14 +201,14 @@ describe('tokens', () => {
   })
 
   test('are not issued for a password verified at an older auth revision', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-change-password', user: 'ann', passwordHash: 'x' })
     expect(manage(machine, authenticate('ann', revision), '')).toBe('AUTH_REVISION_OLD')
   })
 
   test('are not issued to unknown users, to users without a password, or with authentication disabled', () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     manageAll(machine, userAdd('cn', true))
     const ask = (user: string): string | null =>
       manage(machine, authenticate(user, machine.auth.revision), '')
@@ -211,22 +219,22 @@ describe('tokens', () => {
   })
 
   test('are all invalidated when a snapshot is restored', async () => {
-    const machine = guarded()
+    const machine = storeWithAuth()
     let resets = 0
     machine.followAuth({
       authenticated() {},
       credentialsChanged() {},
       reset: () => void (resets += 1),
     })
-    await machine.restore(guarded().snapshot())
+    await machine.restore(storeWithAuth().snapshot())
     expect(resets).toBe(1)
   })
 })
 
 describe('snapshots and hashes', () => {
-  test('contain users and roles, and derived permissions are recomputed', async () => {
-    const original = guarded(['readwrite', 'k', 'l'])
-    const machine = guarded()
+  test('restoring a snapshot restores users and roles, and invalidates cached permissions', async () => {
+    const original = storeWithAuth(['readwrite', 'k', 'l'])
+    const machine = storeWithAuth()
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBe(
       'PERMISSION_DENIED',
     )
@@ -236,8 +244,8 @@ describe('snapshots and hashes', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBeNull()
   })
 
-  test('are not affected by later changes, and can span many blocks', async () => {
-    const machine = guarded(['read', 'k'])
+  test('a multi-block auth snapshot is isolated from later changes', async () => {
+    const machine = storeWithAuth(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))
     const hash = machine.hash()
@@ -249,8 +257,8 @@ describe('snapshots and hashes', () => {
     expect(restored.hash()).toBe(hash)
   })
 
-  test('of a version without users and roles can be restored', async () => {
-    const machine = guarded()
+  test('restores an old snapshot format that has no auth state', async () => {
+    const machine = storeWithAuth()
     await machine.restore(
       (async function* () {
         yield Uint8Array.from(OLD_SNAPSHOT.match(/../g) ?? [], (pair) => parseInt(pair, 16))
@@ -263,18 +271,18 @@ describe('snapshots and hashes', () => {
   })
 
   test("the full hash includes users and roles, and etcd's HashKV does not", () => {
-    const one = guarded()
-    const two = guarded()
+    const one = storeWithAuth()
+    const two = storeWithAuth()
     manageAll(two, userAdd('bob'))
     expect(one.hash()).not.toBe(two.hash())
     expect(one.hashKv(0)).toEqual(two.hashKv(0))
   })
 })
 
-describe('commands with an identity', () => {
+describe('auth command encoding', () => {
   const command: KvCommand = { type: 'put', request: put('k', 'v', { lease: 7n }) }
 
-  test('are decoded with their identity, others without', () => {
+  test('preserves the attached identity', () => {
     const identity = { user: 'Ännchen', revision: 12 }
     const data = attributeCommand(encodeCommand(command), identity)
     expect(identityOf(data)).toEqual(identity)
@@ -282,7 +290,7 @@ describe('commands with an identity', () => {
     expect(identityOf(encodeCommand(command))).toBeNull()
   })
 
-  test('of every type survive encoding and decoding', () => {
+  test('round-trips auth requests and rejects truncated input', () => {
     const requests: readonly AuthRequest[] = [
       { type: 'enable' },
       { type: 'disable' },
@@ -306,11 +314,11 @@ describe('commands with an identity', () => {
     }
   })
 
-  test('are rejected if they are corrupt or have two identities', () => {
+  test('rejects corrupt commands and commands with two identities', () => {
     const data = attributeCommand(encodeCommand(command), { user: 'ann', revision: 1 })
     const twice = attributeCommand(data, { user: 'root', revision: 1 })
     expect(() => decodeCommand(twice)).toThrow(CodecError)
-    const machine = guarded()
+    const machine = storeWithAuth()
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (tail) => {
         const hostile = Uint8Array.of(2, ...tail)
@@ -325,7 +333,7 @@ function grantOf(key: string): { key: Uint8Array; rangeEnd: Uint8Array } {
   return { key: bytes(key), rangeEnd: bytes('') }
 }
 
-/** A snapshot by the previous version, with `old=value` and a lease. */
+/** A format version 2 snapshot containing `old=value` and one lease. */
 const OLD_SNAPSHOT = [
   '434b5653021d000000b7d21efb010200000000000000000000000000000000000000010000000000',
   '000021000000bc043d7e0400000000050000003c000000000000003c000000000000000100000000',

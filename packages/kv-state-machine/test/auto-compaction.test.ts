@@ -11,19 +11,19 @@ import { checkAutoCompaction } from '../src/maintenance/compaction-policy.ts'
 
 const HOUR_MS = 3_600_000
 
-interface Stage extends Disposable {
+interface TestMember extends Disposable {
   readonly stateMachine: KvStateMachine
   /** The leader's id. This member is `a`. */
   leader: string | null
   /** Whether proposals succeed. */
   isUp: boolean
   put(): void
-  /** Starts the member again after this time by the wall clock, and elects it. */
+  /** Restarts the member after `downMs` of wall-clock downtime and makes it leader. */
   restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
 }
 
-function stage(policy: AutoCompaction): Stage {
+function startMember(policy: AutoCompaction): TestMember {
   const { environment, clock } = virtualWorld()
   const stateMachine = kvStateMachine()
   let index = 0
@@ -45,13 +45,13 @@ function stage(policy: AutoCompaction): Stage {
     node: node as unknown as CompactorOptions['node'],
     timeOfDay: () => environment.now() + totalDownMs,
     propose: async (command: Uint8Array) => {
-      if (!staged.isUp) throw new Error('no majority')
+      if (!member.isUp) throw new Error('no majority')
       apply(command)
     },
   }
   const start = (): Disposable => autoCompactor(options, policy)
   let compactor = start()
-  const staged: Stage = {
+  const member: TestMember = {
     stateMachine,
     isUp: true,
     get leader() {
@@ -73,19 +73,19 @@ function stage(policy: AutoCompaction): Stage {
     },
     async pass(ms) {
       await clock.sleep(ms)
-      // Lets the timers that are due at the same instant run.
+      // Run any other timers that are due at the same instant.
       await clock.sleep(0)
     },
     [Symbol.dispose]: () => compactor[Symbol.dispose](),
   }
-  return staged
+  return member
 }
 
-describe('in periodic mode', () => {
+describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
-  test('older history is compacted within a tenth of the retention, and nothing earlier', async () => {
-    using member = stage(policy)
+  test('compacts expired history within 10% of the retention period, and never early', async () => {
+    using member = startMember(policy)
     member.put()
     const old = member.stateMachine.revision
     await member.pass(HOUR_MS / 2)
@@ -99,8 +99,8 @@ describe('in periodic mode', () => {
     expect(member.stateMachine.compactRevision).toBe(old + 2)
   })
 
-  test('only the leader compacts, and a new leader continues', async () => {
-    using member = stage(policy)
+  test('only the leader compacts, and compaction continues after a leader change', async () => {
+    using member = startMember(policy)
     member.leader = 'b'
     member.put()
     const old = member.stateMachine.revision
@@ -114,22 +114,25 @@ describe('in periodic mode', () => {
   test.each([
     { lifeMs: HOUR_MS / 2, downMs: 0 },
     { lifeMs: 0, downMs: HOUR_MS / 2 },
-  ])('with %o, history is bounded, and younger history stays', async ({ lifeMs, downMs }) => {
-    using member = stage(policy)
-    const { stateMachine } = member
-    for (let life = 0; life < 30; life++) {
-      member.put()
-      await member.pass(lifeMs)
-      await member.restart(downMs)
-      // Each revision is half an hour older than the next.
-      if (stateMachine.compactRevision > 0)
-        expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
-      expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
-    }
-  })
+  ])(
+    'frequent restarts neither prevent compaction nor drop recent history (%o)',
+    async ({ lifeMs, downMs }) => {
+      using member = startMember(policy)
+      const { stateMachine } = member
+      for (let life = 0; life < 30; life++) {
+        member.put()
+        await member.pass(lifeMs)
+        await member.restart(downMs)
+        // Each revision is half an hour older than the next.
+        if (stateMachine.compactRevision > 0)
+          expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
+        expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
+      }
+    },
+  )
 
-  test('a clock that jumps by the retention drops no younger history', async () => {
-    using member = stage(policy)
+  test('a forward clock jump of one retention period does not drop recent history', async () => {
+    using member = startMember(policy)
     member.put()
     await member.restart(0)
     await member.pass(HOUR_MS - HOUR_MS / 60)
@@ -137,15 +140,15 @@ describe('in periodic mode', () => {
     expect(member.stateMachine.compactRevision).toBe(-1)
   })
 
-  test('a clock that was set back does not end compaction', async () => {
-    using member = stage(policy)
+  test('compaction continues after a backward clock jump', async () => {
+    using member = startMember(policy)
     member.put()
     for (const downMs of [0, -1_000 * HOUR_MS, 2 * HOUR_MS]) await member.restart(downMs)
     expect(member.stateMachine.compactRevision).toBe(2)
   })
 
   test('a failed compaction is retried', async () => {
-    using member = stage(policy)
+    using member = startMember(policy)
     member.put()
     member.isUp = false
     await member.pass(2 * HOUR_MS)
@@ -156,15 +159,15 @@ describe('in periodic mode', () => {
   })
 })
 
-test('in revision mode, that many revisions remain', async () => {
-  using member = stage({ mode: 'revision', retention: 10 })
+test('revision mode retains the configured number of revisions', async () => {
+  using member = startMember({ mode: 'revision', retention: 10 })
   for (let count = 0; count < 30; count++) member.put()
   await member.pass(HOUR_MS / 6)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 10)
 })
 
-test('in revision mode, a new leader compacts at once', async () => {
-  using member = stage({ mode: 'revision', retention: 1 })
+test('revision mode compacts immediately after an election', async () => {
+  using member = startMember({ mode: 'revision', retention: 1 })
   for (let count = 0; count < 3; count++) member.put()
   await member.restart(0)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 1)
@@ -174,32 +177,35 @@ test.each([
   { mode: 'periodic', retentionMs: 0 },
   { mode: 'periodic', retentionMs: 1.5 },
   { mode: 'revision', retention: 0 },
-] satisfies AutoCompaction[])('%j is invalid', (policy) => {
+] satisfies AutoCompaction[])('rejects the invalid policy %j', (policy) => {
   expect(() => checkAutoCompaction(policy)).toThrow(RangeError)
 })
 
-test('a cluster that follows another one does not compact by itself', async () => {
-  using staged = stage({ mode: 'revision', retention: 1 })
+test('auto-compaction is paused while replicating from a migration source', async () => {
+  using member = startMember({ mode: 'revision', retention: 1 })
   const request = { id: 'following', name: '', clientUrls: [] }
-  staged.stateMachine.apply([
+  member.stateMachine.apply([
     { index: 1, term: 1, data: encodeCommand({ type: 'publish-member', request }) },
   ])
-  for (let i = 0; i < 5; i++) staged.put()
-  await staged.pass(HOUR_MS)
-  expect(staged.stateMachine.compactRevision).toBe(-1)
+  for (let i = 0; i < 5; i++) member.put()
+  await member.pass(HOUR_MS)
+  expect(member.stateMachine.compactRevision).toBe(-1)
 })
 
 test.each([
   [{ isFromEtcd: true, unlessFromEtcd: true }, false],
   [{ isFromEtcd: true, unlessFromEtcd: false }, true],
   [{ isFromEtcd: false, unlessFromEtcd: true }, true],
-])('with %o, history is compacted: %s', async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
-  using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
-  staged.put()
-  // The mark as released versions have stored it.
-  const request = { id: 'from etcd', name: '', clientUrls: [] }
-  const data = encodeCommand({ type: 'publish-member', request })
-  if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
-  await staged.pass(2 * HOUR_MS)
-  expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
-})
+])(
+  'unlessFromEtcd disables compaction only for data imported from etcd (%o, compacted: %s)',
+  async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
+    using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
+    member.put()
+    // The marker is hard-coded to match what released versions store.
+    const request = { id: 'from etcd', name: '', clientUrls: [] }
+    const data = encodeCommand({ type: 'publish-member', request })
+    if (isFromEtcd) member.stateMachine.apply([{ index: 2, term: 1, data }])
+    await member.pass(2 * HOUR_MS)
+    expect(member.stateMachine.compactRevision > 0).toBe(isCompacted)
+  },
+)

@@ -1,4 +1,4 @@
-/** Operation counters. The expected numbers are those of etcd 3.4 for the same requests. */
+/** Operation counter tests. Expected values match etcd 3.4 for the same requests. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvCounts, type KvStateMachine } from '../src/index.ts'
 import {
@@ -19,8 +19,8 @@ beforeEach(() => {
   applyPut(machine, 'a', '12345')
 })
 
-/** The increments of all counters that change. */
-function growth(act: () => unknown): Partial<KvCounts> {
+/** Runs `act` and returns the non-zero counter deltas. */
+function counterDeltas(act: () => unknown): Partial<KvCounts> {
   const before: KvCounts = { ...machine.counts }
   act()
   const names = ['puts', 'deletes', 'ranges', 'txns', 'putBytes', 'compactedChanges'] as const
@@ -31,67 +31,69 @@ function growth(act: () => unknown): Partial<KvCounts> {
 const exists = compare('a', 'greater', { type: 'version', value: 0 })
 const isNew = compare('a', 'equal', { type: 'version', value: 0 })
 
-describe('single requests', () => {
-  test('a put', () => {
-    expect(growth(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
+describe('counters for single requests', () => {
+  test('counts a put and its size', () => {
+    expect(counterDeltas(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
   })
 
-  test('a put that needs the previous pair', () => {
+  test('counts a range read when a put needs the previous value', () => {
     const looked = { puts: 1, ranges: 1, txns: 1 }
-    expect(growth(() => applyPut(machine, 'a', '1', { prevKv: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'a', '1', { prevKv: true }))).toEqual({
       ...looked,
       putBytes: 2,
     })
-    expect(growth(() => applyPut(machine, 'a', '', { ignoreValue: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'a', '', { ignoreValue: true }))).toEqual({
       ...looked,
       putBytes: 2,
     })
-    expect(growth(() => applyPut(machine, 'none', '', { ignoreValue: true }))).toEqual({
+    expect(counterDeltas(() => applyPut(machine, 'none', '', { ignoreValue: true }))).toEqual({
       ranges: 1,
     })
   })
 
-  test('nothing for a put that is rejected without a read', () => {
-    expect(growth(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
+  test('does not count a put that is rejected before any read', () => {
+    expect(counterDeltas(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
   })
 
-  test('a delete, whatever it deletes', () => {
-    expect(growth(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
+  test('counts one delete regardless of how many keys match', () => {
+    expect(counterDeltas(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
     applyPut(machine, 'a1')
-    expect(growth(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
+    expect(counterDeltas(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
     const looked = { deletes: 1, ranges: 1, txns: 1 }
-    expect(growth(() => applyDelete(machine, 'a', 'b', { prevKv: true }))).toEqual(looked)
+    expect(counterDeltas(() => applyDelete(machine, 'a', 'b', { prevKv: true }))).toEqual(looked)
   })
 
-  test('a range, and one that fails', () => {
-    expect(growth(() => machine.range(range('a')))).toEqual({ ranges: 1 })
-    expect(growth(() => machine.range(range('a', '', { revision: 99 })))).toEqual({ ranges: 1 })
-    expect(growth(() => applyPut(machine, 'a'))).toMatchObject({ puts: 1 })
+  test('counts both successful and failed range reads', () => {
+    expect(counterDeltas(() => machine.range(range('a')))).toEqual({ ranges: 1 })
+    expect(counterDeltas(() => machine.range(range('a', '', { revision: 99 })))).toEqual({
+      ranges: 1,
+    })
+    expect(counterDeltas(() => applyPut(machine, 'a'))).toMatchObject({ puts: 1 })
   })
 
-  test('a lease revocation, by its keys', () => {
+  test('counts one delete per key when a lease is revoked', () => {
     apply(machine, { type: 'lease-grant', request: { id: 7n, ttl: 60 } })
     applyPut(machine, 'l1', '', { lease: 7n })
     applyPut(machine, 'l2', '', { lease: 7n })
     const revoke = { id: 7n, renewal: 0 }
-    expect(growth(() => apply(machine, { type: 'lease-revoke', request: revoke }))).toEqual({
+    expect(counterDeltas(() => apply(machine, { type: 'lease-revoke', request: revoke }))).toEqual({
       deletes: 2,
       txns: 1,
     })
   })
 
-  test('a compaction, by the changes removed', () => {
+  test('counts the changes removed by a compaction', () => {
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'a')
     applyPut(machine, 'b')
-    expect(growth(() => applyCompact(machine, machine.revision))).toEqual({
+    expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({
       ranges: 1,
       compactedChanges: 3,
     })
-    expect(growth(() => applyCompact(machine, machine.revision))).toEqual({})
+    expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({})
   })
 
-  test('changes that a compaction removes later, once', () => {
+  test('counts incrementally compacted changes exactly once', () => {
     machine = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
     for (let at = 0; at < 5; at++) applyPut(machine, 'a')
     applyCompact(machine, machine.revision)
@@ -103,14 +105,14 @@ describe('single requests', () => {
   })
 })
 
-describe('in transactions', () => {
-  test('one operation is not a storage transaction, two are', () => {
-    expect(growth(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
+describe('counters for transactions', () => {
+  test('increments txns only for two or more operations', () => {
+    expect(counterDeltas(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
       puts: 1,
       putBytes: 1,
     })
     const both = [op.put('a'), op.range('a')]
-    expect(growth(() => applyTxn(machine, { success: both }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: both }))).toEqual({
       puts: 1,
       putBytes: 1,
       ranges: 1,
@@ -118,39 +120,39 @@ describe('in transactions', () => {
     })
   })
 
-  test('comparisons are ranges up to the first that fails', () => {
+  test('counts one range read per comparison, stopping at the first failure', () => {
     const success = [op.put('a')]
     const put = { puts: 1, putBytes: 1 }
-    expect(growth(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
       ...put,
       ranges: 1,
     })
-    expect(growth(() => applyTxn(machine, { compare: [exists, exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [exists, exists], success }))).toEqual({
       ...put,
       ranges: 2,
       txns: 1,
     })
-    expect(growth(() => applyTxn(machine, { compare: [isNew, exists], success }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { compare: [isNew, exists], success }))).toEqual({
       ranges: 1,
     })
   })
 
-  test('checks and changes are one storage transaction each', () => {
+  test('counts validation and execution as separate storage transactions', () => {
     const ignoring = op.put('a', '', { ignoreValue: true })
-    expect(growth(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
       puts: 1,
       putBytes: 6,
       ranges: 2,
       txns: 1,
     })
     const missing = op.put('none', '', { ignoreValue: true })
-    expect(growth(() => applyTxn(machine, { success: [ignoring, missing] }))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, { success: [ignoring, missing] }))).toEqual({
       ranges: 2,
       txns: 1,
     })
     const nested = op.txn({ compare: [exists], success: [op.put('b')] })
     const request = { compare: [exists], success: [op.put('a'), nested] }
-    expect(growth(() => applyTxn(machine, request))).toEqual({
+    expect(counterDeltas(() => applyTxn(machine, request))).toEqual({
       puts: 2,
       putBytes: 2,
       ranges: 2,
@@ -158,18 +160,18 @@ describe('in transactions', () => {
     })
   })
 
-  test('read-only transactions are one storage transaction', () => {
+  test('counts a read-only transaction as one storage transaction', () => {
     const request = txn({ compare: [exists], success: [op.range('a')] })
-    expect(growth(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
-    expect(growth(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
+    expect(counterDeltas(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
+    expect(counterDeltas(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
   })
 })
 
 describe('snapshots', () => {
   test.each([
     ['snapshots', () => machine.snapshot()],
-    ['the history for other formats', () => machine.contents().changes()],
-  ])('%s count as open while they are read, also if the reader stops early', async (_, open) => {
+    ['history exports', () => machine.contents().changes()],
+  ])('%s count as open only while being read', async (_, open) => {
     applyPut(machine, 'b')
     const chunks: AsyncIterable<unknown> = open()
     expect(machine.counts.openSnapshots).toBe(0)
@@ -180,7 +182,7 @@ describe('snapshots', () => {
     expect(machine.counts.openSnapshots).toBe(0)
   })
 
-  test('that are restored do not change other counters', async () => {
+  test('restoring a snapshot preserves the operation counters', async () => {
     const other = kvStateMachine()
     applyPut(other, 'b')
     const before = { ...machine.counts }
@@ -188,7 +190,7 @@ describe('snapshots', () => {
     expect(machine.counts).toMatchObject({ isRestoring: true })
     await restored
     expect({ ...machine.counts }).toEqual(before)
-    expect(growth(() => applyPut(machine, 'c'))).toEqual({ puts: 1, putBytes: 1 })
+    expect(counterDeltas(() => applyPut(machine, 'c'))).toEqual({ puts: 1, putBytes: 1 })
     const broken = machine.restore((async function* () {})())
     await expect(broken).rejects.toThrow('the snapshot is truncated')
     expect(machine.counts.isRestoring).toBe(false)

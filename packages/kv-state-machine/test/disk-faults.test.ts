@@ -41,22 +41,22 @@ async function filled() {
   }
   fill()
   await machine.persist(metaAt(1), { signal })
-  /** Flips a bit where this text is for the last time. */
+  /** Flips a bit in the last occurrence of a string in the first segment file. */
   const corrupt = (what: string): void => {
     const bytes = files.inner.readNow('segments-1', 0, Infinity)
     bytes[text(bytes).lastIndexOf(what)]! ^= 1
   }
   const shrink = async (): Promise<void> => {
-    await applyTo(face, { type: 'compact', request: { revision: machine.revision } })
+    await applyTo(cooperative, { type: 'compact', request: { revision: machine.revision } })
     await machine.defragment()
     await machine.persist(metaAt(2), { signal })
   }
-  const face = machine.cooperative(loop)
-  return { files, faults, machine, face, fill, corrupt, shrink }
+  const cooperative = machine.cooperative(loop)
+  return { files, faults, machine, cooperative, fill, corrupt, shrink }
 }
 
-describe('faults of the disk', () => {
-  test('a failed flush is reported once with its file, and stops the node', async () => {
+describe('disk faults', () => {
+  test('a failed flush is fatal and is reported once with the file name', async () => {
     const { files, faults, machine, fill } = await filled()
     vi.spyOn(files, 'write').mockRejectedValue(EIO)
     fill()
@@ -69,7 +69,7 @@ describe('faults of the disk', () => {
     expect(await machine.disk!.check()).toBe(faults[0])
   })
 
-  test('a broken invariant stops the node before the file is written', async () => {
+  test('an invariant violation stops the node before the file is written', async () => {
     const { files, faults, machine, fill } = await filled()
     const names = await files.names()
     fill()
@@ -80,15 +80,15 @@ describe('faults of the disk', () => {
     expect(await files.names()).toEqual(names)
   })
 
-  test('a failed read fails its request, pins nothing, and shows until the disk has recovered', async () => {
-    const { files, faults, machine, face, shrink } = await filled()
+  test('a read error fails the request, leaks no pins and is reported until the disk recovers', async () => {
+    const { files, faults, machine, cooperative, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)
-    await expect(face.range(range('a', 'z'))).rejects.toThrow(EIO)
-    await expect(face.readTxn(txn({ success: [op.range('a'), op.range('k1')] }))).rejects.toThrow(
-      EIO,
-    )
-    await expect(face.hashKv(0)).rejects.toThrow(EIO)
-    await expect(face.snapshot()[Symbol.asyncIterator]().return!()).resolves.toBeDefined()
+    await expect(cooperative.range(range('a', 'z'))).rejects.toThrow(EIO)
+    await expect(
+      cooperative.readTxn(txn({ success: [op.range('a'), op.range('k1')] })),
+    ).rejects.toThrow(EIO)
+    await expect(cooperative.hashKv(0)).rejects.toThrow(EIO)
+    await expect(cooperative.snapshot()[Symbol.asyncIterator]().return!()).resolves.toBeDefined()
     expect(await machine.disk!.check()).toMatchObject({
       kind: 'read',
       file: 'segments-1',
@@ -102,22 +102,22 @@ describe('faults of the disk', () => {
     expect(await files.names()).not.toContain('segments-1')
   })
 
-  test('only the watchers that need an unreadable record fail', async () => {
-    const { files, machine, face } = await filled()
+  test('an unreadable record fails only the watchers that need it', async () => {
+    const { files, machine, cooperative } = await filled()
     files.delay = () => Promise.reject(EIO)
     const stream = machine.watchStream(loop)
     const sink = { events: vi.fn(), compacted: vi.fn(), failed: vi.fn() }
     stream.watch(watchRequest('a', '', { prevKv: true }), sink)
     stream.watch(watchRequest('a', 'z', { startRevision: 1 }), sink)
     const sound = watch(stream, watchRequest('a'))
-    await applyTo(face, op.put('a', 'next') as never)
+    await applyTo(cooperative, op.put('a', 'next') as never)
     await until(() => stream.bookmark !== null)
     expect(sink.failed.mock.calls).toEqual([[EIO], [EIO]])
     expect(sink.events).not.toHaveBeenCalled()
     expect(sound.events).toEqual([`${machine.revision} a=next`])
   })
 
-  test('a file that cannot be removed is reported, and removed later', async () => {
+  test('a failed file deletion is reported and retried', async () => {
     const { files, faults, machine } = await filled()
     vi.spyOn(files, 'remove').mockRejectedValueOnce(EIO)
     await machine.persist(metaAt(2), { signal })
@@ -127,9 +127,9 @@ describe('faults of the disk', () => {
   })
 
   test.each(['OLD', 'GONE'])(
-    'the corrupted dead record %s stops neither compaction, transfer nor cleaning',
+    'a corrupt dead record (%s) does not block compaction, transfer or garbage collection',
     async (what) => {
-      const { files, faults, machine, face, corrupt } = await filled()
+      const { files, faults, machine, cooperative, corrupt } = await filled()
       corrupt(what)
       applyCompact(machine, machine.revision)
       await machine.persist(metaAt(2), { signal })
@@ -140,7 +140,7 @@ describe('faults of the disk', () => {
       )
       await other.adopt({ signal })
       expect(pairs(read(other, 'A', 'b'))).toEqual(['a=NEW'])
-      expect(await face.hashKvBefore(machine.revision)).toEqual(other.hashKv(0))
+      expect(await cooperative.hashKvBefore(machine.revision)).toEqual(other.hashKv(0))
       await machine.defragment()
       await machine.persist(metaAt(3), { signal })
       expect(await files.names()).not.toContain('segments-1')
@@ -149,22 +149,22 @@ describe('faults of the disk', () => {
     },
   )
 
-  test('a corrupted live record is fatal, and cleaning does not give it a new checksum', async () => {
-    const { faults, face, corrupt, shrink } = await filled()
+  test('a corrupt live record is fatal and is not masked by garbage collection', async () => {
+    const { faults, cooperative, corrupt, shrink } = await filled()
     corrupt('NEW')
     await expect(shrink()).rejects.toThrow('is corrupted')
     expect(faults[0]).toMatchObject({ kind: 'corruption', isFatal: true })
-    await expect(face.range(range('a'))).rejects.toThrow('is corrupted')
+    await expect(cooperative.range(range('a'))).rejects.toThrow('is corrupted')
   })
 })
 
-test('a file goes with its last pin, without another checkpoint', async () => {
-  const { files, machine, face, shrink } = await filled()
+test('an obsolete file is deleted as soon as its last pin is released', async () => {
+  const { files, machine, cooperative, shrink } = await filled()
   for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))
   await machine.persist(metaAt(2), { signal })
-  const contents = face.contents()
+  const contents = cooperative.contents()
   const call = { cancelled: false, onceOver: vi.fn<(end: () => void) => void>() }
-  const result = await face.range(range('l', 'm'), call)
+  const result = await cooperative.range(range('l', 'm'), call)
   applyDelete(machine, 'a', 'z')
   applyPut(machine, 'last')
   await shrink()

@@ -14,8 +14,8 @@ import { metaAt, open, signal } from './on-disk.ts'
 import { command } from './random-commands.ts'
 import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'
 
-/** Returns what is left of a file; null removes it. */
-type Damage = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
+/** Returns a file's corrupted content, or null to delete the file. */
+type Corruption = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
 
 interface History {
   /** The commands before and after the checkpoint. */
@@ -28,7 +28,7 @@ async function* only<Item>(item: Item): AsyncGenerator<Item> {
   yield item
 }
 
-async function damaged(files: StateFiles, damage: Damage): Promise<StateFiles> {
+async function damaged(files: StateFiles, damage: Corruption): Promise<StateFiles> {
   const copy = memoryStateDisk().open()
   const names = await files.names()
   for (const name of names) {
@@ -38,7 +38,7 @@ async function damaged(files: StateFiles, damage: Damage): Promise<StateFiles> {
   return copy
 }
 
-async function salvage({ before, after = [], keepsLog = false }: History, damage: Damage) {
+async function salvage({ before, after = [], keepsLog = false }: History, damage: Corruption) {
   const entries = [...before, ...after].map((each, at): Entry => ({
     index: at + 1,
     term: 1,
@@ -74,12 +74,12 @@ const putOf = (...args: Parameters<typeof put>): KvCommand => ({
 const flipped = (content: Uint8Array, at: number): Uint8Array =>
   content.with(at, content.at(at)! ^ 1)
 const flipIn =
-  (value: string): Damage =>
+  (value: string): Corruption =>
   (_, content) =>
     text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
 const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
 
-test('after any damage to one file, every readable pair is right or named as lost', async () => {
+test('after corruption of any one data file, every key is either recovered or reported as lost', async () => {
   const history = fc.record({
     before: fc.array(command, { minLength: 60, maxLength: 200 }),
     after: fc.array(command, { maxLength: 8 }),
@@ -97,7 +97,7 @@ test('after any damage to one file, every readable pair is right or named as los
         const at = byte % content.length
         return { flip: flipped(content, at), cut: content.slice(0, at), remove: null }[how]
       })
-      fc.pre(!damage.join().includes('another outcome'))
+      fc.pre(!damage.join().includes('outcome may differ'))
       expect(restored.revision).toBe(truth.revision)
       expect(restored.leases()).toEqual(truth.leases())
       for (
@@ -116,7 +116,7 @@ test('after any damage to one file, every readable pair is right or named as los
   await fc.assert(property, { seed: 1, numRuns: 150 })
 })
 
-test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted: number }]>([
+test.each<[string, History, Corruption, { lost: string[]; left: string[]; compacted: number }]>([
   [
     'an overwritten value',
     { before },
@@ -131,7 +131,7 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
     { lost: [], left: ['a=LAST', 'b=OTHER'], compacted: 5 },
   ],
   [
-    'a value that the log still has',
+    'a value that is still in the log',
     { before, keepsLog: true },
     flipIn('NEW'),
     { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
@@ -148,7 +148,7 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
     (name, content) => (name.startsWith('index') ? null : content),
     { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
   ],
-])('damage to %s costs no more than it must', async (_, history, how, wanted) => {
+])('minimizes data loss after corruption of %s', async (_, history, how, wanted) => {
   const { restored, lost, damage } = await salvage(history, how)
   expect({
     lost,
@@ -158,16 +158,16 @@ test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted:
   expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
 })
 
-test('a transaction that compares a lost value is named', async () => {
+test('warns about a transaction that compares a lost value', async () => {
   const request = txn({
     compare: [compare('a', 'equal', { type: 'value', value: bytes('NEW') })],
     success: [op.put('c')],
   })
   const { damage } = await salvage({ before, after: [{ type: 'txn', request }] }, flipIn('NEW'))
-  expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
+  expect(damage[1]).toContain('a transaction after revision 4 compares a corrupt key')
 })
 
-test('without its checkpoint and after damage to another file, every key is right or named as lost', async () => {
+test('with a lost checkpoint and a corrupt segment, every key is either recovered or reported as lost', async () => {
   const commands = fc.array(command, { minLength: 60, maxLength: 200 })
   const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
     const found = await salvage({ before: all }, (name, content, names) => {
@@ -189,7 +189,7 @@ test('without its checkpoint and after damage to another file, every key is righ
   await fc.assert(property, { seed: 1, numRuns: 25 })
 })
 
-test('a state without its checkpoint and its index is not taken for an empty one', async () => {
+test('reports a store as unrecoverable, not empty, if both checkpoint and index are corrupt', async () => {
   const found = await salvage({ before }, (name, content) =>
     name.startsWith('segments') ? content : flipped(content, -1),
   )

@@ -56,7 +56,7 @@ const setting = fc.record({
   segmentBytes: fc.constantFrom(100, 300),
 })
 
-/** The same request with its small revisions counted from `base`. */
+/** Adds `base` to every positive revision in a request. */
 function shifted<Request>(request: Request, base: number): Request {
   if (Array.isArray(request)) return request.map((each: unknown) => shifted(each, base)) as Request
   if (typeof request !== 'object' || request === null || request instanceof Uint8Array)
@@ -70,7 +70,7 @@ function shifted<Request>(request: Request, base: number): Request {
   return Object.fromEntries(fields) as Request
 }
 
-test('on a slow disk and with huge numbers, all agrees with the model and no read blocks', async () => {
+test('matches the model without blocking reads, using a slow disk and very large revisions', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 120, size: 'max' }),
     setting,
@@ -92,7 +92,7 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
         new Tree(),
         [],
       )
-      const face = machine.cooperative(loop)
+      const cooperative = machine.cooperative(loop)
       const model = new Model()
       const inMemory = kvStateMachine()
       const reference = opened(inMemory)
@@ -100,14 +100,15 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // A watcher that is behind may lose to a compaction. One that waits for the disk must not.
+        // Let unsynced watchers catch up, since compaction may legitimately cancel them. Watchers
+        // delayed only by disk reads must survive it.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)
         }
         apply(inMemory, next)
         reference.turns.takeAll()
-        expect(await fetched(await applyTo(face, next))).toEqual(model.apply(next))
+        expect(await fetched(await applyTo(cooperative, next))).toEqual(model.apply(next))
       }
       const jump = (bumpRevision: number) => run({ type: 'new-cluster', request: { bumpRevision } })
       await jump(revision)
@@ -124,8 +125,8 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
           })
           const [reading, expected] =
             ranges.length === 1
-              ? [face.range(ranges[0]!, call), model.range(ranges[0]!)]
-              : [face.readTxn(request, call), model.apply({ type: 'txn', request })]
+              ? [cooperative.range(ranges[0]!, call), model.range(ranges[0]!)]
+              : [cooperative.readTxn(request, call), model.apply({ type: 'txn', request })]
           const answer = Promise.resolve(reading).then(fetched)
           reads.push([answer.finally(() => ends.forEach((end) => end())), expected])
         } else if ('back' in next) {
@@ -133,8 +134,8 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
           const request = watchRequest('a', next.end, { startRevision, prevKv: next.prevKv })
           watchers.push([watch(stream, request), watch(reference.stream, request)])
           reference.turns.takeAll()
-        } else if (next.act === 'persist') await face.persist(metaAt(1), { signal })
-        else if (next.act === 'clean') await face.defragment()
+        } else if (next.act === 'persist') await cooperative.persist(metaAt(1), { signal })
+        else if (next.act === 'clean') await cooperative.defragment()
         else if (next.act === 'pause') stream.pause()
         else await rounds(50).then(() => stream.resume())
       }
@@ -144,7 +145,7 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
       for (const [own, expected] of watchers)
         expect([own.events, own.compacted]).toEqual([expected.events, expected.compacted])
       for (const [answer, expected] of reads) expect(await answer).toEqual(expected)
-      await face.persist(metaAt(2), { signal })
+      await cooperative.persist(metaAt(2), { signal })
       await machine[Symbol.asyncDispose]()
       const again = await open(files.inner)
       expect(again.hashKv(0)).toEqual(inMemory.hashKv(0))

@@ -10,7 +10,7 @@ import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 
-/** A log of one entry, whose record and file have this number. */
+/** Writes a single-entry log that uses `number` as both record number and file number. */
 async function writeLog(location: string, number: number): Promise<void> {
   const marker = new Uint8Array(MARKER_BYTES).fill(7)
   const segment = Buffer.alloc(4_096)
@@ -28,7 +28,7 @@ async function writeLog(location: string, number: number): Promise<void> {
 }
 
 test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])(
-  'records and files are numbered across %d',
+  'record and file numbers can exceed %d',
   async (limit) => {
     await writeLog(directory.data, limit - 2)
     for (let index = 2; index <= 5; index++) {

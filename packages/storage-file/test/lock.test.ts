@@ -1,4 +1,4 @@
-/** The lock on other systems and file systems, which are imitated. */
+/** Tests directory locking on simulated platforms and file systems. */
 import { spawnSync } from 'node:child_process'
 import { mkdir, readdir, symlink } from 'node:fs/promises'
 import { createRequire } from 'node:module'
@@ -13,7 +13,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** `codeFor` returns the error of a socket at a path, or null. */
+/** Makes `listen` fail with the error code that `codeFor` returns for a path, unless it is null. */
 function refuseSockets(codeFor: (path: string) => string | null): void {
   const listen = Reflect.get(Server.prototype, 'listen')
   vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
@@ -42,7 +42,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
     vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
   })
 
-  test('a directory with a long path is locked', async () => {
+  test('locks a directory whose path exceeds the socket path limit', async () => {
     refuseSockets((path) => {
       if (platform === 'darwin' && path.startsWith('/proc')) return 'ENOENT'
       return Buffer.byteLength(path) > 103 ? 'ENAMETOOLONG' : null
@@ -50,7 +50,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
     await expectExclusive(join(directory.data, 'ä'.repeat(40)))
   })
 
-  test('a directory on a file system without sockets is locked', async () => {
+  test('locks a directory on a file system without socket support', async () => {
     refuseSockets((path) =>
       [directory.root, '/proc'].some((start) => path.startsWith(start)) ? 'ENOTSUP' : null,
     )
@@ -58,7 +58,7 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
   })
 })
 
-test('after a stale lock is removed, Node still resolves modules through links', async () => {
+test("removing a stale lock does not break Node's module resolution through symlinks", async () => {
   await mkdir(directory.data)
   const killed = `net.createServer().listen('lock-${'0'.repeat(16)}', () => process.kill(process.pid, 9))`
   spawnSync(process.execPath, ['-e', killed], { cwd: directory.data })

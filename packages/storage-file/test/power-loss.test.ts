@@ -1,4 +1,4 @@
-/** On a file system where the fsync of a file says nothing about any name, not even its own. */
+/** Simulates a file system on which syncing a file does not persist its directory entry. */
 import { fstatSync, fsync, linkSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test, vi } from 'vitest'
@@ -9,13 +9,13 @@ vi.mock('node:fs', async (original) => ({ ...(await original<object>()), fsync: 
 
 const directory = testDirectory()
 const DATA_BYTES = 700
-/** Enough for a second segment. */
+/** Enough entries to require a second segment. */
 const ENTRIES = 6
 
-/** Keeps the names of a data directory as of its last fsync, as hard links. */
+/** Uses hard links to record the directory's entries as of its last fsync. */
 class StrictDisk {
   readonly location: string
-  /** Decides the fate of each fsync, by its number. */
+  /** Returns whether the nth fsync should fail. */
   fails: (nth: number) => boolean = () => false
   syncs = 0
   readonly #root: string
@@ -33,7 +33,7 @@ class StrictDisk {
     })
   }
 
-  /** A directory with what a power loss would leave now. */
+  /** Returns a directory containing the files that would survive a power loss now. */
   afterPowerLoss(): string {
     const parents = [dirname(this.location), this.#root, directory.root]
     const isReachable = parents.every((path) => this.#synced.has(statSync(path).ino))
@@ -66,7 +66,7 @@ async function fill(
   }
 }
 
-/** The numbers of all fsyncs up to the last acknowledgement. */
+/** Returns the ordinal of every fsync up to the last acknowledged append. */
 async function everySync(): Promise<readonly number[]> {
   const disk = new StrictDisk('sound')
   let length = 0
@@ -74,7 +74,7 @@ async function everySync(): Promise<readonly number[]> {
   return Array.from({ length }, (_, at) => at + 1)
 }
 
-test('a power loss loses nothing, whichever fsync a kill has prevented before', async () => {
+test('acknowledged entries survive a power loss after an earlier crash at any fsync', async () => {
   for (const killedAt of await everySync()) {
     const disk = new StrictDisk(`killed-${killedAt}`)
     disk.fails = (nth) => nth >= killedAt
@@ -88,7 +88,7 @@ test('a power loss loses nothing, whichever fsync a kill has prevented before', 
   }
 })
 
-test('one failed fsync ends all writing; in the background, it is reported with its file', async () => {
+test('any fsync failure is fatal, and background failures report the file name', async () => {
   const reported = new Set<string | undefined>()
   const onError: OnError = ({ message }, { isFatal }) =>
     isFatal && reported.add(/\((.*)\)$/.exec(message)?.[1])

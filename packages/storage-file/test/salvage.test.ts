@@ -7,8 +7,11 @@ import { batchOf, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 
-/** Corrupts the last record of the first segment that has this entry, and removes the manifest. */
-async function damagedAt(index: number, batches: readonly AppendBatch[]): Promise<void> {
+/**
+ * Writes the batches, corrupts the last copy of entry `index` in the first segment, and deletes the
+ * manifest.
+ */
+async function corruptEntry(index: number, batches: readonly AppendBatch[]): Promise<void> {
   {
     await using storage = smallStorage(directory.data)
     await storage.load()
@@ -24,9 +27,9 @@ async function indexesAfter(position: Position): Promise<readonly number[]> {
   return (await salvageEntries(directory.data, position)).map(({ index }) => index)
 }
 
-test('entries are read up to a damaged one, and past one that the state has', async () => {
+test('salvage stops at a corrupt entry unless it was already applied', async () => {
   const indexes = Array.from({ length: 200 }, (_, at) => at + 1)
-  await damagedAt(
+  await corruptEntry(
     4,
     indexes.map((index) => batchOf(index, index + 1, 1)),
   )
@@ -35,8 +38,8 @@ test('entries are read up to a damaged one, and past one that the state has', as
   expect(await indexesAfter({ index: 9, term: 2 })).toEqual([])
 })
 
-test('entries that a damaged record may have replaced are left out', async () => {
+test('salvage drops entries that a corrupt record may have overwritten', async () => {
   const first = { ...batchOf(1, 5, 1), hardState: { term: 1, votedFor: null, commitIndex: 2 } }
-  await damagedAt(4, [first, batchOf(3, 5, 2), batchOf(5, 6, 2)])
+  await corruptEntry(4, [first, batchOf(3, 5, 2), batchOf(5, 6, 2)])
   expect(await indexesAfter(ORIGIN)).toEqual([1, 2])
 })

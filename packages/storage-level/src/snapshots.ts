@@ -11,10 +11,7 @@ import { CHUNK_KEYS, chunkKey, chunkKeys, numberIn, SNAPSHOT_KEY } from './keys.
 import type { WriteSequence } from './write-sequence.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 
-/**
- * Large enough to keep the cost of one fsync per chunk low, small enough not to delay appends for
- * long.
- */
+/** Chunk size: large enough to amortize each fsync, but small enough not to stall appends. */
 const CHUNK_BYTES = 256 << 10
 
 interface StoredMeta {
@@ -25,9 +22,8 @@ interface StoredMeta {
 }
 
 /**
- * The snapshots in LevelDB. Each one is written completely under its own generation number; then
- * one small atomic write makes it the newest. The chunks of the previous snapshot are deleted when
- * it has no more readers.
+ * Stores snapshots in LevelDB. Each is written under a new generation number, then committed with
+ * one small atomic write. The previous snapshot is deleted once it has no readers.
  */
 export class LevelSnapshots {
   readonly #database: Database
@@ -35,11 +31,11 @@ export class LevelSnapshots {
   readonly #collector: GarbageCollector
   #newest: StoredMeta | null
   #nextGeneration: number
-  /** The received part of an interrupted snapshot. */
-  #unfinished: Draft | null = null
-  /** The number of readers of each generation. */
+  /** A partially written snapshot, kept so that an interrupted transfer can resume. */
+  #unfinished: SnapshotWriter | null = null
+  /** Reader count per snapshot generation. */
   readonly #readers = new Map<number, number>()
-  /** Releases readers that were never used, when they are garbage-collected. */
+  /** Releases abandoned readers when they are garbage-collected. */
   readonly #dropped = new FinalizationRegistry<() => void>((release) => release())
 
   private constructor(
@@ -58,7 +54,7 @@ export class LevelSnapshots {
     this.#nextGeneration = nextGeneration
   }
 
-  /** Loads the newest snapshot, and deletes the remains of others after a crash. */
+  /** Loads the latest snapshot's metadata and deletes orphaned chunks left by a crash. */
   static async open(
     database: Database,
     writes: WriteSequence,
@@ -77,9 +73,7 @@ export class LevelSnapshots {
     return this.#newest?.meta ?? null
   }
 
-  /**
-   * Writes the chunks after the first `after` bytes, and then makes the snapshot the newest one.
-   */
+  /** Writes a snapshot, resuming at byte offset `after`, and commits it as the latest snapshot. */
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
@@ -89,7 +83,7 @@ export class LevelSnapshots {
     if (after !== 0 && after !== keptBytes)
       throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes are kept`)
     if (after === 0) this.dropUnfinished()
-    const draft = this.#unfinished ?? new Draft(this.#database, this.#nextGeneration++)
+    const draft = this.#unfinished ?? new SnapshotWriter(this.#database, this.#nextGeneration++)
     this.#unfinished = draft
     for await (const chunk of chunks) {
       checkBytes('a chunk', chunk)
@@ -105,7 +99,7 @@ export class LevelSnapshots {
     if (old !== null) this.#removeUnlessRead(old.generation)
   }
 
-  /** Discards the received part of an interrupted snapshot. */
+  /** Discards any partially written snapshot. */
   dropUnfinished(): void {
     if (this.#unfinished === null) return
     const { generation } = this.#unfinished
@@ -157,14 +151,14 @@ export class LevelSnapshots {
   }
 }
 
-/** A snapshot being written, in chunks of equal size except for the last. */
-class Draft {
+/** A snapshot being written in fixed-size chunks. */
+class SnapshotWriter {
   readonly generation: number
   /** The number of bytes received so far. */
   bytes = 0
   readonly #database: Database
   #chunkCount = 0
-  #piece: Uint8Array = new Uint8Array(CHUNK_BYTES)
+  #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   #filled = 0
 
   constructor(database: Database, generation: number) {
@@ -175,7 +169,7 @@ class Draft {
   async add(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.byteLength;) {
       const part = chunk.subarray(at, at + CHUNK_BYTES - this.#filled)
-      this.#piece.set(part, this.#filled)
+      this.#chunk.set(part, this.#filled)
       at += part.byteLength
       this.#filled += part.byteLength
       if (this.#filled === CHUNK_BYTES) await this.#write()
@@ -183,20 +177,20 @@ class Draft {
     this.bytes += chunk.byteLength
   }
 
-  /** Writes the last, incomplete chunk. */
+  /** Flushes the final partial chunk. */
   async finish(): Promise<Omit<StoredMeta, 'meta'>> {
     if (this.#filled > 0) await this.#write()
     return { generation: this.generation, chunkCount: this.#chunkCount, bytes: this.bytes }
   }
 
   /**
-   * With fsync, because LevelDB may switch to a new log file before the final write, whose fsync
-   * then covers only the new file.
+   * Writes and syncs one chunk. A single fsync at the end would miss earlier chunks if LevelDB
+   * rotated its log file.
    */
   async #write(): Promise<void> {
     const key = chunkKey(this.generation, this.#chunkCount++)
-    const piece = this.#piece.subarray(0, this.#filled)
-    this.#piece = new Uint8Array(CHUNK_BYTES)
+    const piece = this.#chunk.subarray(0, this.#filled)
+    this.#chunk = new Uint8Array(CHUNK_BYTES)
     this.#filled = 0
     await this.#database.write((batch) =>
       batch.put(key, (writer) => writer.raw(piece), piece.byteLength),

@@ -1,4 +1,4 @@
-/** No test can cut the power, so this one looks at what LevelDB is asked to do. */
+/** Verifies the `sync` option passed to LevelDB, since a test cannot cause a real power loss. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { levelStorage } from '../src/index.ts'
 test.each([
   [{}, true],
   [{ fsync: false }, false],
-])('with the options %j, an append is one batch with sync: %s', async (options, sync) => {
+])('with options %j, an append writes one batch with sync=%s', async (options, sync) => {
   const location = await mkdtemp(join(tmpdir(), 'storage-level-'))
   onTestFinished(() => rm(location, { recursive: true }))
   await using storage = levelStorage({ location, ...options })

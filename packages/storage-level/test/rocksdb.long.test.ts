@@ -21,12 +21,15 @@ beforeEach(async () => {
 })
 
 async function append(storage: Storage, index: number): Promise<void> {
-  // Large enough for a blob file.
+  // Large enough for RocksDB to store it in a blob file.
   const entry = { index, term: 1, type: 'command', data: randomBytes(3_000) } as const
   await storage.append({ reset: null, entries: [entry], hardState: null })
 }
 
-/** Opens a storage `runs` times for three appends each, and leaves a crash image at `location`. */
+/**
+ * Opens a storage `runs` times, appending three entries each time, and leaves a crash image at
+ * `location`.
+ */
 async function writeAndCrash(runs: number, open = rocksStorage): Promise<void> {
   const live = join(root, 'live')
   for (let run = 1; run <= runs; run++) {
@@ -98,7 +101,7 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
     })
   })
 
-  test('a missing first write-ahead log is CORRUPT, not an empty storage', async () => {
+  test('reports CORRUPT instead of reinitializing if the first write-ahead log is missing', async () => {
     await writeAndCrash(1)
     await rm(await findFile('.log'))
     await expect(countEntries()).rejects.toMatchObject({ code: 'CORRUPT' })
@@ -146,7 +149,7 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
     await expect.poll(async () => (await readdir(location)).join()).not.toContain('.blob')
   })
 
-  test('a key scan closes its exhausted iterator, which would pin obsolete files', async () => {
+  test('a key scan closes its iterator so that obsolete files are not pinned', async () => {
     const engine = new RocksDbEngine(loadBinding(), root, 1 << 20)
     await engine.open()
     const rows = Object.assign([].values(), { return: vi.fn() })
@@ -160,19 +163,22 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
   test.each([
     ['LevelDB', levelStorage, rocksStorage],
     ['RocksDB', rocksStorage, levelStorage],
-  ])('the other engine rejects a %s directory, but accepts a copy', async (name, own, other) => {
-    await writeAndCrash(2, own)
-    const files = await readdir(location)
-    await expect(countEntries(other)).rejects.toMatchObject({
-      code: 'NOT_A_STORAGE',
-      message: expect.stringContaining(`contains a ${name} database`),
-    })
-    expect(await readdir(location)).toEqual(files)
-    {
-      await using from = own({ location })
-      await using to = other({ location: join(root, 'copy') })
-      await copyStorage(from, to)
-    }
-    expect(await countEntries(other, join(root, 'copy'))).toBe(6)
-  })
+  ])(
+    'a %s directory is rejected by the other engine but can be migrated with copyStorage',
+    async (name, own, other) => {
+      await writeAndCrash(2, own)
+      const files = await readdir(location)
+      await expect(countEntries(other)).rejects.toMatchObject({
+        code: 'NOT_A_STORAGE',
+        message: expect.stringContaining(`contains a ${name} database`),
+      })
+      expect(await readdir(location)).toEqual(files)
+      {
+        await using from = own({ location })
+        await using to = other({ location: join(root, 'copy') })
+        await copyStorage(from, to)
+      }
+      expect(await countEntries(other, join(root, 'copy'))).toBe(6)
+    },
+  )
 })

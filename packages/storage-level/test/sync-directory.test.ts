@@ -1,4 +1,4 @@
-/** Missing support for fsync of directories is told apart from I/O errors. */
+/** Tests that unsupported directory fsync is distinguished from real I/O errors. */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -12,28 +12,28 @@ afterEach(() => {
 })
 
 /** Makes `fsync` fail with this code, and counts its calls. */
-function answering(code: string): { readonly asked: () => number } {
+function failFsync(code: string): { readonly callCount: () => number } {
   const error = Object.assign(new Error(`${code}: fsync`), { code })
   const fsync = vi.spyOn(fs, 'fsync').mockImplementation((_descriptor, done) => done(error))
   syncBuiltinESMExports()
-  return { asked: () => fsync.mock.calls.length }
+  return { callCount: () => fsync.mock.calls.length }
 }
 
 test.each(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'])(
-  '%s: fsync of directories is not supported, which is no error',
+  'ignores %s, which means directory fsync is unsupported',
   async (code) => {
-    const system = answering(code)
+    const system = failFsync(code)
     await syncDirectory(tmpdir())
-    expect(system.asked()).toBe(1)
+    expect(system.callCount()).toBe(1)
   },
 )
 
-test.each(['EIO', 'ENOSPC'])('%s: an I/O error rejects', async (code) => {
-  answering(code)
+test.each(['EIO', 'ENOSPC'])('propagates %s', async (code) => {
+  failFsync(code)
   await expect(syncDirectory(tmpdir())).rejects.toMatchObject({ code })
 })
 
-test('a missing directory rejects', async () => {
+test('rejects if the directory does not exist', async () => {
   await expect(syncDirectory(join(tmpdir(), 'coracle', 'nowhere'))).rejects.toMatchObject({
     code: 'ENOENT',
   })

@@ -29,14 +29,14 @@ import type { RequestHead } from '../stream/request-head.ts'
 import { Sender } from './sender.ts'
 import { writeSettings } from '../http2/settings.ts'
 
-/** Shared by all connections of a server. */
+/** State shared by all of a server's connections. */
 export interface ConnectionContext {
   readonly routes: Routes
-  /** Handles requests that are not gRPC; undefined to reject them. */
+  /** Handler for non-gRPC requests. If undefined, they are rejected. */
   readonly onHttp2: HttpHandler | undefined
   readonly limits: GrpcLimits
   readonly deadlines: Deadlines
-  /** The connection uses TLS. */
+  /** Whether the connection uses TLS. */
   readonly isSecure: boolean
 }
 
@@ -88,7 +88,8 @@ export class Connection implements GrpcConnection, HttpConnection {
       if (!this.#isClosed) this.#frames.take(type, flags, streamId, bytes, start, end)
     })
     this.#sendSettings()
-    // A paused socket goes on in the async context of the call whose write has drained it.
+    // Bind the async context. A resumed socket would otherwise inherit the context of the call
+    // whose write drained it.
     const read = bindContext((bytes: Uint8Array) => this.read(bytes))
     socket.on('data', read)
     socket.on('drain', () => this.#sender.socketDrained())
@@ -106,7 +107,7 @@ export class Connection implements GrpcConnection, HttpConnection {
       shutdown: this.#shutdown,
       events: {
         onRequest: (streamId, endsStream, head) => this.#request(streamId, endsStream, head),
-        onRefused: (streamId, code) => this.#refuse(streamId, code),
+        onRefused: (streamId, code) => this.#reject(streamId, code),
         onClientGoAway: () => this.goAway(),
         onShutdownAcknowledged: () => this.#sendFinalGoAway(),
       },
@@ -150,11 +151,11 @@ export class Connection implements GrpcConnection, HttpConnection {
   #request(streamId: number, endsStream: boolean, head: RequestHead): void {
     if (this.#shutdown.isIgnored(streamId)) return
     if (this.#streams.size >= this.#limits.maxConcurrentStreams)
-      return this.#refuse(streamId, ErrorCode.REFUSED_STREAM)
+      return this.#reject(streamId, ErrorCode.REFUSED_STREAM)
     this.#open(streamId, endsStream, head)
   }
 
-  #refuse(streamId: number, code: number): void {
+  #reject(streamId: number, code: number): void {
     this.#guard.countReset()
     this.#reset(streamId, code)
   }
@@ -164,7 +165,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     const { onHttp2 } = this.#context
     if (head.http === null || onHttp2 === undefined)
       return this.#openCall(streamId, endsStream, head)
-    if (isContentMissing(endsStream, head)) return this.#refuse(streamId, ErrorCode.PROTOCOL_ERROR)
+    if (isContentMissing(endsStream, head)) return this.#reject(streamId, ErrorCode.PROTOCOL_ERROR)
     this.#guard.callStarted()
     const stream = new HttpStream(streamId, head, head.http, this, this.#frames.initialWindow)
     this.#startExchange(stream, endsStream, onHttp2)
@@ -172,16 +173,16 @@ export class Connection implements GrpcConnection, HttpConnection {
 
   #openCall(streamId: number, endsStream: boolean, head: RequestHead): void {
     const handler = this.#context.routes.find(head.path)
-    if (head.refusal !== null || handler === undefined) {
-      const refusal = head.refusal ?? {
+    if (head.rejection !== null || handler === undefined) {
+      const rejection = head.rejection ?? {
         httpStatus: 200,
-        ...this.#context.routes.refusal(head.path),
+        ...this.#context.routes.rejection(head.path),
       }
-      this.#sender.refusal(streamId, refusal)
+      this.#sender.rejection(streamId, rejection)
       if (!endsStream) this.#reset(streamId, ErrorCode.NO_ERROR)
       return
     }
-    if (isContentMissing(endsStream, head)) return this.#refuse(streamId, ErrorCode.PROTOCOL_ERROR)
+    if (isContentMissing(endsStream, head)) return this.#reject(streamId, ErrorCode.PROTOCOL_ERROR)
     this.#guard.callStarted()
     this.#startCall(streamId, endsStream, head, handler)
   }
@@ -196,8 +197,7 @@ export class Connection implements GrpcConnection, HttpConnection {
 
   #startExchange(stream: HttpStream, endsStream: boolean, handler: HttpHandler): void {
     this.#streams.add(stream)
-    // Before `open`: otherwise a response that completes synchronously would be followed by an
-    // RST_STREAM.
+    // Half-close before calling `open`, or a synchronous response would trigger an RST_STREAM.
     if (endsStream) stream.halfClose()
     stream.open(handler)
   }
@@ -226,9 +226,9 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#end(stream)
   }
 
-  sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void {
-    this.#sender.httpHead(stream.id, fields, isAll)
-    if (isAll) this.#end(stream)
+  sendHead(stream: HttpStream, fields: Fields, endsStream: boolean): void {
+    this.#sender.httpHead(stream.id, fields, endsStream)
+    if (endsStream) this.#end(stream)
   }
 
   sendBodyEnd(stream: HttpStream): void {
@@ -237,7 +237,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 
   /**
-   * If the client has not half-closed the stream, RST_STREAM with NO_ERROR stops it (section 8.1).
+   * Closes the stream. Sends RST_STREAM with NO_ERROR if the client is still sending (section 8.1).
    */
   #end(stream: Http2Stream): void {
     if (!stream.isHalfClosed) this.#reset(stream.id, ErrorCode.NO_ERROR)
@@ -265,10 +265,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#maybeEnd()
   }
 
-  /**
-   * Graceful shutdown: accepts no more calls after the client has seen the GOAWAY, and closes after
-   * the last call.
-   */
+  /** Starts a graceful shutdown: sends GOAWAY, drains in-flight calls, then closes. */
   goAway(): void {
     if (!this.#isClosed) this.#shutdown.begin()
   }
@@ -282,7 +279,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     if (this.#shutdown.isFinal && this.#streams.size === 0 && !this.#isClosed) this.#endGracefully()
   }
 
-  /** A connection error: sends GOAWAY with the reason, and closes (section 5.4.1). */
+  /** Handles a connection error by sending GOAWAY and closing the connection (section 5.4.1). */
   #fail(code: number, message: string): void {
     const { buffer } = this.#sender
     buffer.goAway(this.#streams.lastId, code, message)
@@ -290,8 +287,8 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 
   /**
-   * Ends our side after the last frames. A client that does not read them, or does not close its
-   * side, is disconnected after `LINGER_MS`.
+   * Flushes pending frames and half-closes the socket. The socket is destroyed if it is still open
+   * after `LINGER_MS`.
    */
   #endGracefully(): void {
     this.#close()
@@ -302,7 +299,7 @@ export class Connection implements GrpcConnection, HttpConnection {
     this.#socket.once('close', () => clearTimeout(timer))
   }
 
-  /** The shutdown timeout has passed: aborts the remaining calls with a status, and closes. */
+  /** Aborts the remaining calls and closes the connection when the shutdown timeout expires. */
   terminate(): void {
     for (const stream of this.#streams.values()) stream.terminate(CLOSING)
     this.#sender.buffer.flush()
@@ -337,7 +334,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 }
 
-/** The request ends without the content that its content-length announced. */
+/** Whether the request has no body despite a non-zero content-length. */
 function isContentMissing(endsStream: boolean, { contentLength }: RequestHead): boolean {
   return endsStream && contentLength !== null && contentLength > 0
 }

@@ -1,13 +1,10 @@
-/**
- * Decodes the header blocks of a client. They must be decoded in the order received, because each
- * can change the HPACK table.
- */
+/** Decodes request header blocks. They must be decoded in order, because HPACK is stateful. */
 import { HpackDecoder } from '../hpack/hpack-decoder.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import { RequestHeadCache } from './request-head-cache.ts'
 import {
   areTrailers,
-  type KnownHead,
+  type ParsedHead,
   type RequestHead,
   requestHead,
   withOtherTimeout,
@@ -16,13 +13,13 @@ import {
 export class RequestDecoder {
   readonly #decoder: HpackDecoder
   readonly #cache = new RequestHeadCache()
-  #last: KnownHead | null = null
+  #last: ParsedHead | null = null
 
   constructor(maxHeaderListBytes: number) {
     this.#decoder = new HpackDecoder(maxHeaderListBytes)
   }
 
-  /** The head of a request, or the error code to reset its stream with. */
+  /** Returns the decoded request head, or an RST_STREAM error code if it is invalid. */
   read(bytes: Uint8Array, start: number, end: number): RequestHead | number {
     const { generation } = this.#decoder
     const known = this.#cache.find(bytes, start, end, generation)
@@ -44,7 +41,7 @@ export class RequestDecoder {
     return head
   }
 
-  /** Decodes the block at the end of a request. True if it holds valid trailers. */
+  /** Decodes a trailing header block and returns whether the trailers are valid. */
   readTrailers(bytes: Uint8Array, start: number, end: number): boolean {
     const { fields, isTooLarge } = this.#decoder.decode(bytes, start, end)
     return !isTooLarge && areTrailers(fields)

@@ -1,4 +1,4 @@
-/** Keepalive pings, their timeout, and the idle timeout of a connection. */
+/** Tracks a connection's keepalive and idle timeouts. */
 import type { GrpcLimits } from '../options.ts'
 
 export class Keepalive {
@@ -12,7 +12,7 @@ export class Keepalive {
     this.#limits = limits
   }
 
-  /** Notes that data has arrived. Called for every read, so the clock is read later, in `due`. */
+  /** Records read activity. This is a hot path, so reading the clock is deferred to `due`. */
   read(): void {
     this.#hasRead = true
   }

@@ -18,14 +18,12 @@ import { decodeBinary } from '../grpc/metadata.ts'
 import type { OutgoingMessage } from '../grpc/outgoing-message.ts'
 import { Code, GrpcError, type Status, statusOf } from '../grpc/status.ts'
 
-/** The connection as seen by a gRPC call. */
+/** The connection interface used by gRPC calls. */
 export interface GrpcConnection extends StreamConnection {
   readonly peer: string
   readonly commonName: string | undefined
   readonly maxMessageBytes: number
-  /**
-   * Sends the only message and the trailers together; false if flow control does not allow it now.
-   */
+  /** Sends a unary response and its trailers together. Returns false if blocked by flow control. */
   sendUnary(stream: GrpcStream, message: OutgoingMessage): boolean
   /** Sends one message immediately; false if it must be queued. */
   sendMessage(stream: GrpcStream, message: OutgoingMessage): boolean
@@ -112,9 +110,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     else (this.#closeListeners ??= []).push(bindContext(listener))
   }
 
-  /**
-   * Starts a bidirectional call on its HEADERS; other calls start when their request is complete.
-   */
+  /** Starts a bidirectional handler immediately. Other handlers wait for the complete request. */
   open(): void {
     if (this.#handler.kind === 'duplex') this.#run(() => this.#start())
   }
@@ -124,11 +120,11 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (handler.kind === 'duplex') this.#failOnRejection(handler.handle(this))
     else if (handler.kind === 'server-stream')
       this.#failOnRejection(handler.handle(this.#request as Uint8Array, this))
-    else this.#answer(handler.handle(this.#request as Uint8Array, this))
+    else this.#handleResponse(handler.handle(this.#request as Uint8Array, this))
     this.#request = null
   }
 
-  #answer(answer: OutgoingMessage | Promise<OutgoingMessage>): void {
+  #handleResponse(answer: OutgoingMessage | Promise<OutgoingMessage>): void {
     if (!isPromise(answer)) return this.#respond(answer)
     answer.then(
       (message) => this.#run(() => this.#respond(message)),
@@ -161,8 +157,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   }
 
   /**
-   * Receives the payload of a DATA frame. The flow-control window is restored even while a message
-   * is incomplete: the message length is limited, and the client must not stall.
+   * Handles a DATA payload. The window is replenished even mid-message so that the client cannot
+   * stall. Memory is bounded by the message size limit.
    */
   takeData(bytes: Uint8Array, start: number, end: number): void {
     if (this.isClosed) return
@@ -175,7 +171,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
 
   #read(bytes: Uint8Array, start: number, end: number): void {
     const { maxMessageBytes } = this.#connection
-    // Fast path: most messages are uncompressed and alone in one frame.
+    // Fast path for a frame that contains exactly one uncompressed message.
     const isWhole = this.#reader === null && end - start >= PREFIX_BYTES
     if (isWhole && !isCompressed(bytes, start)) {
       const length = messageLength(bytes, start, maxMessageBytes)
@@ -203,7 +199,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (!this.#connection.reserveBuffer(message.length))
       throw new GrpcError(
         Code.RESOURCE_EXHAUSTED,
-        'grpc: receive buffer of the connection exhausted by undelivered messages',
+        'grpc: connection receive buffer exhausted by undelivered messages',
       )
     this.#undeliveredBytes += message.length
     ;(this.#undelivered ??= []).push(message)
@@ -218,8 +214,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   halfClose(): void {
     this.isHalfClosed = true
     if (this.isClosed) return
-    const isCut = this.#reader !== null && !this.#reader.isAtBoundary
-    if (isCut) this.end({ code: Code.INTERNAL, message: 'unexpected EOF' })
+    const isTruncated = this.#reader !== null && !this.#reader.isAtBoundary
+    if (isTruncated) this.end({ code: Code.INTERNAL, message: 'unexpected EOF' })
     else if (this.#handler.kind === 'duplex') this.#deliverEnd()
     else if (this.#request !== null) this.#run(() => this.#start())
     else
@@ -251,7 +247,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
-    // The receiver has paused and resumed within a delivery, which goes on by itself.
+    // Re-entrant call from the receiver. The outer loop will continue delivery.
     if (this.#isDeliveringHeld) return
     this.#isDeliveringHeld = true
     this.#run(() => this.#deliverHeld())
@@ -261,7 +257,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (this.isHalfClosed) this.#deliverEnd()
   }
 
-  /** Delivers the messages held while paused. The receiver may pause again in between. */
+  /** Delivers messages buffered while paused. Stops if the receiver pauses again. */
   #deliverHeld(): void {
     const undelivered = this.#undelivered ?? []
     let delivered = 0
@@ -323,19 +319,27 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     }
   }
 
-  /** Clients take CANCEL after their deadline for DEADLINE_EXCEEDED. */
+  /**
+   * Handles deadline expiry. Clients interpret a CANCEL after the deadline as DEADLINE_EXCEEDED.
+   */
   expire(status: Status): void {
     if (this.#queue?.isWithinMessage === true) this.abort(ErrorCode.CANCEL)
     else this.#cancelWith(status)
   }
 
-  /** Clients take a closed connection for UNAVAILABLE. After CANCEL, they would not try again. */
+  /**
+   * Aborts the call at shutdown. Avoids sending CANCEL, which clients do not retry. They treat the
+   * closed connection as UNAVAILABLE instead.
+   */
   terminate(status: Status): void {
     if (this.#queue?.isWithinMessage === true) this.cancel()
     else this.#cancelWith(status)
   }
 
-  /** Only between messages: trailers after a part of one are a protocol error for the client. */
+  /**
+   * Cancels the call with a status. Only valid at a message boundary, because trailers after a
+   * partial message are a protocol error.
+   */
   #cancelWith(status: Status): void {
     if (this.isClosed) return
     this.cancelled = true
@@ -368,13 +372,13 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     this.#notify(this.#closeListeners)
   }
 
-  /** A listener that throws is a defect of the handler, and must not affect the connection. */
+  /** Calls the listeners, isolating the connection from any exceptions they throw. */
   #notify(listeners: (() => void)[] | null): void {
     for (const listener of listeners ?? []) this.#run(listener)
   }
 }
 
-/** Also one of a library, or of another realm. */
+/** Accepts any thenable, including third-party and cross-realm promises. */
 function isPromise(value: unknown): value is Promise<unknown> {
   return typeof value === 'object' && value !== null && 'then' in value
 }

@@ -12,11 +12,11 @@ export type Fields = readonly (readonly [name: string, value: string])[]
 
 /** The stream that sends the response. */
 export interface ResponseSink {
-  head(fields: Fields, isAll: boolean): void
-  /** Sends a part of the body; calls `onSent` when flow control has let all of it pass. */
+  head(fields: Fields, endsStream: boolean): void
+  /** Sends a body chunk, subject to flow control, and calls `onSent` once it is fully sent. */
   piece(bytes: Uint8Array, onSent: () => void): void
   end(): void
-  /** The response was destroyed, by the handler if the stream is still open. */
+  /** Called when the response is destroyed. If the stream is still open, the handler aborted it. */
   destroyed(): void
 }
 
@@ -41,7 +41,7 @@ export class Http2Response extends Writable implements HttpResponse {
     super({ highWaterMark: options.highWaterMark })
     this.#sink = sink
     this.#isHead = options.isHead
-    // Without a listener, an aborted request would throw in handlers that do not handle `error`.
+    // Prevent an unhandled `error` event if the request is aborted.
     this.on('error', () => {})
   }
 
@@ -83,11 +83,11 @@ export class Http2Response extends Writable implements HttpResponse {
     return !this.#isHead && this.#status !== 204 && this.#status !== 304
   }
 
-  #begin(isAll: boolean): void {
+  #begin(endsStream: boolean): void {
     if (this.#isHeadSent) return
     this.#isHeadSent = true
     this.headersSent = true
-    this.#sink.head(this.#fields(), isAll)
+    this.#sink.head(this.#fields(), endsStream)
   }
 
   #fields(): Fields {

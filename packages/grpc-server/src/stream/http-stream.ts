@@ -10,11 +10,11 @@ import type { HttpHandler } from './http-exchange.ts'
 import { Http2Request } from './http-request.ts'
 import { type Fields, Http2Response } from './http-response.ts'
 
-/** The connection as seen by an HTTP request. */
+/** The connection interface used by HTTP requests. */
 export interface HttpConnection extends StreamConnection, Identity {
   readonly isSecure: boolean
-  /** Sends the header fields of the response; `isAll`: there is no body. */
-  sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void
+  /** Sends the response headers. Set `endsStream` if the response has no body. */
+  sendHead(stream: HttpStream, fields: Fields, endsStream: boolean): void
   /** Ends the response after its body. */
   sendBodyEnd(stream: HttpStream): void
 }
@@ -29,12 +29,12 @@ export class HttpStream implements Http2Stream {
   readonly hasSentHeaders = true
   isHalfClosed = false
   isClosed = false
-  /** One chunk at a time: the writable stream of the response buffers the others. */
+  /** The chunk being sent. Later chunks are buffered by the response's writable stream. */
   queue: Chunk | null = null
   readonly #connection: HttpConnection
   readonly #request: Http2Request
   readonly #response: Http2Response
-  /** The handler wants to read more of the body. */
+  /** Whether the handler is ready for more body data. */
   #isReading = true
   /** Receive buffer reserved for the body. */
   #reservedBytes = 0
@@ -57,7 +57,7 @@ export class HttpStream implements Http2Stream {
     })
     this.#response = new Http2Response(
       {
-        head: (fields, isAll) => connection.sendHead(this, fields, isAll),
+        head: (fields, endsStream) => connection.sendHead(this, fields, endsStream),
         piece: (bytes, onSent) => {
           this.queue = new Chunk(bytes, onSent)
           connection.scheduleSend(this)
@@ -70,13 +70,13 @@ export class HttpStream implements Http2Stream {
   }
 
   open(handler: HttpHandler): void {
-    // The server accepts every body, so `Expect: 100-continue` is answered immediately.
+    // Always respond to `Expect: 100-continue` immediately.
     if (this.#request.headers.expect?.toLowerCase() === '100-continue')
       this.#connection.sendHead(this, [[':status', '100']], false)
     this.#run(() => handler(this.#request, this.#response))
   }
 
-  /** A handler that throws has a defect, which must not affect the connection. */
+  /** Runs handler code. An exception resets only this stream, not the connection. */
   #run(step: () => void): void {
     try {
       step()
@@ -94,7 +94,8 @@ export class HttpStream implements Http2Stream {
   }
 
   /**
-   * Adjusts the reserved receive buffer to the unread part of the body. False if it is exhausted.
+   * Resizes the receive buffer reservation to match the unread body. Returns false if the limit is
+   * exceeded.
    */
   #updateReservation(): boolean {
     if (this.isClosed) return true
@@ -153,7 +154,7 @@ export class HttpStream implements Http2Stream {
     this.#release()
   }
 
-  /** Releases all resources. Without an error the response closes after its end is sent. */
+  /** Releases all resources. If there is no error, the response is left to finish normally. */
   #release(error?: Error): void {
     if (this.isClosed) return
     this.isClosed = true

@@ -1,13 +1,12 @@
 /**
- * Validates the header fields of a request (RFC 9113, section 8), and those of gRPC; the rejections
- * have the texts of grpc-go.
+ * Validates HTTP/2 (RFC 9113, section 8) and gRPC request headers. Error messages match grpc-go's.
  */
 import { ACCEPTED_ENCODINGS, GZIP } from '../grpc/compression.ts'
 import { isBinary, Metadata } from '../grpc/metadata.ts'
 import { Code } from '../grpc/status.ts'
 
 /** The response to a request that is rejected before it reaches a handler. */
-export interface Refusal {
+export interface Rejection {
   readonly httpStatus: number
   readonly code: number
   readonly message: string
@@ -15,7 +14,10 @@ export interface Refusal {
   readonly accepted?: string
 }
 
-/** Immutable: shared by all requests with the same header block. */
+/**
+ * Parsed request headers. Immutable, because requests with identical header blocks share an
+ * instance.
+ */
 export interface RequestHead {
   readonly path: string
   readonly metadata: Metadata
@@ -24,18 +26,18 @@ export interface RequestHead {
   readonly contentLength: number | null
   /** Messages may be compressed with gzip. */
   readonly isGzip: boolean
-  /** The reason to reject the request as a gRPC call, or null. */
-  readonly refusal: Refusal | null
-  /** Null for a gRPC request. */
+  /** The error to send if this is not a valid gRPC request, otherwise null. */
+  readonly rejection: Rejection | null
+  /** Plain HTTP request data, or null for a gRPC request. */
   readonly http: HttpHead | null
 }
 
-/** The head of a request that is not gRPC, except its path. */
+/** The headers of a non-gRPC request, excluding the path. */
 export interface HttpHead {
   readonly method: string
-  /** Empty if absent. */
+  /** The `:authority` pseudo-header, or an empty string if absent. */
   readonly authority: string
-  /** Names and values alternating, without the pseudo-header fields. */
+  /** Alternating names and values, excluding pseudo-headers. */
   readonly fields: readonly string[]
 }
 
@@ -57,7 +59,7 @@ interface Parsed {
   badBinary: { readonly name: string; readonly value: string } | null
 }
 
-/** The head of a request, or null if it is malformed, which is a stream error. */
+/** Parses request headers. Returns null if they are malformed, which is a stream error. */
 export function requestHead(fields: readonly string[]): RequestHead | null {
   const parsed = parse(fields)
   if (parsed === null) return null
@@ -71,23 +73,23 @@ export function requestHead(fields: readonly string[]): RequestHead | null {
     timeoutMs: timeoutMs ?? null,
     contentLength,
     isGzip: parsed.encoding === GZIP,
-    refusal: refusalOf(parsed, method, timeoutMs),
+    rejection: findRejection(parsed, method, timeoutMs),
     http: isGrpc(parsed.contentType) ? null : httpHead(fields, method, pseudo[':authority']),
   }
 }
 
-/** A head with the fields from which it was made. */
-export interface KnownHead {
+/** Parsed request headers together with their raw fields. */
+export interface ParsedHead {
   readonly fields: readonly string[]
   readonly head: RequestHead
 }
 
 /**
- * The head of a request that differs from a valid call only in its timeout, or null. Calls with
- * deadlines never repeat their header block, but need not be validated again.
+ * Reuses validated headers if `fields` differs only in `grpc-timeout`, and returns null otherwise.
+ * This is the fast path for calls with deadlines, which always miss the header block cache.
  */
-export function withOtherTimeout(known: KnownHead, fields: readonly string[]): RequestHead | null {
-  if (known.head.refusal !== null || fields.length !== known.fields.length) return null
+export function withOtherTimeout(known: ParsedHead, fields: readonly string[]): RequestHead | null {
+  if (known.head.rejection !== null || fields.length !== known.fields.length) return null
   let timeoutMs: number | null | undefined = null
   for (let at = 0; at < fields.length; at += 2) {
     if (fields[at] !== known.fields[at]) return null
@@ -98,9 +100,7 @@ export function withOtherTimeout(known: KnownHead, fields: readonly string[]): R
   return { ...known.head, timeoutMs }
 }
 
-/**
- * The same test as etcd's. Types that only start like this, such as gRPC-Web, are rejected as gRPC.
- */
+/** Matches by prefix, as etcd does. Variants such as gRPC-Web therefore get a gRPC error. */
 function isGrpc(contentType: string): boolean {
   return contentType.startsWith('application/grpc')
 }
@@ -116,12 +116,12 @@ export function areTrailers(fields: readonly string[]): boolean {
   return parsed !== null && Object.keys(parsed.pseudo).length === 0
 }
 
-function refusalOf(
+function findRejection(
   { contentType, timeout, encoding, badBinary }: Parsed,
   method: string,
   timeoutMs: number | undefined | null,
-): Refusal | null {
-  const refuse = (httpStatus: number, code: number, message: string): Refusal => {
+): Rejection | null {
+  const refuse = (httpStatus: number, code: number, message: string): Rejection => {
     return { httpStatus, code, message }
   }
   if (!/^application\/grpc(?:$|[+;])/.test(contentType))
@@ -192,8 +192,7 @@ function takePseudo(pseudo: PseudoFields, name: string, value: string): boolean 
 }
 
 /**
- * Stores a field, as metadata unless HTTP or gRPC reserves it. False if the field is invalid in a
- * request.
+ * Parses a reserved header, or stores any other header as metadata. Returns false if it is invalid.
  */
 function takeField(parsed: Parsed, name: string, value: string): boolean {
   switch (name) {
@@ -229,7 +228,7 @@ function takeField(parsed: Parsed, name: string, value: string): boolean {
   }
 }
 
-/** A token in lower case (RFC 9113, section 8.2.1). */
+/** Header names must be lowercase tokens (RFC 9113, section 8.2.1). */
 function isName(name: string): boolean {
   return /^[!#$%&'*+\-.^_`|~0-9a-z]+$/.test(name)
 }

@@ -21,7 +21,7 @@ const REQUESTS = [
 ] as const
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 
-/** Minimum encoded sizes, to validate counts. */
+/** Minimum encoded sizes, used to validate list lengths. */
 const LEAST_PERMISSION_BYTES = 9
 const LEAST_NAME_BYTES = 4
 const LEAST_TOKEN_BYTES = 16
@@ -152,7 +152,7 @@ function writeInterval(writer: Writer, interval: KeyInterval): void {
   writer.bytes(interval.rangeEnd)
 }
 
-/** Copies, since a view would keep the whole log entry in memory. */
+/** Copies the keys, because views would retain the entire log entry. */
 function readInterval(reader: Reader): KeyInterval {
   return { key: reader.bytes().slice(), rangeEnd: reader.bytes().slice() }
 }

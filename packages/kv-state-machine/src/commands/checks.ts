@@ -10,7 +10,7 @@ import type {
   TxnRequest,
 } from './types.ts'
 
-/** Errors of the validation that etcd performs before a request is proposed. */
+/** Error codes for request validation, which runs before proposal as in etcd. */
 export type KvCheckCode =
   | 'KEY_EMPTY'
   | 'VALUE_PROVIDED'
@@ -37,7 +37,7 @@ export function checkDeleteRange(request: DeleteRangeRequest): KvCheckCode | nul
   return request.key.length === 0 ? 'KEY_EMPTY' : null
 }
 
-/** Validates the structure of all levels first, then the keys: the order of etcd's checks. */
+/** Validates a transaction in the same order as etcd: structure first, then duplicate keys. */
 export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCode | null {
   return finish(checkTxnInBatches(request, options))
 }
@@ -55,12 +55,15 @@ export function* checkTxnInBatches(
   return isFine ? null : 'DUPLICATE_KEY'
 }
 
-interface Room extends CheckOptions {
+interface TxnLimits extends CheckOptions {
   readonly depth: number
 }
 
-/** A nested transaction may use what the longest list of the outer one leaves of the limit. */
-function checkShape(request: TxnRequest, room: Room): KvCheckCode | null {
+/**
+ * Validates a transaction's structure. The operation limit for a nested transaction is reduced by
+ * the length of its parent's longest list.
+ */
+function checkShape(request: TxnRequest, room: TxnLimits): KvCheckCode | null {
   const { compare, success, failure } = request
   const longest = Math.max(compare.length, success.length, failure.length)
   if (longest > room.maxOps || room.depth > MAX_TXN_DEPTH) return 'TOO_MANY_OPS'
@@ -73,7 +76,7 @@ function checkShape(request: TxnRequest, room: Room): KvCheckCode | null {
   return null
 }
 
-function checkOperation(operation: Operation, room: Room): KvCheckCode | null {
+function checkOperation(operation: Operation, room: TxnLimits): KvCheckCode | null {
   switch (operation.type) {
     case 'range':
       return checkRange(operation.request)
@@ -99,15 +102,15 @@ interface Interval {
 }
 
 /**
- * Collects the written keys, or returns null if a key is put twice, or put and deleted. Like etcd,
- * it processes the deletes of a list first, then nested transactions in order, then the puts; so a
- * nested put may precede a nested delete of its key, but not follow it. The two branches of one
- * transaction may put the same key.
+ * Collects the written keys, or returns null if a key is put twice or both put and deleted. As in
+ * etcd, deletes are processed first, then nested transactions, then puts. A nested put may
+ * therefore precede a nested delete of the same key, but not follow it. The success and failure
+ * branches may put the same key.
  */
 function* collectWrittenKeys(operations: readonly Operation[]): Task<Keys | null> {
   const puts = new Set<Key>()
   const deletes: Interval[] = []
-  // Most deletes are of one key, and a long transaction must not compare each of them with each put.
+  // Keep single-key deletes in a set, to avoid quadratic time in large transactions.
   const deleted = new Set<Key>()
   const ranges: Interval[] = []
   const addDelete = (interval: Interval): void => {
@@ -144,7 +147,8 @@ function isIn(intervals: readonly Interval[], key: Key): boolean {
 }
 
 /**
- * As in etcd, an end of one zero byte is taken literally here: such a delete conflicts with no put.
+ * As in etcd, a zero-byte range end is taken literally here, so unbounded deletes never conflict
+ * with puts.
  */
 function toInterval(interval: KeyInterval): Interval {
   const { from, to, single } = toBounds(interval)

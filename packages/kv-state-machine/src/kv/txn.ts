@@ -28,10 +28,11 @@ interface Path {
 type Step = Exclude<Operation, { readonly type: 'txn' }>
 
 /**
- * Executes a transaction. First it evaluates all comparisons, including those of nested
- * transactions, against the state before the transaction. Then it checks the chosen operations for
- * errors. After that nothing can fail, and it executes the operations in order; each sees the
- * effects of the previous ones.
+ * Executes a transaction in three phases:
+ *
+ * 1. Evaluate all comparisons, including nested ones, against the initial state.
+ * 2. Validate the selected operations, so that none can fail part-way.
+ * 3. Execute the operations in order. Each sees the effects of earlier operations.
  */
 export function* executeTxn(
   store: Store,
@@ -41,7 +42,7 @@ export function* executeTxn(
   const path = yield* findPath(store, store.counts, request)
   const code = checkPath(store, path)
   if (code !== null) return failure(code)
-  // etcd's storage counts the checks as a separate transaction.
+  // etcd's metrics count the validation phase as a separate transaction.
   store.counts.endTxn()
   const results = yield* runSteps(store, path, returned)
   return { type: 'txn', succeeded: path.succeeded, results, revision: store.readRevision }
@@ -70,7 +71,8 @@ export interface TxnOf<Result> extends Omit<TxnResult, 'results'> {
 }
 
 /**
- * Whether both branches contain only ranges. As in etcd, a nested transaction counts as a write.
+ * Whether both branches contain only range reads. As in etcd, a nested transaction counts as a
+ * write.
  */
 export function isReadOnly(request: TxnRequest): boolean {
   const isRange = (operation: Operation): boolean => operation.type === 'range'
@@ -120,8 +122,8 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
 }
 
 /**
- * In a transaction only 0 means the latest revision; a separate range also accepts negative
- * numbers.
+ * Inside a transaction, only 0 means the latest revision. Standalone ranges also accept negative
+ * values.
  */
 function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
   if (revision === 0) return null
@@ -160,7 +162,7 @@ function* runStep(
       return yield* deleteRange(store, step.request, returned)
     case 'path': {
       const results = yield* runSteps(store, step, returned)
-      // As in etcd, a nested transaction has revision 0; its operations have theirs.
+      // As in etcd, a nested transaction's own result reports revision 0.
       return { type: 'txn', succeeded: step.succeeded, results, revision: 0 }
     }
   }

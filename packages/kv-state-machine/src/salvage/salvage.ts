@@ -1,4 +1,4 @@
-/** Reads what is intact of a stopped store and of the Raft log after it. */
+/** Offline recovery of the intact data in a store and its Raft log. */
 import {
   bootstrapMembership,
   type Entry,
@@ -17,38 +17,49 @@ import { toContents, freezeState } from '../snapshot/frozen-state.ts'
 import { encodeSnapshot, readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
 import { synchronous } from '../tasks/scheduler.ts'
 import { comparesLost, withoutLostValues } from './lost-values.ts'
-import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
-import { type Report, type Survey, surveyState } from './survey.ts'
+import { recoveredHistory, type Placeholder, findPlaceholders } from './recovered-history.ts'
+import { type Report, type Verification, verifyState } from './verify.ts'
 import { contentsByIndex } from './without-checkpoint.ts'
 
-/** What can be read of a Raft log. */
+/** The readable portion of a Raft log. */
 export interface SalvagedLog {
-  /** The snapshot in its storage, if any. */
+  /** The snapshot in the Raft storage, if any. */
   readonly snapshot: StoredSnapshot | null
-  /** Its extent. Null if it is damaged. */
+  /** The log's index range, or null if the log is corrupt. */
   readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
-  /** The entries that continue a state at this position, in batches; none if the log does not. */
+  /**
+   * Yields batches of entries after `position`. Yields nothing if the log does not continue from
+   * there.
+   */
   entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
 }
 
 export interface KvSalvageOptions {
   readonly log: SalvagedLog
-  /** A new store on empty files, which receives the state. Dispose it when the result has been read. */
+  /** A new, empty store used as working space. Dispose it after consuming the result. */
   readonly scratch: DurableKvStateMachine
 }
 
 export interface KvSalvage {
-  /** Revisions in which a damaged record could be read are compacted. Null if nothing can be read. */
+  /**
+   * The recovered state, or null if nothing is recoverable. History affected by corruption is
+   * compacted.
+   */
   readonly contents: KvContents | null
-  /** Sentences about each damaged file, and what follows from it. Empty if all are intact. */
+  /**
+   * Human-readable descriptions of each corrupt file and its impact. Empty if all files are intact.
+   */
   readonly damage: readonly string[]
-  /** The keys whose current value is damaged, in order. They are deleted in `contents`. */
+  /**
+   * Sorted list of keys whose current value is unrecoverable. They appear as deleted in `contents`.
+   */
   readonly lostKeys: readonly Uint8Array[]
 }
 
 /**
- * Verifies the files of a `durableKvStateMachine`, which it does not change, and applies the log to what is
- * intact of them. Rejects with a StorageError if they have a newer format, or if `scratch` cannot be written.
+ * Recovers the intact data from a `durableKvStateMachine`'s files and replays the Raft log on top
+ * of it. The files are not modified. Rejects with a StorageError if they use a newer format or
+ * `scratch` is not writable.
  */
 export async function salvageKvState(
   files: StateFiles,
@@ -61,23 +72,25 @@ export async function salvageKvState(
   checkMethods('scratch', scratch, ['loadSnapshot', 'writeSnapshot', 'adopt'])
   const damage: string[] = []
   const report: Report = (text) => damage.push(text)
-  const survey = await surveyState(files, report)
+  const verification = await verifyState(files, report)
   await scratch.loadSnapshot(new AbortController())
   const logStart = log.snapshot?.meta.position ?? ORIGIN
-  const { index } = survey?.checkpoint.meta.position ?? ORIGIN
+  const { index } = verification?.checkpoint.meta.position ?? ORIGIN
   const logHasAll =
     log.stored !== null &&
     log.stored.compacted.index <= logStart.index &&
     log.stored.lastIndex >= index
-  if (survey !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
-    return { ...(await fromCheckpoint(survey, options, report)), damage }
+  if (verification !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
+    return { ...(await fromCheckpoint(verification, options, report)), damage }
   if (log.snapshot !== null && logStart.index > 0) await load(scratch, log.snapshot)
   const end = await replay(logStart, options, () => {})
   if (end > 0) return { contents: scratch.contents(), damage, lostKeys: [] }
   return { ...(await fromIndex(files, scratch, report)), damage }
 }
 
-/** The log is of no use here: nothing tells which of its entries the state has. */
+/**
+ * Recovers from the index file. The log cannot be replayed, because the applied index is unknown.
+ */
 async function fromIndex(
   files: StateFiles,
   scratch: DurableKvStateMachine,
@@ -91,31 +104,34 @@ async function fromIndex(
 }
 
 async function fromCheckpoint(
-  survey: Survey,
+  verification: Verification,
   options: KvSalvageOptions,
   report: Report,
 ): Promise<Omit<KvSalvage, 'damage'>> {
   const { scratch, log } = options
-  const { meta } = survey.checkpoint
-  const standIns = await findStandIns(survey)
-  await load(scratch, { meta, chunks: encodeSalvaged(survey, standIns) })
-  const wholeFrom = Math.min(survey.wholeFrom, scratch.revision)
+  const { meta } = verification.checkpoint
+  const placeholders = await findPlaceholders(verification)
+  await load(scratch, { meta, chunks: encodeSalvaged(verification, placeholders) })
+  const completeFrom = Math.min(verification.completeFrom, scratch.revision)
   if (log.stored !== null && log.stored.compacted.index > meta.position.index)
     report(`the state is older than the log: writes after revision ${scratch.revision} are lost`)
-  const undated = new Set(standIns.flatMap(({ key, revision }) => (revision === null ? [key] : [])))
+  const undated = new Set(
+    placeholders.flatMap(({ key, revision }) => (revision === null ? [key] : [])),
+  )
   await replay(meta.position, options, ({ data }) => {
-    if (standIns.length > 0 && comparesLost(data, scratch, undated))
+    if (placeholders.length > 0 && comparesLost(data, scratch, undated))
       report(
-        `a transaction after revision ${scratch.revision} compares a damaged key, and may have had another outcome`,
+        `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
   })
-  // Not earlier: a transaction in the log fails if it reads a compacted revision.
+  // Compact only after replay, because logged transactions would fail if they read a compacted
+  // revision.
   const contents = {
     ...scratch.contents(),
-    compactRevision: Math.max(scratch.compactRevision, wholeFrom),
+    compactRevision: Math.max(scratch.compactRevision, completeFrom),
   }
   const result =
-    standIns.length > 0 ? await withoutLostValues(contents) : { contents, lostKeys: [] }
+    placeholders.length > 0 ? await withoutLostValues(contents) : { contents, lostKeys: [] }
   const { compactRevision } = result.contents
   if (compactRevision > scratch.compactRevision)
     report(`the history before revision ${compactRevision} has gaps, and counts as compacted`)
@@ -123,14 +139,14 @@ async function fromCheckpoint(
 }
 
 async function* encodeSalvaged(
-  survey: Survey,
-  standIns: readonly StandIn[],
+  verification: Verification,
+  placeholders: readonly Placeholder[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const empty = new Store({ atOnce: 0, perCommand: 1 })
-  const rest = freezeState(await readSnapshot([survey.checkpoint.rest], empty, synchronous))
+  const rest = freezeState(await readSnapshot([verification.checkpoint.rest], empty, synchronous))
   const contents = {
     ...toContents(rest, synchronous),
-    changes: () => mendedHistory(survey, standIns),
+    changes: () => recoveredHistory(verification, placeholders),
   }
   yield* writeSnapshot(
     contents,
@@ -147,7 +163,7 @@ async function load(
   await store.adopt(new AbortController())
 }
 
-/** Resolves with the last index that the store has. */
+/** Replays the log into the scratch store and returns the last applied index. */
 async function replay(
   from: Position,
   { log, scratch }: KvSalvageOptions,

@@ -1,7 +1,7 @@
-/** The index in a file: its pages in order of their keys. */
+/** The index file format: leaf pages in key order. */
 import { assert } from '@coracle/raft-core'
 import { type Reader, Writer } from '@coracle/raft-core/codec'
-import { nextTurn, type Run } from '../../tasks/run.ts'
+import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause } from '../../tasks/task.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
@@ -23,7 +23,7 @@ export async function* indexFile(
   let lastKey: Key | null = null
   let live = 0
   for (const page of walkPages(root)) {
-    assert(lastKey === null || lastKey < page.key(0), 'the pages of the index are in order')
+    assert(lastKey === null || lastKey < page.key(0), 'index pages are in key order')
     lastKey = page.key(page.count - 1)
     live += page.live
     page.write(writer)
@@ -32,11 +32,11 @@ export async function* indexFile(
     writer = new Writer(BLOCK_BYTES + BLOCK_BYTES / 8)
     await scheduler.run(pause())
   }
-  assert(live === root.live, 'the index counts the keys of its pages')
+  assert(live === root.live, 'the index key count matches its pages')
   if (writer.length > 0) yield block(writer.finish())
 }
 
-/** The blocks of pages in a file, each verified. */
+/** Reads and verifies the blocks of an index file. */
 export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, void, undefined> {
   await checkHeader(file)
   for (let at = file.blocksAt; at < file.bytes;) {
@@ -46,7 +46,7 @@ export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, voi
   }
 }
 
-/** Builds the index from its blocks, and attaches the keys that have a lease. */
+/** Rebuilds the index from its blocks and reattaches keys to their leases. */
 export async function readIndex(
   blocks: AsyncIterable<Reader>,
   leases: Leases,
@@ -56,7 +56,7 @@ export async function readIndex(
   const attach = leases.attach.bind(leases)
   for await (const content of blocks) {
     while (content.remaining > 0) tree.append((owner) => Page.read(content, owner, attach))
-    await nextTurn(run)
+    await yieldToEventLoop(run)
   }
   return tree
 }

@@ -1,26 +1,28 @@
-/** Streams a checkpoint as it is on disk, without the records that the receiver has. */
+/** Streams a checkpoint in its on-disk format, skipping records that the receiver already has. */
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { writeVarint } from '../../bytes/varint.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause, type Task } from '../../tasks/task.ts'
 import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
-import { countBytes, listParts } from '../checkpoint/flusher.ts'
+import { countBytes, listSlices } from '../checkpoint/flusher.ts'
 import { indexBlocks } from '../index/index-file.ts'
 import { encodeColumns } from '../log/columns-codec.ts'
-import type { Part } from '../log/segment-file.ts'
+import type { SegmentSlice } from '../log/segment-file.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
-/** The same checkpoint and base give the same bytes, so an interrupted transfer can resume. */
+/**
+ * The output is deterministic for a given checkpoint and base, so interrupted transfers can resume.
+ */
 export async function sendCheckpoint(
   { meta, state: { view }, index, rest }: StoredCheckpoint,
   base: Base,
   scheduler: IoScheduler,
 ): Promise<StoredSnapshot> {
   const shared = sharedEnd(view, base)
-  const isShared = ({ segment }: Part): boolean => segment.first < shared
-  const parts = await scheduler.run(listParts(view.log))
+  const isShared = ({ segment }: SegmentSlice): boolean => segment.first < shared
+  const parts = await scheduler.run(listSlices(view.log))
   const state = frame(FRAME.state, (writer) => {
     writeKeysInfo(writer, view)
     writer.u64(shared)
@@ -43,7 +45,7 @@ export async function sendCheckpoint(
     yield* [TRANSFER_HEADER.slice(), state]
     for (const [at, part] of parts.filter(isShared).entries()) {
       yield survivorsFrame(part)
-      if (at % SURVIVORS_PER_TURN === 0) await scheduler.run(pause())
+      if (at % SURVIVOR_FRAMES_PER_YIELD === 0) await scheduler.run(pause())
     }
     yield* segmentChunks(
       parts.filter((part) => !isShared(part)),
@@ -59,9 +61,9 @@ export async function sendCheckpoint(
   return { meta, bytes: await scheduler.run(size()), chunks: chunks() }
 }
 
-/** Reads each segment while the one before it is sent. */
+/** Streams segments, prefetching one ahead. */
 async function* segmentChunks(
-  parts: readonly Part[],
+  parts: readonly SegmentSlice[],
   scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let ahead: Promise<Uint8Array> | undefined
@@ -70,22 +72,22 @@ async function* segmentChunks(
       const records = await (ahead ?? part.segment.sealed(part.count))
       const next = parts[at + 1]
       ahead = next?.segment.sealed(next.count)
-      // It is awaited later, unless the transfer ends first.
+      // Avoid an unhandled rejection if the transfer stops before this promise is awaited.
       ahead?.catch(() => {})
       yield* [segmentFrame(part), records]
       await scheduler.run(pause())
     }
   } finally {
-    // The files are pinned only until this generator ends.
+    // Wait for the prefetch, because the files are unpinned when this generator returns.
     await Promise.allSettled([ahead])
   }
 }
 
-/** These frames are small, and need no disk. */
-const SURVIVORS_PER_TURN = 16
+/** Number of `survivors` frames sent between yields. They are small and need no disk I/O. */
+const SURVIVOR_FRAMES_PER_YIELD = 16
 
-/** Each sequence number is the distance from the one before, the first from 0. */
-function survivorsFrame({ segment, count }: Part): Uint8Array {
+/** Encodes a segment's live sequence numbers as deltas, starting from 0. */
+function survivorsFrame({ segment, count }: SegmentSlice): Uint8Array {
   const distances = new Uint8Array(8 * count)
   let length = 0
   for (let slot = 0, last = 0; slot < count; slot++) {
@@ -96,8 +98,8 @@ function survivorsFrame({ segment, count }: Part): Uint8Array {
   return frame(FRAME.survivors, (writer) => writer.raw(distances.subarray(0, length)))
 }
 
-/** The frame up to the records. */
-function segmentFrame(part: Part): Uint8Array {
+/** Encodes a segment frame except for its records, which are sent separately. */
+function segmentFrame(part: SegmentSlice): Uint8Array {
   const { columns, dead } = part.segment
   return frame(
     FRAME.segment,

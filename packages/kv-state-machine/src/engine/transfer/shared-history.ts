@@ -2,26 +2,26 @@ import { assert } from '@coracle/raft-core'
 import { VarintReader } from '../../bytes/varint.ts'
 import type { Task } from '../../tasks/task.ts'
 import { decodeColumns, encodeColumns } from '../log/columns-codec.ts'
-import type { Part } from '../log/segment-file.ts'
-import { countBytes, findExtent, listParts } from '../checkpoint/flusher.ts'
+import type { SegmentSlice } from '../log/segment-file.ts'
+import { countBytes, findExtent, listSlices } from '../checkpoint/flusher.ts'
 import { locate, type LogView } from '../log/change-log.ts'
 import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
 import { RecordSet } from '../mvcc/superseded.ts'
 
-/** The part of a received checkpoint that stays in the receiver's own files. */
+/** The part of an incoming checkpoint that is reused from the receiver's existing files. */
 export class SharedHistory {
   readonly #log: LogView
   readonly #survivors = new RecordSet()
-  /** Whether the receiver has every change that the sender has named. */
+  /** Whether the receiver has every change listed by the sender. */
   isComplete = true
 
-  /** `log` is that of the receiver's checkpoint, up to the first segment that is sent. */
+  /** `log` is the receiver's checkpointed log, truncated at the first transferred segment. */
   constructor(log: LogView) {
     this.#log = log
   }
 
-  /** Takes the content of a frame of survivors. */
+  /** Marks the changes listed in a `survivors` frame as live. */
   keep(distances: Uint8Array): void {
     const reader = new VarintReader()
     reader.bytes = distances
@@ -33,9 +33,9 @@ export class SharedHistory {
     }
   }
 
-  /** New segments over the same files, in which all other changes are compacted. */
+  /** Builds segments backed by the existing files, with all unlisted changes marked dead. */
   *segments(): Task<Segment[]> {
-    const parts = yield* listParts(this.#log)
+    const parts = yield* listSlices(this.#log)
     const segments: Segment[] = []
     for (const part of parts) {
       const copy = copySegment(part, { mayGrow: part === parts.at(-1) })
@@ -48,7 +48,7 @@ export class SharedHistory {
   }
 }
 
-function copySegment(part: Part, { mayGrow }: { readonly mayGrow: boolean }): Segment {
+function copySegment(part: SegmentSlice, { mayGrow }: { readonly mayGrow: boolean }): Segment {
   const {
     count,
     segment: { columns },

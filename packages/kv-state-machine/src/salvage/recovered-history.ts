@@ -1,4 +1,7 @@
-/** The history of a damaged checkpoint: its intact records, and a stand-in for each newest one that is not. */
+/**
+ * Rebuilds the history of a corrupt checkpoint from its intact records, with placeholders for keys
+ * whose latest record is unreadable.
+ */
 import { BytePool } from '../bytes/byte-pool.ts'
 import type { Newest } from '../engine/index/page.ts'
 import { toBytes, type Key, toKey } from '../engine/key.ts'
@@ -8,33 +11,35 @@ import type { KvChange } from '../snapshot/contents.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { toDeletion, LOST_VALUE } from './lost-values.ts'
 import { putsIn } from './scan.ts'
-import { isDead, readSegmentRecords, type Survey, unlessDamaged } from './survey.ts'
+import { isDead, readSegmentRecords, type Verification, tryRead } from './verify.ts'
 
-/** The newest version of a key, as far as it is known without the record that the index leads to. */
-export interface StandIn {
+/**
+ * A key's latest version, reconstructed from the index because its record is missing or corrupt.
+ */
+export interface Placeholder {
   readonly key: Key
   readonly newest: Newest
-  /** Null if it is unknown. */
+  /** The mod revision, or null if unknown. */
   readonly revision: number | null
-  /** The record, if it was found after all. */
+  /** The record, if a raw file scan recovered it. */
   readonly record: Uint8Array | null
 }
 
 const pool = new BytePool()
 
-export async function findStandIns({
+export async function findPlaceholders({
   orphans,
   withoutColumns,
-  damaged,
-}: Pick<Survey, 'orphans' | 'withoutColumns' | 'damaged'>): Promise<readonly StandIn[]> {
+  corrupt,
+}: Pick<Verification, 'orphans' | 'withoutColumns' | 'corrupt'>): Promise<readonly Placeholder[]> {
   const found = new Map<Key, Uint8Array>()
   for (const file of withoutColumns) {
-    const bytes = await unlessDamaged(() => file.read(0, file.blocksAt))
+    const bytes = await tryRead(() => file.read(0, file.blocksAt))
     for (const record of bytes === null ? [] : putsIn(bytes)) {
       const { key, createRevision, version } = readPair(record)
       const newest = orphans.get(toKey(key))
       if (newest?.createRevision === createRevision && newest.version === version)
-        // A copy, or it would keep its whole file in memory.
+        // Copy the record, because a view would retain the entire file in memory.
         found.set(toKey(key), new Uint8Array(record))
     }
   }
@@ -42,24 +47,24 @@ export async function findStandIns({
     key,
     newest,
     revision:
-      damaged.get(toSequence(newest.ref)) ?? (newest.version === 1 ? newest.createRevision : null),
+      corrupt.get(toSequence(newest.ref)) ?? (newest.version === 1 ? newest.createRevision : null),
     record: found.get(key) ?? null,
   }))
 }
 
-/** The changes in order, one segment at a time. */
-export async function* mendedHistory(
-  { segments, damaged }: Pick<Survey, 'segments' | 'damaged'>,
-  standIns: readonly StandIn[],
+/** Yields the recovered changes in order, one segment at a time. */
+export async function* recoveredHistory(
+  { segments, corrupt }: Pick<Verification, 'segments' | 'corrupt'>,
+  placeholders: readonly Placeholder[],
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
-  const waiting = standIns.toSorted((a, b) => b.newest.ref - a.newest.ref)
+  const waiting = placeholders.toSorted((a, b) => b.newest.ref - a.newest.ref)
   const changes: KvChange[] = []
   let last: KvChange | null = null
   const add = (change: KvChange): void => {
     last = change
     changes.push(change)
   }
-  const addStandInsBefore = (sequence: Sequence): void => {
+  const addPlaceholdersBefore = (sequence: Sequence): void => {
     for (let next = waiting.at(-1); next !== undefined; next = waiting.at(-1)) {
       if (toSequence(next.newest.ref) > sequence) return
       add(toChange(next, last))
@@ -69,10 +74,10 @@ export async function* mendedHistory(
   for (const segment of segments) {
     const { columns } = segment
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
-      if (isDead(segment, slot) || damaged.has(columns.sequence(slot))) continue
-      // It has no stand-in, so an older version would take its place.
-      if (record === null) throw segment.file.corrupted('could be read once, but not again')
-      addStandInsBefore(columns.sequence(slot))
+      if (isDead(segment, slot) || corrupt.has(columns.sequence(slot))) continue
+      // This record has no placeholder, so skipping it would resurrect an older version.
+      if (record === null) throw segment.file.corrupted('became unreadable during recovery')
+      addPlaceholdersBefore(columns.sequence(slot))
       add(
         columns.isTombstone(slot)
           ? toDeletion({ key: readKey(record), modRevision: columns.main(slot) }, readSub(record))
@@ -81,7 +86,7 @@ export async function* mendedHistory(
     }
     yield changes.splice(0)
   }
-  addStandInsBefore(Infinity)
+  addPlaceholdersBefore(Infinity)
   while (changes.length > 0) yield changes.splice(0, BATCH_SIZE)
 }
 
@@ -89,8 +94,11 @@ function decodePut(record: Uint8Array): KvChange {
   return { kv: readPair(record), sub: readSub(record), isDeletion: false }
 }
 
-/** What is unknown of its position is the earliest that is possible, so the next change is later. */
-function toChange({ key, newest, revision, record }: StandIn, last: KvChange | null): KvChange {
+/**
+ * Converts a placeholder to a change. An unknown revision gets the lowest possible value, which
+ * preserves ordering.
+ */
+function toChange({ key, newest, revision, record }: Placeholder, last: KvChange | null): KvChange {
   if (record !== null) return decodePut(record)
   const { ref, ...numbers } = newest
   const modRevision = revision ?? Math.max(last?.kv.modRevision ?? 2, newest.createRevision)

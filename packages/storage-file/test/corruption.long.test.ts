@@ -6,7 +6,7 @@ import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts
 
 const directory = testDirectory()
 
-/** All files, to be put back after each change. */
+/** The contents of every file, used to reset the directory between cases. */
 type Image = ReadonlyMap<string, Buffer>
 
 async function imageOf(): Promise<Image> {
@@ -18,12 +18,12 @@ async function imageOf(): Promise<Image> {
   )
 }
 
-async function putBack(image: Image): Promise<void> {
+async function restoreImage(image: Image): Promise<void> {
   for (const name of await filesIn(directory.data)) await rm(join(directory.data, name))
   for (const [name, bytes] of image) await writeFile(join(directory.data, name), bytes)
 }
 
-/** Three records, and the files as a crash leaves them after the third. */
+/** Writes three records and captures the files without a clean shutdown. */
 async function crashedImage(): Promise<Image> {
   await using storage = smallStorage(directory.data)
   await storage.load()
@@ -33,7 +33,7 @@ async function crashedImage(): Promise<Image> {
   return await imageOf()
 }
 
-/** Where the records of the first segment begin, and where the last one ends. */
+/** Returns the record boundaries in the first segment. */
 function boundsIn(image: Image): readonly number[] {
   const log = image.get('log-1') ?? Buffer.alloc(0)
   const bounds = [0]
@@ -51,7 +51,7 @@ async function load(): Promise<Stored> {
   return stored
 }
 
-/** Each byte of [from, to) with one bit changed, a different one for neighbours. */
+/** Flips one bit in each byte of [from, to) in turn, and runs `check` after each flip. */
 async function eachFlip(
   image: Image,
   name: string,
@@ -60,7 +60,7 @@ async function eachFlip(
 ): Promise<void> {
   const bytes = image.get(name) ?? Buffer.alloc(0)
   for (let at = from; at < to; at++) {
-    await putBack(image)
+    await restoreImage(image)
     const changed = Buffer.from(bytes)
     changed.writeUInt8(changed.readUInt8(at) ^ (1 << (at % 8)), at)
     await writeFile(join(directory.data, name), changed)
@@ -68,14 +68,14 @@ async function eachFlip(
   }
 }
 
-describe('a power cut during the last write', () => {
-  test('at any byte leaves the records before it, and the next write takes its place', async () => {
+describe('power loss during the last write', () => {
+  test('a torn record is discarded at any offset and overwritten by the next append', async () => {
     const image = await crashedImage()
     const [, , begin = 0, end = 0] = boundsIn(image)
     const log = image.get('log-1') ?? Buffer.alloc(0)
     expect(end - begin).toBeGreaterThan(80)
     for (let cut = begin; cut <= end; cut++) {
-      await putBack(image)
+      await restoreImage(image)
       await writeFile(join(directory.data, 'log-1'), Buffer.from(log).fill(0, cut, end))
       const isWhole = log.subarray(cut, end).every((byte) => byte === 0)
       expect(await load()).toMatchObject({ lastIndex: isWhole ? 6 : 4 })
@@ -89,7 +89,7 @@ describe('a power cut during the last write', () => {
     }
   })
 
-  test('is no damage if the entry holds a copy of older records', async () => {
+  test('a torn record containing copies of older records is not reported as corruption', async () => {
     const copied = await crashedImage()
     const data = copied.get('log-1')?.subarray(0, boundsIn(copied).at(-1)) ?? Buffer.alloc(0)
     await using storage = smallStorage(directory.data)
@@ -108,7 +108,7 @@ describe('a power cut during the last write', () => {
     expect((await load()).lastIndex).toBe(6)
   })
 
-  test('may keep any of its sectors and lose the others', async () => {
+  test('recovery succeeds regardless of which sectors were persisted', async () => {
     await using storage = smallStorage(directory.data, {
       sizes: { firstBytes: 16_384, bytes: 16_384 },
     })
@@ -120,7 +120,7 @@ describe('a power cut during the last write', () => {
     await storage[Symbol.asyncDispose]()
     const sectors = 5
     for (let kept = 0; kept < 2 ** sectors; kept++) {
-      await putBack(after)
+      await restoreImage(after)
       const log = Buffer.from(before.get('log-1') ?? '')
       for (let sector = 0; sector < sectors; sector++)
         if (kept & (1 << sector))
@@ -131,8 +131,8 @@ describe('a power cut during the last write', () => {
   })
 })
 
-describe('one flipped bit', () => {
-  test('in any byte of a record with others behind it is CORRUPT, and the error says where', async () => {
+describe('bit flip detection', () => {
+  test('reports CORRUPT with the offset for a record in the middle of the log', async () => {
     const image = await crashedImage()
     const [, begin = 0, end = 0] = boundsIn(image)
     await eachFlip(image, 'log-1', [begin, end], async () => {
@@ -143,18 +143,18 @@ describe('one flipped bit', () => {
     })
   })
 
-  test('in any byte of the last record is CORRUPT after a disposal', async () => {
+  test('reports CORRUPT for the last record after a clean shutdown', async () => {
     const crashed = await crashedImage()
     const [, , begin = 0, end = 0] = boundsIn(crashed)
     const image = await imageOf()
     await eachFlip(image, 'log-1', [begin, end], async () => {
       await expect(load()).rejects.toMatchObject({ code: 'CORRUPT' })
     })
-    await putBack(image)
+    await restoreImage(image)
     expect((await load()).lastIndex).toBe(6)
   })
 
-  test('in any byte of the manifest is CORRUPT', async () => {
+  test('reports CORRUPT for any byte of the manifest', async () => {
     await crashedImage()
     const image = await imageOf()
     const { length } = image.get('manifest') ?? ''
@@ -164,7 +164,7 @@ describe('one flipped bit', () => {
     })
   })
 
-  test('in an entry that is read later is CORRUPT, too', async () => {
+  test('reports CORRUPT when reading an entry that was corrupted after load', async () => {
     await using storage = smallStorage(directory.data)
     await storage.load()
     await storage.append(batchOf(1, 3, 1))
@@ -176,8 +176,8 @@ describe('one flipped bit', () => {
   })
 })
 
-describe('a file that is not as it was', () => {
-  /** Three segments, and a snapshot. */
+describe('missing or modified files', () => {
+  /** Writes three segments and a snapshot. */
   async function writeMore(): Promise<void> {
     await using storage = smallStorage(directory.data)
     await storage.load()
@@ -203,7 +203,7 @@ describe('a file that is not as it was', () => {
   }
 
   test.each(['log-1', 'log-2', 'log-3', 'snapshot-1', 'manifest'])(
-    '%s that is missing or cut short is CORRUPT, and the error names it',
+    'reports CORRUPT with the file name if %s is missing or truncated',
     async (name) => {
       await writeMore()
       const image = await imageOf()
@@ -211,25 +211,25 @@ describe('a file that is not as it was', () => {
       const { length } = image.get(name) ?? ''
       const changes = [() => rm(path), () => truncate(path, 0), () => truncate(path, length - 1)]
       for (const change of changes) {
-        await putBack(image)
+        await restoreImage(image)
         await change()
         await expect(load()).rejects.toMatchObject({
           code: 'CORRUPT',
           message: expect.stringContaining(name),
         })
       }
-      await putBack(image)
+      await restoreImage(image)
       expect((await load()).lastIndex).toBe(10)
     },
   )
 
-  test.each(['log-1', 'log-2', 'log-3'])('%s with nothing but zeros is CORRUPT', async (name) => {
+  test.each(['log-1', 'log-2', 'log-3'])('reports CORRUPT if %s is zeroed', async (name) => {
     await writeMore()
     await writeFile(join(directory.data, name), Buffer.alloc(4_096))
     await expect(load()).rejects.toMatchObject({ code: 'CORRUPT' })
   })
 
-  test('a directory that was emptied is CORRUPT for a node that has run before', async () => {
+  test('reports CORRUPT for a wiped directory if createIfMissing is false', async () => {
     await writeMore()
     for (const name of await filesIn(directory.data)) await rm(join(directory.data, name))
     await using storage = smallStorage(directory.data, { createIfMissing: false })

@@ -1,0 +1,149 @@
+import type { Run } from '../../tasks/run.ts'
+import type { Checkpoints } from '../checkpoint/checkpoints.ts'
+import { MAX_UNFLUSHED_FILES } from '../sizes.ts'
+import { type GcMachine, GcPass } from './gc-pass.ts'
+import type { Throttle } from './job-throttler.ts'
+
+/** Garbage collection runs after a compaction if the dead-byte ratio exceeds this threshold. */
+const MAX_DEAD_SHARE = 1 / 2
+/** Above this dead-byte ratio, commands wait for garbage collection, which bounds disk usage. */
+const BACKPRESSURE_DEAD_SHARE = 3 / 4
+
+/** State of a background job, which never runs concurrently with itself. `done` never rejects. */
+type Job = { readonly name: 'idle' } | { readonly name: 'running'; readonly done: Promise<void> }
+
+const IDLE: Job = { name: 'idle' }
+
+/**
+ * Background maintenance for a durable store: segment flushes, compaction sweeps and garbage
+ * collection. Members run it independently, because it does not affect read results, and durability
+ * is provided by the Raft log.
+ *
+ * Failures are reported through `Disk`. Garbage collection skips unreadable segments and retries
+ * them after the next compaction.
+ */
+export class BackgroundWork {
+  readonly #machine: GcMachine
+  readonly #checkpoints: Checkpoints
+  readonly #throttle: Throttle
+  #flushing: Job = IDLE
+  #gc: Job = IDLE
+  /**
+   * Running garbage collection and defragmentation passes. They can safely overlap, because
+   * rewriting an already replaced segment is a no-op.
+   */
+  readonly #passes = new Set<GcPass>()
+  /**
+   * The compacted revision when garbage collection last started. Only compaction creates garbage.
+   */
+  #lastGcRevision = -1
+
+  constructor(machine: GcMachine, checkpoints: Checkpoints, throttle: Throttle) {
+    this.#throttle = throttle
+    this.#machine = machine
+    this.#checkpoints = checkpoints
+  }
+
+  /** Starts a flush or garbage collection if needed. */
+  start(run: Run): void {
+    if (run.signal.aborted || !this.#checkpoints.disk.isWritable) return
+    const { compactRevision } = this.#machine.store
+    if (this.#flushing.name === 'idle' && this.#unflushedFiles >= 1)
+      this.#flushing = { name: 'running', done: this.#flush(run) }
+    if (this.#gc.name === 'idle' && compactRevision !== this.#lastGcRevision)
+      this.#gc = { name: 'running', done: this.#collectAfterCompaction(run) }
+  }
+
+  /** A promise that the next command must await if background work is lagging, otherwise null. */
+  get backpressure(): Promise<void> | null {
+    if (this.#isFlushingBehind) return whenDone(this.#flushing)
+    if (!this.#isGcBehind) return null
+    // Wait for a single segment rather than the whole pass, so that writes slow down instead of
+    // stalling.
+    for (const { state } of this.#passes) if (state.name === 'rewriting') return state.done
+    return null
+  }
+
+  /** Rewrites all segments in files with dead records. */
+  defragment(run: Run): Promise<void> {
+    return this.#collectGarbage(0, run)
+  }
+
+  /** Waits for background I/O to finish. The caller must abort the signal first. */
+  async ended(): Promise<void> {
+    const rewrites = [...this.#passes].flatMap(({ state }) =>
+      state.name === 'rewriting' ? [state.done] : [],
+    )
+    await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#gc), ...rewrites])
+  }
+
+  /** Amount of unflushed data, as a multiple of the file size. */
+  get #unflushedFiles(): number {
+    const { writtenBytes, flushedBytes } = this.#machine.store
+    return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
+  }
+
+  get #isFlushingBehind(): boolean {
+    return this.#unflushedFiles >= MAX_UNFLUSHED_FILES
+  }
+
+  get #isGcBehind(): boolean {
+    const { size, sizeInUse } = this.#machine.store
+    return size - sizeInUse > BACKPRESSURE_DEAD_SHARE * size
+  }
+
+  async #flush(run: Run): Promise<void> {
+    await this.#inBackground(this.#checkpoints.flush(this.#machine.store, run), run)
+    this.#flushing = IDLE
+  }
+
+  async #collectAfterCompaction(run: Run): Promise<void> {
+    // Record the revision first, so that a concurrent compaction triggers another pass and a failed
+    // pass is not retried in a loop.
+    this.#lastGcRevision = this.#machine.store.compactRevision
+    await this.#inBackground(this.#collectGarbage(MAX_DEAD_SHARE, run), run)
+    this.#gc = IDLE
+    // Check for pending work now, because no further command may arrive to trigger it.
+    this.start(run)
+  }
+
+  async #collectGarbage(maxDeadShare: number, run: Run): Promise<void> {
+    const pass = new GcPass(
+      {
+        machine: this.#machine,
+        throttle: this.#throttle,
+        keepFlushing: () => this.#keepFlushing(run),
+        isUrgent: () => this.#isFlushingBehind || this.#isGcBehind,
+      },
+      run,
+    )
+    this.#passes.add(pass)
+    try {
+      await pass.collect(maxDeadShare)
+    } finally {
+      this.#passes.delete(pass)
+    }
+  }
+
+  /**
+   * Flushes rewritten records. Garbage collection pauses well below the backpressure threshold for
+   * unflushed data, so it never causes a write stall.
+   */
+  #keepFlushing(run: Run): Promise<void> | null {
+    this.start(run)
+    return this.#unflushedFiles >= MAX_UNFLUSHED_FILES / 4 ? whenDone(this.#flushing) : null
+  }
+
+  /** Reports errors from a background task to `Disk`, except for aborts during shutdown. */
+  async #inBackground(work: Promise<void>, { signal }: Run): Promise<void> {
+    try {
+      await work
+    } catch (error) {
+      if (!signal.aborted || error !== signal.reason) this.#checkpoints.disk.backgroundFailed(error)
+    }
+  }
+}
+
+function whenDone(job: Job): Promise<void> | null {
+  return job.name === 'running' ? job.done : null
+}

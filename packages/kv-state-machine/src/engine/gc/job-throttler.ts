@@ -1,0 +1,57 @@
+import type { KvCounts } from '../mvcc/counts.ts'
+
+/**
+ * Returns a promise to await when background work should yield CPU and disk bandwidth to clients.
+ */
+export type Throttle = () => Promise<void> | undefined
+
+/**
+ * Minimum ratio of garbage collection throughput to write throughput, so that collection keeps up.
+ */
+const GC_THROUGHPUT_RATIO = 2
+/**
+ * Minimum ratio of snapshot transfer throughput to write throughput. It is high because the cluster
+ * is short one member, and the Raft log grows, until the transfer completes.
+ */
+export const TRANSFER_THROUGHPUT_RATIO = 16
+
+/** Throttles a snapshot transfer or garbage collection pass while clients are active. */
+export class JobThrottler {
+  readonly #counts: KvCounts
+  readonly #throttle: Throttle
+  readonly #minRatio: number
+  readonly #putBytesAtStart: number
+  #bytes = 0
+  #operations: number
+
+  constructor(counts: KvCounts, throttle: Throttle, minRatio: number = GC_THROUGHPUT_RATIO) {
+    this.#minRatio = minRatio
+    this.#counts = counts
+    this.#throttle = throttle
+    this.#putBytesAtStart = counts.putBytes
+    this.#operations = countOperations(counts)
+  }
+
+  /** Records a step of `bytes` bytes. Returns a promise if the next step should be delayed. */
+  after(bytes: number): Promise<void> | undefined {
+    const before = this.#operations
+    this.#operations = countOperations(this.#counts)
+    this.#bytes += bytes
+    // Throttle only if clients were active since the last step and the job is outpacing their
+    // writes.
+    const isAhead = this.#bytes >= this.#minRatio * (this.#counts.putBytes - this.#putBytesAtStart)
+    return isAhead && this.#operations > before ? this.#throttle() : undefined
+  }
+
+  /** Throttles a stream of chunks. */
+  async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of chunks) {
+      yield chunk
+      await this.after(chunk.byteLength)
+    }
+  }
+}
+
+function countOperations({ puts, deletes, ranges }: KvCounts): number {
+  return puts + deletes + ranges
+}
