@@ -1,4 +1,3 @@
-/** The public interface. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
@@ -15,39 +14,46 @@ import {
 import type { ScheduledRun } from './run.ts'
 import { schedule, type ScheduleOptions } from './schedule.ts'
 
-/** Names are not empty and contain no `/`. Misuse rejects with a TypeError or RangeError. */
+/**
+ * Distributed locks, leader election and scheduled jobs. Names must be non-empty and must not
+ * contain `/`. Invalid arguments reject with a TypeError or RangeError.
+ */
 export interface Coordination {
   /**
-   * Waits for the lock, in order of arrival, and holds it until the callback settles. Not reentrant.
-   * The calls of one client wait in its process, and join the cluster's queue one at a time.
-   * Settles as the callback does, but rejects with a {@link LockLostError} if the lock was lost
-   * meanwhile. If the cluster is unreachable or refuses, it rejects with the client's error, and the
-   * callback has not run.
+   * Acquires the lock in FIFO order and holds it until the callback settles. The lock is not
+   * reentrant. Calls from the same client queue locally and join the cluster's queue one at a time.
+   *
+   * Returns the callback's result, or rejects with a {@link LockLostError} if the lock was lost
+   * while the callback ran. If the cluster is unreachable or rejects the request, rejects with the
+   * client's error without running the callback.
    */
   readonly lock: {
     <Result>(name: string, callback: Holder<Result>): Promise<Result>
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Result>
   }
-  /** Like `lock`, but does not run the callback if another request is first. */
+  /** Like `lock`, but skips the callback if the lock is already held or requested. */
   readonly tryLock: {
     <Result>(name: string, callback: Holder<Result>): Promise<Attempt<Result>>
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>
   }
   /**
-   * Runs the callback whenever this process becomes the leader, through outages of any length and
-   * while the database is full. After a loss it campaigns again, once the callback has settled. Resolves
-   * when the signal has aborted or the callback returns while it leads. Rejects if the callback throws
-   * while it leads, or the cluster refuses.
+   * Campaigns for leadership and runs the callback each time this process is elected. Retries
+   * indefinitely during outages and while the database is full. If leadership is lost, waits for
+   * the callback to settle and campaigns again.
+   *
+   * Resolves when the signal aborts or the callback returns while still leader. Rejects if the
+   * callback throws while still leader, or if the cluster rejects a request.
    */
   readonly lead: {
     (name: string, callback: Holder<unknown>): Promise<void>
     (name: string, options: LeadOptions, callback: Holder<unknown>): Promise<void>
   }
-  /** Who leads or holds the name now; null if nobody. */
+  /** Returns the current leader or lock holder, or null if there is none. */
   readonly leader: (name: string, options?: LockOptions) => Promise<Leader | null>
   /**
-   * Runs the job at each tick in the process that leads the name, one run at a time. A job that throws
-   * has run: its error goes to `onError`. Resolves when the signal has aborted or no tick is left.
+   * Runs the job on the elected leader at each scheduled time, one run at a time. Job errors are
+   * passed to `onError` and are not retried. Resolves when the signal aborts or the schedule has no
+   * more ticks.
    */
   readonly schedule: (
     name: string,
@@ -63,7 +69,8 @@ export type Attempt<Result> =
 type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
 
 /**
- * Holds nothing between calls. Close the client after they have settled.
+ * Creates the coordination API for a client. No resources are held between calls. Close the client
+ * after all calls settle.
  *
  * @example
  * ```ts

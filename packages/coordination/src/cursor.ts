@@ -1,28 +1,28 @@
-/** The key that holds the position of a schedule. */
+/** Reads and updates the key that stores a schedule's position. */
 import type { Condition, Pair } from '@coracle/etcd-client'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
 import { formatPosition, parsePosition, type Position } from './position.ts'
 import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
-/** How long the record of a finished run may hold up a process that has stopped leading. */
+/** Grace period for recording a completed run after losing leadership. */
 const RECORD_GRACE_MS = 3_000
 
 export class Cursor {
   readonly #lock: Lock
   readonly #key: string
   readonly #grant: Grant
-  /** Of the last read or move. It keeps a delayed move from undoing a later one. */
+  /** Last observed revision of the key. Prevents a delayed write from overwriting a newer write. */
   #modRevision = 0
 
   constructor(lock: Lock, grant: Grant) {
     this.#lock = lock
-    // Under `name/`, it would count as a candidate.
+    // The key must be outside `name/`, where every key is an election candidate.
     this.#key = `${lock.name}.cursor`
     this.#grant = grant
   }
 
-  /** Null if the schedule is new. */
+  /** Returns null for a new schedule. */
   async read(): Promise<Position | null> {
     const { signal } = this.#grant
     const pair = await retry(
@@ -38,20 +38,21 @@ export class Cursor {
     return position
   }
 
-  /** False if leadership is lost, or the key was changed since it was read. */
+  /** Returns false if leadership was lost or the key changed since the last read. */
   async move(position: Position): Promise<boolean> {
     const { held, signal } = this.#grant
     const { isWritten } = await this.#write(position, [held], signal)
     if (isWritten) return true
-    // If leadership is lost, the signal is about to abort.
+    // If leadership was lost, the signal will abort during this delay.
     await pause(this.#lock.clock, RETRY_MS, signal)
     return false
   }
 
   /**
-   * Records the end of a run, also if this process is stopping or no longer leads. A successor may
-   * be repeating the tick by now. The record then still counts, or two processes whose runs outlast
-   * their leases would take the tick from each other until it is given up.
+   * Marks a run as complete, even during shutdown or after losing leadership.
+   *
+   * The write applies even if the new leader is already retrying the tick. Otherwise, two processes
+   * whose runs outlast their leases would keep retrying it until `maxAttempts` is reached.
    */
   async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
@@ -79,7 +80,7 @@ export class Cursor {
   ): Promise<{ readonly isWritten: boolean; readonly stored: Pair | undefined }> {
     const { etcd, report } = this.#lock
     const key = this.#key
-    // By the token, a repeated request tells its own first attempt from the move of a successor.
+    // The token lets a retry distinguish its own earlier write from a write by the next leader.
     const value = formatPosition(position, this.#grant.token)
     const txn = {
       compare: [...conditions, { key, modRevision: this.#modRevision }],

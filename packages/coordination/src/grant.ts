@@ -1,27 +1,27 @@
-/** What the holder of a lock is given. */
+/** The argument passed to a lock or leadership callback. */
 import { type Condition, recognizeCopies } from '@coracle/etcd-client'
 
 export interface Grant {
   /**
-   * The fencing token: greater than that of every earlier holder of the name. Send it with each write
-   * to another system, which must refuse a token below the highest it has seen.
+   * The fencing token, which increases with each new lock holder. Include it in every write to an
+   * external system. That system must reject tokens lower than the highest it has seen.
    */
   readonly token: number
-  /** A condition for `txn` that is true exactly as long as the lock is held. */
+  /** A `txn` condition that is true if and only if the lock is still held. */
   readonly held: Condition
   /**
-   * Aborts when the lock is lost or released. In a process that was paused, another may hold the lock
-   * before that: only `token` and `held` protect data.
+   * Aborts when the lock is lost or released. If this process is paused, another process may
+   * acquire the lock before the signal aborts, so use `token` or `held` to protect data.
    */
   readonly signal: AbortSignal
-  /** The key that stands for this holder. Deleting it takes the lock away. */
+  /** The holder's lock key. Deleting the key revokes the lock. */
   readonly key: string
 }
 
-/** Runs while the lock is held. The lock is released when it settles. */
+/** A callback that runs while the lock is held. The lock is released when the callback settles. */
 export type Holder<Result> = (grant: Grant) => Result | PromiseLike<Result>
 
-/** The callback has run, but the lock was not certainly held until its end. */
+/** Thrown when the callback ran but the lock may have been lost before it finished. */
 export class LockLostError extends Error {
   static {
     recognizeCopies(this, 'LockLostError')

@@ -1,4 +1,4 @@
-/** Leader election: a lock that is requested again whenever it is lost. */
+/** Leader election, implemented as a lock that is reacquired whenever it is lost. */
 import type { Holder } from './grant.ts'
 import { acquire, hold } from './lock.ts'
 import type { LeadOptions, Lock } from './options.ts'

@@ -1,31 +1,31 @@
-/** Who leads, for those who do not campaign themselves. */
+/** Reads and observes the current leader without joining the election. */
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
 import { checkOptions, type Lock, locksOf, type ObserveOptions } from './options.ts'
 import { hasCode, isAbortOf, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 export interface Leader {
-  /** The `value` of its options. */
+  /** The `value` option that the leader campaigned with. */
   readonly value: string
   readonly token: number
 }
 
-/** A leader, with the key by which it leads. */
+/** A leader and its election key. */
 export interface ObservedLeader extends Leader {
   readonly key: string
 }
 
-/** The oldest request in the queue of a name, as it was at a revision. */
+/** The head of a lock's wait queue at a given revision. */
 interface Head {
   readonly pair: Pair | null
   readonly revision: number
 }
 
 /**
- * Yields who leads or holds the name now, and then whenever that or its value changes; null stands for
- * nobody. A leader that has come and gone before the loop asks for the next one may be left out.
+ * Yields the current leader or lock holder, and yields again whenever the leader or its value
+ * changes. Yields null when there is no leader. A slow consumer may miss short-lived leaders.
  *
- * It waits through outages of any length, during which its last answer may be out of date. It ends when
- * the loop is left or the signal aborts, and throws the client's error if the cluster refuses it.
+ * Retries indefinitely during outages, when the last value may be stale. Stops when the loop exits
+ * or the signal aborts. Throws the client's error if the cluster rejects a request.
  *
  * @example
  * ```ts
@@ -69,9 +69,9 @@ async function readHead({ etcd, name }: Lock, signal: AbortSignal | undefined): 
   return { pair: pairs[0] ?? null, revision }
 }
 
-/** Waits until the queue must be read again. False if the signal has aborted or the client was closed. */
+/** Waits for a possible leader change. Returns false if the signal aborts or the client closes. */
 async function mayHaveChanged(lock: Lock, head: Head, signal: AbortSignal): Promise<boolean> {
-  // Candidates that come and go behind a leader change nothing.
+  // If there is a leader, watch only its key. Changes to other candidates are irrelevant.
   const keys = head.pair?.key ?? { prefix: `${lock.name}/` }
   try {
     for await (const _ of lock.etcd.watch(keys, { startRevision: head.revision + 1, signal }))

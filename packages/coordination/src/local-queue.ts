@@ -1,6 +1,6 @@
 /**
- * The calls of one client that wait for one lock. Only the first has a place in the cluster's queue,
- * where each place costs a lease, its keep-alives and two watches, and lengthens every read of the queue.
+ * In-process wait queue for each client and lock. Only the first waiter joins the cluster's queue,
+ * because each entry there needs a lease, keep-alives and two watches, and slows down queue reads.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
@@ -10,12 +10,14 @@ import { isTransient } from './waiting.ts'
 const MAX_WAITERS = 100_000
 
 interface Call {
-  /** Calls with the same terms make the same request, so that one can take over from another. */
+  /**
+   * Identifies the request parameters. A call can take over a request with identical parameters.
+   */
   readonly terms: string
   readonly signal?: AbortSignal | undefined
 }
 
-/** A request that is under way at the cluster. */
+/** An in-flight lock request. */
 interface PendingRequest {
   readonly result: Promise<unknown>
   abort(reason: unknown): void
@@ -23,25 +25,26 @@ interface PendingRequest {
 
 interface Waiter {
   readonly terms: string
-  /** Counts up in order of arrival. */
+  /** Arrival sequence number. */
   readonly number: number
   admit(inherited: PendingRequest | null): void
   refuse(reason: unknown): void
 }
 
-/** By client and name. A queue exists for as long as one of its calls has the turn. */
+/** Queues by client and lock name. A queue exists only while it has an active request. */
 const queues = new WeakMap<EtcdClient, Map<string, LocalQueue>>()
 
-/** Whether a call of this client is asking the cluster for the lock. */
+/** Whether this client has an in-flight request for the lock. */
 export function isRequested({ etcd, name }: Lock): boolean {
   return queues.get(etcd)?.has(name) ?? false
 }
 
 /**
- * Makes the request when those of the earlier calls have settled. The signal ends the wait.
+ * Sends the request after all earlier requests settle. The signal cancels the wait.
  *
- * A call that gives up leaves its request to the next one, if that has the same terms. Otherwise a process
- * whose calls have timeouts would go to the end of the cluster's queue at each, and might never be first.
+ * An aborted call passes its in-flight request to the next waiter if their parameters match.
+ * Otherwise, every timeout would send the process to the back of the cluster's queue, which could
+ * starve it.
  */
 export async function inTurn<Result>(
   { etcd, name }: Lock,
@@ -65,11 +68,11 @@ export async function inTurn<Result>(
         if (isPassedOn) reject(signal?.reason)
         else pending.abort(signal?.reason)
       })
-      // The listener goes first, so that no result is both taken and passed on.
+      // Remove the abort listener first, so the result cannot be delivered to two callers.
       ;(pending.result as Promise<Result>).finally(stopListening).then(resolve, reject)
     })
   } catch (error) {
-    // Otherwise each call would wait out the timeouts of all before it, to learn of the same outage.
+    // Fail queued calls together during an outage, instead of letting them time out one by one.
     if (!signal?.aborted && isTransient(error)) queue.refuseFirst(arrivals, error)
     throw error
   } finally {
@@ -77,7 +80,7 @@ export async function inTurn<Result>(
   }
 }
 
-/** The request may outlive the call that starts it, and serve another. */
+/** Starts a request outside the caller's async context, because another call may take it over. */
 function start(request: (signal: AbortSignal) => Promise<unknown>): PendingRequest {
   const controller = new AbortController()
   const result = detached(() => request(controller.signal))
@@ -93,13 +96,16 @@ export class LocalQueue {
     this.#limit = limit
   }
 
-  /** Undefined if nobody waits. */
+  /** The next waiter's request parameters, or undefined if the queue is empty. */
   get nextTerms(): string | undefined {
     const [next] = this.#waiters
     return next?.terms
   }
 
-  /** Resolves when the call has the turn, with the request that the one before has left to it. */
+  /**
+   * Waits to reach the head of the queue. Returns the request inherited from the previous call, if
+   * any.
+   */
   async wait(name: string, { terms, signal }: Call): Promise<PendingRequest | null> {
     if (this.#waiters.size === this.#limit) {
       const message = `${this.#limit} calls of this client wait for the lock ${name} already`
@@ -116,14 +122,14 @@ export class LocalQueue {
     }).finally(() => stopListening())
   }
 
-  /** False if nobody waits. */
+  /** Wakes the next waiter. Returns false if the queue is empty. */
   admitNext(inherited: PendingRequest | null = null): boolean {
     const [next] = this.#waiters
     next?.admit(inherited)
     return next !== undefined && this.#waiters.delete(next)
   }
 
-  /** Refuses those that still wait of the first so many arrivals. */
+  /** Rejects all waiters with a sequence number up to and including `arrivals`. */
   refuseFirst(arrivals: number, reason: unknown): void {
     for (const waiter of this.#waiters) {
       if (waiter.number > arrivals) return

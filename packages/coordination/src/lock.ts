@@ -6,22 +6,23 @@ import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
 import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 
-/** Resolves with the ticket that holds the lock. */
+/** Waits for the lock and returns the ticket that holds it. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   return enqueue(lock, 'wait', options, async (ticket, signal) => {
-    // A predecessor that leaves may only have given up, so the queue is read again.
+    // Re-read the queue after each deletion, because the predecessor may have been a cancelled
+    // waiter.
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
       if (predecessor === null) return ticket
       await deletion(lock, predecessor, signal).catch((error: unknown) => {
-        // The cluster was restored or replaced, and the queue with it.
+        // ABORTED means the cluster was restored or replaced, so re-read the queue.
         if (!hasCode(error, Code.ABORTED)) throw error
       })
     }
   })
 }
 
-/** Resolves with null if another request is first. */
+/** Returns null if the lock is already held or requested. */
 export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
   options.signal?.throwIfAborted()
   if (isRequested(lock)) return null
@@ -32,7 +33,7 @@ export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Tick
   })
 }
 
-/** Runs the callback, then releases the ticket. A caller that has aborted `stop` is not told of a loss. */
+/** Runs the callback, then releases the ticket. Lock loss is not reported after `stop` aborts. */
 export async function hold<Result>(
   ticket: Ticket,
   callback: Holder<Result>,
@@ -57,7 +58,7 @@ async function runConfirmed<Result>(
   try {
     result = await callback(ticket.grant)
   } catch (error) {
-    // A refused write is often how a holder learns of the loss, so the loss is what it is told.
+    // Lock loss takes precedence over the callback's error, which is often just a fenced write.
     await confirm().catch((loss: LockLostError) => {
       throw isAbortOf(ticket.ended, error)
         ? loss
@@ -69,7 +70,9 @@ async function runConfirmed<Result>(
   return result
 }
 
-/** A ticket that is lost before `advance` resolves has protected nothing yet, and is replaced. */
+/**
+ * Joins the lock queue. Retries with a new ticket if the ticket is lost before `advance` resolves.
+ */
 function enqueue<Result>(
   lock: Lock,
   kind: 'wait' | 'try',

@@ -1,54 +1,60 @@
-/** Options and arguments, checked for callers without types. */
+/** Option types and runtime argument validation. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, Clock } from '@coracle/etcd-client/carrier'
 
 export interface CoordinationOptions {
   /**
-   * For how long a holder that has died keeps its lock, in whole seconds. A holder that cannot reach
-   * the cluster for this long loses it. Servers raise it to their minimum, usually 2. Default 10.
+   * Lease TTL in seconds, as an integer. A holder that crashes or cannot reach the cluster loses
+   * its lock after this time. Servers enforce a minimum, usually 2. Default 10.
    */
   readonly ttl?: number
-  /** Precedes every name, such as `billing/`. Default: none. */
+  /** Key prefix for all names, such as `billing/`. Default: none. */
   readonly prefix?: string
   /**
-   * Receives the failures that reject no call: a campaign that is repeated, lost leadership, a scheduled
-   * job that threw, a tick that is given up, a cursor in the future, a full database, a release that is
-   * left to the TTL. Default: `process.emitWarning`.
+   * Called for background errors: a failed campaign, lost leadership, a failed job, an abandoned
+   * tick, a schedule cursor in the future, a full database or a failed lock release. Default:
+   * `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }
 
 export interface LockOptions {
-  /** Ends the wait, and rejects with its reason. As in Web Locks, it has no effect after the grant. */
+  /**
+   * Cancels the wait and rejects with the abort reason. As in Web Locks, aborting has no effect
+   * once the lock is acquired.
+   */
   readonly signal?: AbortSignal
 }
 
 export interface LeadOptions {
-  /** Ends the campaign, and aborts the signal of the callback. */
+  /** Stops campaigning and aborts the callback's signal. */
   readonly signal?: AbortSignal
-  /** What `leader` and `etcdctl elect --listen` show, such as an address. Default: empty. */
+  /**
+   * The value to publish while leader, such as an address. Visible through `leader` and
+   * `etcdctl elect --listen`. Default: empty.
+   */
   readonly value?: string
 }
 
 export interface ObserveOptions {
-  /** The `prefix` of those who campaign. Default: none. */
+  /** The `prefix` used by the candidates. Default: none. */
   readonly prefix?: string
-  /** Ends the iteration, without an error. */
+  /** Stops the iteration without throwing. */
   readonly signal?: AbortSignal
 }
 
-/** A named lock at a cluster. */
+/** The client and settings for a named lock. */
 export interface Lock {
   readonly etcd: EtcdClient
   readonly clock: Clock
-  /** With the prefix. */
+  /** The full name, including the prefix. */
   readonly name: string
   readonly ttl: number
-  /** Passes a failure to `onError`, with what follows from it. */
+  /** Reports an error and its consequence to `onError`. */
   readonly report: (consequence: string, cause: unknown) => void
 }
 
-/** Returns the function that gives the lock of a name. */
+/** Validates the options and returns a factory for named locks. */
 export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: string) => Lock {
   const { ttl = 10, prefix = '', onError = (error) => process.emitWarning(error) } = options
   if (typeof etcd?.txn !== 'function')
@@ -62,7 +68,7 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
   const inContext = captureContext()
   return (name) => {
     checkType('name', name, 'string')
-    // Every key under `a/` counts as a request for `a`, so the lock `a/b` would block it.
+    // Forbid slashes, because the keys of lock `a/b` would be treated as waiters for lock `a`.
     if (name === '' || name.includes('/'))
       throw new RangeError(`name must not be empty or contain "/" (prefix may), and is "${name}"`)
     const report: Lock['report'] = (consequence, cause) => {
@@ -73,7 +79,9 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
   }
 }
 
-/** An ignored option, such as `ifAvailable` or `timezone`, would silently change what a call means. */
+/**
+ * Rejects unknown options, such as `ifAvailable` or `timezone`, instead of silently ignoring them.
+ */
 export function checkOptions(options: unknown, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null)
     throw new TypeError('options must be an object')

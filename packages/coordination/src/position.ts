@@ -1,23 +1,24 @@
 /**
- * How far a schedule has come, and its text in the cursor: `TIME pending|passed DIGITS`.
+ * A schedule's position, serialised as `TIME pending|passed DIGITS`.
  *
- * Version 0.2.0 refuses any other form, and users may have permission for no other key. It writes its
- * token as the digits and ignores those that it reads. So the rest stands there, after a 0, with which
- * no token begins: ten digits for the timetable, six for the attempts, and then the token.
+ * Version 0.2.0 rejects any other format, and users may lack permission to write a second key. That
+ * version writes its token as DIGITS and ignores them on read, so newer fields are packed there: a
+ * leading 0 (which no token has), a 10-digit timetable fingerprint, a 6-digit attempt count and the
+ * token.
  */
 
 export interface Position {
-  /** The last tick that was begun, or else the time from which ticks count. */
+  /** The most recently started tick, or the schedule's start time if no tick has run. */
   readonly tick: number
-  /** How many runs of that tick were begun, if a successor must run it again; otherwise 0. */
+  /** Number of attempts started for the tick, or 0 if the tick needs no retry. */
   readonly attempts: number
-  /** The fingerprint of the timetable; null if the writer has left none. */
+  /** The timetable fingerprint, or null if none was stored. */
   readonly timetable: number | null
 }
 
 const MAX_ATTEMPTS = 999_999
 
-/** Null if the text is no position. */
+/** Returns null if the string is malformed. */
 export function parsePosition(text: string): Position | null {
   const [, time = '', state, timetable, attempts = '1'] =
     /^(\S+) (pending|passed) (?:0(\d{10})(\d{6}))?\d+$/.exec(text) ?? []

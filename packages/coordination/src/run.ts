@@ -1,26 +1,31 @@
-/** One run of a scheduled job, and whether it has done its work. */
+/** Runs a scheduled job once and determines whether it completed. */
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
 import { isAbortOf } from './waiting.ts'
 
 export interface Run extends Grant {
-  /** When the run was due. A repeated run has the same tick, so it serves as an idempotency key. */
+  /**
+   * The scheduled time of the run. It is the same for retries, so it can be used as an idempotency
+   * key.
+   */
   readonly tick: Date
 }
 
-/** What a scheduled job is given. */
+/** The argument passed to a scheduled job. */
 export interface ScheduledRun extends Run {
-  /** 1 for the first run of a tick, and one more for each repetition. */
+  /** The attempt number for this tick, starting at 1. */
   readonly attempt: number
 }
 
-/** `finished-if-held`: the job may have had a write refused, if leadership is lost by now. */
+/**
+ * `finished-if-held` means the run is complete only if this process is still leader, because its
+ * writes may have been fenced.
+ */
 type Ending = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
- * A job that returns may have given up early because of its signal, or have had its writes refused
- * because of `held` or `token`. To count that as finished would lose a tick. A job that never took them
- * cannot have.
+ * Runs the job and tracks whether it reads `signal`, `held` or `token`. A job that uses them can
+ * return normally after being aborted or fenced, and treating that as success would lose the tick.
  */
 export async function runJob(
   lock: Lock,

@@ -1,4 +1,4 @@
-/** A job that the leader runs at each tick. */
+/** Scheduled jobs, run by the elected leader. */
 import { Cursor } from './cursor.ts'
 import { lead } from './lead.ts'
 import { checkChoice, checkOptions, checkType, type LeadOptions, type Lock } from './options.ts'
@@ -10,23 +10,24 @@ import { pause } from './waiting.ts'
 export type ScheduleOptions = Timetable &
   LeadOptions & {
     /**
-     * What becomes of a run that is interrupted by a crash, lost leadership or the signal: with
-     * `at-least-once` the next leader repeats it, with `at-most-once` nobody does.
+     * The guarantee for runs interrupted by a crash, leadership loss or abort. With
+     * `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
+     * retried.
      *
-     * A job that returns has finished, even after a loss or the signal, unless it may have been cut
-     * short: it has read `signal` and that has aborted, or has read `held` or `token` and no longer leads.
+     * A job that returns is considered complete, with two exceptions: it read `signal` and the
+     * signal aborted, or it read `held` or `token` and leadership was lost.
      */
     readonly runs: 'at-most-once' | 'at-least-once'
-    /** Default `latest`. */
+    /** The catch-up policy for missed ticks. Default `latest`. */
     readonly missed?: Missed
     /**
-     * After this many interrupted runs of one tick, the tick is given up and `onError` is told. A whole
-     * number from 1, or Infinity. Default 5.
+     * Maximum attempts per tick. If all are interrupted, the tick is abandoned and reported to
+     * `onError`. A positive integer or Infinity. Default 5.
      */
     readonly maxAttempts?: number
   }
 
-/** Timers do not follow a wall clock that is set, and overflow after 24 days. */
+/** Caps each sleep, because timers ignore wall-clock adjustments and overflow after 24 days. */
 const MAX_PAUSE_MS = 10_000
 
 export function schedule(
@@ -84,7 +85,10 @@ function parseRules(options: ScheduleOptions): Rules {
   return { ticks: ticksOf(options), timetable: fingerprint(options), missed, maxAttempts }
 }
 
-/** False if the clock was set back meanwhile, so that an earlier tick may be the next. */
+/**
+ * Sleeps until `time`. Returns false if the clock jumps backwards, so the next tick must be
+ * recomputed.
+ */
 async function pauseUntil({ clock }: Lock, time: number, signal: AbortSignal): Promise<boolean> {
   const began = clock.date()
   for (let now = began; now < time; now = clock.date()) {

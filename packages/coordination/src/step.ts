@@ -1,4 +1,4 @@
-/** What the leader of a schedule does next. Times are milliseconds since the epoch. */
+/** Computes the scheduler's next action. Times are milliseconds since the epoch. */
 import type { Position } from './position.ts'
 import { dueTick, type Missed, type Ticks } from './ticks.ts'
 
@@ -11,9 +11,9 @@ export interface Rules {
 }
 
 export type Step =
-  /** Moves the cursor without a run. */
+  /** Updates the cursor without running the job. */
   | { readonly type: 'move'; readonly to: Position; readonly trouble?: Trouble }
-  /** `timetable` is the one that the tick came from. */
+  /** Runs the job. `timetable` is the fingerprint of the timetable that produced the tick. */
   | {
       readonly type: 'run'
       readonly tick: number
@@ -27,7 +27,7 @@ interface Trouble {
   readonly reason: string
 }
 
-/** Clocks that differ by less are waited for, so that no tick runs twice. */
+/** Maximum tolerated clock skew. Within this limit, the leader waits so that no tick runs twice. */
 export const MAX_SKEW_MS = 60_000
 
 export function nextStep(last: Position | null, now: number, rules: Rules): Step {
@@ -45,7 +45,7 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
     return { type: 'move', to: { ...last, attempts: 0 }, trouble: { consequence, reason } }
   }
-  // An interrupted run is owed under any timetable. A change is noticed after it.
+  // Retry an interrupted run first, even if the timetable changed.
   if (last.attempts > 0)
     return {
       type: 'run',
@@ -54,7 +54,7 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
       timetable: last.timetable ?? timetable,
     }
   if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
-  // The past ticks of a new timetable were never due.
+  // Do not backfill past ticks after a timetable change.
   if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
   const tick = dueTick(ticks, { last: last.tick, now, missed })
   return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }

@@ -1,6 +1,6 @@
 /**
- * One request in the queue of a lock. The keys are those of etcd's Go client: `name/<lease id>`, and the
- * one with the lowest create revision holds.
+ * An entry in a lock's wait queue. Keys use the same layout as etcd's Go client, `name/<lease id>`.
+ * The key with the lowest create revision holds the lock.
  */
 import { Code, type Lease, type Pair } from '@coracle/etcd-client'
 import { type Grant, LockLostError } from './grant.ts'
@@ -8,12 +8,12 @@ import type { Lock } from './options.ts'
 import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
-/** How long a release may hold up a caller that has given up, or has lost the lock. */
+/** Maximum time to wait for a release after the caller aborts or loses the lock. */
 const HURRIED_RELEASE_MS = 1_000
 
 /**
- * Each ticket has a lease of its own: with a shared one, two requests would have the same key, and both
- * hold. The release revokes it, which also voids a `join` that is still under way.
+ * Each ticket has its own lease. With a shared lease, two requests would share a key and both
+ * acquire the lock. Releasing revokes the lease, which also invalidates any in-flight `join`.
  */
 export class Ticket {
   readonly #lock: Lock
@@ -33,7 +33,10 @@ export class Ticket {
     else lease.ended.addEventListener('abort', lose)
   }
 
-  /** Aborts with a {@link LockLostError} when the ticket is lost, and at its release. */
+  /**
+   * Aborts when the ticket is released or lost. If it is lost, the reason is a
+   * {@link LockLostError}.
+   */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -47,7 +50,7 @@ export class Ticket {
     return { key, token, held: { key, createRevision: token }, signal: this.ended }
   }
 
-  /** Takes the last place in the queue. */
+  /** Appends this ticket to the queue. */
   async join(value: string, signal: AbortSignal): Promise<void> {
     const { etcd } = this.#lock
     const key = this.#key
@@ -74,7 +77,7 @@ export class Ticket {
     }
   }
 
-  /** The ticket directly before this one, or null if this one holds the lock. */
+  /** Returns the preceding key in the queue, or null if this ticket holds the lock. */
   async predecessor(signal: AbortSignal): Promise<SeenKey | null> {
     const { etcd, name } = this.#lock
     const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
@@ -91,8 +94,8 @@ export class Ticket {
   }
 
   /**
-   * Rejects with a {@link LockLostError} unless the key has existed until now. After a pause of the
-   * process, neither the watch nor the lease has noticed a loss yet.
+   * Verifies that the key still exists, and rejects with a {@link LockLostError} otherwise. This
+   * needs a read, because the watch and the lease state can be stale after a process pause.
    */
   async confirm(): Promise<void> {
     const signal = this.ended
@@ -106,7 +109,10 @@ export class Ticket {
     }
   }
 
-  /** After a loss, or once the caller's signal has aborted, a slow release goes on in the background. */
+  /**
+   * Releases the lock. If the lock was lost or the signal aborted, waits only briefly and finishes
+   * in the background.
+   */
   async release(signal: AbortSignal | undefined): Promise<void> {
     const released = this.#revoke()
     if (!this.isLost && !signal?.aborted) return await released

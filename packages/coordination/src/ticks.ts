@@ -1,14 +1,20 @@
-/** Which tick of a schedule is next. Times are milliseconds since the epoch. */
+/** Computes a schedule's next tick. Times are milliseconds since the epoch. */
 import { crc32 } from 'node:zlib'
 import { Cron } from 'croner'
 import { checkType } from './options.ts'
 
-/** When a job is due: a cron expression, or any function. */
+/** A job's schedule, defined by a cron expression or a custom function. */
 export type Timetable =
   | {
-      /** Five fields, six with seconds first, or a name such as `@daily`. */
+      /**
+       * A cron expression: five fields, six fields with leading seconds, or an alias such as
+       * `@daily`.
+       */
       readonly cron: string
-      /** An IANA name, such as `Europe/Berlin`. Default `UTC`, so that all machines agree. */
+      /**
+       * An IANA time zone, such as `Europe/Berlin`. Defaults to `UTC`, regardless of the host's
+       * time zone.
+       */
       readonly timeZone?: string
       readonly next?: never
     }
@@ -19,7 +25,10 @@ export type Timetable =
       readonly timeZone?: never
     }
 
-/** Which of the ticks run that passed while nobody led, or while the job was still running. */
+/**
+ * The catch-up policy for ticks missed while there was no leader or the previous run was still
+ * active.
+ */
 export type Missed = 'skip' | 'latest' | 'all'
 
 /** The first tick later than `after`; Infinity if there is none. */
@@ -39,7 +48,10 @@ export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
   }
 }
 
-/** 32 bits that change with the expression or its zone. Functions cannot be told apart. */
+/**
+ * Returns a 32-bit hash of the cron expression and time zone. All custom functions hash to the same
+ * value.
+ */
 export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number {
   return crc32([...cron.trim().split(/\s+/), timeZone].join(' ').toLowerCase())
 }
@@ -53,7 +65,8 @@ export function dueTick(
   if (first > now || missed === 'all') return first
   if (missed === 'skip') return ticks(now)
   if (ticks(first) > now) return first
-  // Bisection, since millions of ticks may have passed. Invariant: ticks(low) <= now < ticks(high).
+  // Use binary search, since millions of ticks may have passed.
+  // Invariant: ticks(low) <= now < ticks(high).
   let [low, high] = [first, now]
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2)
@@ -65,10 +78,10 @@ export function dueTick(
 
 function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date | null {
   checkType('cron', expression, 'string')
-  // Throws a RangeError for an unknown zone, which croner would notice only at the first tick.
+  // Throw a RangeError for an unknown time zone now. Croner would not fail until the first tick.
   const timezone = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   try {
-    // By default, `30 2,14 * * *` would run twice or not at all at 2:30 when the clocks change.
+    // Without this rule, `30 2,14 * * *` would repeat or skip the 2:30 run at a DST transition.
     const cron = new Cron(expression, { timezone, fixedTimeRule: 'no-wildcard' })
     if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it')
     return (after) => cron.nextRun(after)

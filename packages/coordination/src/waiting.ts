@@ -1,17 +1,17 @@
-/** Waits that a signal ends. All reject with the signal's reason. */
+/** Abortable sleep and retry helpers. All reject with the abort reason. */
 import { setMaxListeners } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 
-/** The client has backed off already; this keeps an immediate failure from spinning. */
+/** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
 export const RETRY_MS = 250
 
-/** A full database takes an operator, or a compaction. */
+/** Retry delay when the database is full, which requires compaction or operator action. */
 const FULL_RETRY_MS = 1_000
 
-/** Whether the cluster may answer the same request later. */
+/** Whether the request may succeed if retried. */
 export function isTransient(error: unknown): boolean {
-  // By text, since a full database and a closed client have the same codes as these.
+  // Match on the message, because the database-full and client-closed errors use the same codes.
   if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
     return true
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
@@ -21,7 +21,7 @@ export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof ClientError && codes.includes(error.code)
 }
 
-/** Repeats an idempotent request through transient failures. */
+/** Retries an idempotent request on transient errors. */
 export async function retry<Result>(
   clock: Clock,
   request: () => Promise<Result>,
@@ -38,7 +38,7 @@ export async function retry<Result>(
   }
 }
 
-/** Like `retry`, but also waits until a full database has room, and reports that once. */
+/** Like `retry`, but also retries while the database is full. Reports that condition once. */
 export async function retryWhileFull<Result>(
   clock: Clock,
   request: () => Promise<Result>,
@@ -62,13 +62,13 @@ export async function pause(clock: Clock, ms: number, signal: AbortSignal): Prom
   signal.throwIfAborted()
 }
 
-/** Whether the error only says that the signal has aborted. Node's own functions wrap the reason. */
+/** Whether the error is the signal's abort reason, or wraps it as Node.js APIs do. */
 export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
   if (!signal.aborted) return false
   return error === signal.reason || (error instanceof Error && error.cause === signal.reason)
 }
 
-/** A signal that aborts some time after its source. */
+/** Returns a signal that aborts `graceMs` after `source` does. */
 export function afterGrace(
   clock: Clock,
   source: AbortSignal,
@@ -88,7 +88,7 @@ export function afterGrace(
   }
 }
 
-/** Like `AbortSignal.any`, which on Node 20 leaks memory for as long as one of the signals lives. */
+/** Replaces `AbortSignal.any`, which leaks memory on Node 20 while any source signal is alive. */
 export function anyOf(
   ...sources: readonly (AbortSignal | undefined)[]
 ): Disposable & { readonly signal: AbortSignal } {
@@ -98,7 +98,7 @@ export function anyOf(
     if (aborted !== undefined) controller.abort(aborted.reason)
   }
   for (const source of sources) {
-    // Any number of waits may share a signal, and Node 20 warns of the eleventh.
+    // Many waiters may share a signal, so disable Node 20's max listeners warning.
     if (source) setMaxListeners(0, source)
     source?.addEventListener('abort', follow)
   }
