@@ -1,4 +1,4 @@
-/** The commands of a machine as their callers see them. */
+/** The caller-facing API for a machine's commands. */
 import { checkSignal } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
@@ -8,17 +8,20 @@ import type { Call } from './state/entries.ts'
 
 export interface CallOptions {
   /**
-   * Calls with the same key are applied once and get the same outcome, at any replica, for at least
-   * `idempotencyMs`. 1 to 255 characters.
+   * Deduplicates calls across all replicas for at least `idempotencyMs`. Calls with the same key
+   * are applied once and return the same outcome. Must be 1 to 255 characters.
    */
   readonly idempotencyKey?: string | undefined
-  /** The call makes the state smaller, so it is accepted also beyond `maxStateBytes`. */
+  /** Declares that the call shrinks the state, so it is accepted even above `maxStateBytes`. */
   readonly shrinks?: boolean | undefined
-  /** Ends the wait with the signal's reason. The command may still be applied, at most once. */
+  /**
+   * Cancels the wait and rejects with the abort reason. The command may still be applied, at most
+   * once.
+   */
   readonly signal?: AbortSignal | undefined
 }
 
-/** For each command, a function from its argument to a promise of its result. */
+/** Maps each command to an async function that takes its argument and returns its result. */
 export type Calls<Own> = {
   readonly [Name in keyof Own]: Own[Name] extends (
     context: never,
@@ -33,7 +36,10 @@ export type Calls<Own> = {
 const MAX_KEY_LENGTH = 255
 const OPTIONS = ['idempotencyKey', 'shrinks', 'signal']
 
-/** The calls copy their argument at once. They reject, and never throw. */
+/**
+ * Creates the command functions. They copy their argument immediately and never throw
+ * synchronously.
+ */
 export function callsOf<Own>(
   { commands, inputs = {} }: AnyMachine,
   submit: (call: Call, options: CallOptions | undefined) => Promise<unknown>,

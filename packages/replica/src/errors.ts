@@ -1,17 +1,17 @@
 import { recognizeCopies } from '@coracle/raft-core'
 
 /**
- * The error codes answer the caller's question after a failure: was the command applied?
+ * Error codes. Each code indicates whether the command was applied.
  *
- * | code | applied? | what now? |
+ * | code | applied? | details |
  * |---|---|---|
- * | `COMMAND_THREW` | up to the `throw` | `message` and `cause` are those of the command's error |
- * | `UNAVAILABLE` | no | no leader, a limit is reached, or the replica has stopped: retry later or elsewhere |
- * | `UPGRADE_PENDING` | no | retry when all members have the command |
- * | `KEY_REUSED` | no | the idempotency key belongs to another command or argument |
- * | `OUTCOME_UNKNOWN` | perhaps, at most once | retry with the same idempotency key |
- * | `DIVERGED` | not applicable | a replay gives other outcomes, or the state differs with `onDivergence: 'stop'`: the message says what to do |
- * | `VERSION_MISSING` | not applicable | start code that has the version, the command or the working migration that the message names |
+ * | `COMMAND_THREW` | up to the `throw` | `message` and `cause` describe the command's error |
+ * | `UNAVAILABLE` | no | no leader, limit reached or replica stopped; retry later or elsewhere |
+ * | `UPGRADE_PENDING` | no | retry once the command is deployed to all members |
+ * | `KEY_REUSED` | no | the idempotency key was used with a different command or argument |
+ * | `OUTCOME_UNKNOWN` | possibly, at most once | retry with the same idempotency key |
+ * | `DIVERGED` | n/a | replay mismatch, or divergence with `onDivergence: 'stop'`; see message |
+ * | `VERSION_MISSING` | n/a | deploy the version, command or migration fix named in the message |
  */
 export type ReplicaErrorCode =
   | 'COMMAND_THREW'

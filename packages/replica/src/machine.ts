@@ -1,17 +1,22 @@
-/** The definition of a machine: its state, its commands and its versions. */
+/** State machine definitions: state, commands and versions. */
 import { ReplicaError } from './errors.ts'
 import { isSchema, type Schema } from './schema.ts'
 
-/** All that a command may use besides its argument. It is the same on every replica. */
+/**
+ * The deterministic context passed to a command. Commands must depend only on this and their
+ * argument.
+ */
 export interface Context<State> {
-  /** Changed in place. */
+  /** The replicated state. Commands mutate it in place. */
   readonly state: State
   /**
-   * The wall clock of the proposing replica, in milliseconds since 1970. It may go backwards from
-   * one command to the next: use timers for durations.
+   * The proposing replica's wall-clock time, in milliseconds since the Unix epoch. Not monotonic,
+   * so use timers for durations.
    */
   readonly now: number
-  /** Uniform in [0, 1), seeded from the log. Not for secrets. */
+  /**
+   * Returns a uniform random number in [0, 1), seeded from the log. Not cryptographically secure.
+   */
   readonly random: () => number
   readonly timers: Timers
 }
@@ -19,8 +24,8 @@ export interface Context<State> {
 /** Named timers, which are part of the replicated state. */
 export interface Timers {
   /**
-   * Calls `onTimer` with `name` once, after at least `delayMs`. Replaces a timer of that name.
-   * Throws a RangeError unless the delay is a finite number from 0.
+   * Calls `onTimer` with `name` once, after at least `delayMs`. Replaces any timer with the same
+   * name. Throws a RangeError if the delay is negative or not finite.
    */
   set(name: string, delayMs: number): void
   /** Cancels a timer. Returns whether it was set. */
@@ -32,41 +37,47 @@ export interface Timers {
 export type Commands<State> = Record<string, (context: Context<State>, argument: never) => unknown>
 
 export interface Machine<State extends object = object, Own = unknown> {
-  /** A whole number from 1. Raise it whenever a command behaves differently. Default 1. */
+  /**
+   * The machine version, a positive integer. Increment it when a command's behaviour changes.
+   * Default 1.
+   */
   readonly version?: number
-  /** The state of a new cluster. A field that a release adds here is added to the running state. */
+  /**
+   * Returns the initial state for a new cluster. Fields added in a later release are also added to
+   * the existing state.
+   */
   readonly initial: () => State
   readonly commands: Own
   /**
-   * By command, a schema for its argument. A call is checked before it enters the log, and the
-   * command gets the output of the schema.
+   * Argument schemas, keyed by command name. Arguments are validated before replication, and the
+   * command receives the schema's output.
    */
   readonly inputs?: object
-  /** Runs like a command when a timer expires. */
+  /** Called when a timer expires. The same rules apply as for commands. */
   onTimer?(context: Context<NoInfer<State>>, name: string): void
 }
 
-/** The upgrade from the version before. It can be dropped in the release after the upgrade. */
+/** Describes the upgrade from the previous version. Can be removed in the following release. */
 export interface Upgrade<Previous extends object, State> {
-  /** Runs until all members have this version. */
+  /** The previous machine version, which stays active until all members have the new version. */
   readonly previous?: Machine<Previous>
   /**
-   * Turns the state of `previous` into that of this version, deterministically. Omit it if the state
-   * stays as it is: then reads need no migrated copy during the rollout.
+   * Deterministically converts the state of `previous` to this version. Omit it if the state shape
+   * is unchanged, so that reads do not need a migrated copy during the rollout.
    */
   readonly migrate?: ((state: Previous) => State) | undefined
 }
 
 /**
- * What the compiler demands of commands. Of generic ones it can tell nothing, and would refuse them:
- * for the lookup it takes their constraint, which has every name.
+ * Compile-time checks for commands. Generic commands cannot be checked and are accepted: the
+ * indexed access resolves them to their constraint, which has a string index signature.
  */
 export type Checked<Own> = {
   readonly generic: unknown
   readonly known: Demands<Own>
 }[Own extends unknown ? (string extends keyof Own ? 'generic' : 'known') : never]
 
-/** No command is async, and each takes what its schema gives. */
+/** Requires each command to be synchronous and to accept its schema's output type. */
 type Demands<Own> = {
   readonly commands: {
     readonly [Name in keyof Own]: Passes[IfSynchronous<Own[Name]>] | 'a command must be synchronous'
@@ -78,7 +89,9 @@ type Demands<Own> = {
   }
 }
 
-/** A lookup, unlike a condition, lets a command with a generic result pass: by its only key. */
+/**
+ * Used in an indexed access, because a conditional type would reject commands with generic results.
+ */
 type Passes = { readonly yes: unknown }
 
 type IfSynchronous<Command> = Command extends (...all: never) => infer Result
@@ -89,13 +102,13 @@ type IfSynchronous<Command> = Command extends (...all: never) => infer Result
       : never
   : 'yes'
 
-/** A machine as the library sees it. */
+/** The type-erased machine used internally. */
 export type AnyMachine = Machine<object, Commands<object>> &
   Upgrade<object, object> & { readonly inputs?: Readonly<Record<string, Schema | undefined>> }
 
 /**
- * Checks a machine and infers its types. Throws a TypeError or a RangeError that says what is
- * invalid.
+ * Validates a state machine definition and infers its types. Throws a TypeError or RangeError if
+ * the definition is invalid.
  *
  * @example
  * const counter = defineMachine({
@@ -117,7 +130,7 @@ export function defineMachine<
   return machine
 }
 
-/** A machine and its predecessors. */
+/** A machine and its previous versions. */
 export class Versions {
   readonly newest: number
   readonly #machines = new Map<number, AnyMachine>()
@@ -136,7 +149,10 @@ export class Versions {
     return this.#machines
   }
 
-  /** Throws `VERSION_MISSING`, which stops a replica: other code would reach another state. */
+  /**
+   * Throws `VERSION_MISSING` for an unknown version. This stops the replica, because running a
+   * different version would cause divergence.
+   */
   get(version: number): AnyMachine {
     const machine = this.#machines.get(version)
     if (machine !== undefined) return machine

@@ -1,4 +1,4 @@
-/** The options of a replica, with their defaults. */
+/** Replica options and defaults. */
 import { resolve } from 'node:path'
 import { type ClusterOptions, consoleLog, guardLog, type Log } from '@coracle/cluster'
 import {
@@ -12,39 +12,45 @@ import { resolveNumbers } from '@coracle/raft-core/transport'
 import type { Stamp } from './state/entries.ts'
 
 export interface ReplicaLimits {
-  /** How long a call or a read is retried. Default 30 s. */
+  /** Timeout for a call or read, including retries. Default 30 s. */
   readonly timeoutMs: number
-  /** The most calls since the oldest one without an outcome; more are rejected. Default 100000. */
+  /**
+   * Maximum number of calls in flight, counted from the oldest pending call. Further calls are
+   * rejected. Default 100000.
+   */
   readonly maxPendingCalls: number
-  /** The least time for which an idempotency key is remembered. Default 5 min. */
+  /** Minimum retention time for idempotency keys. Default 5 min. */
   readonly idempotencyMs: number
-  /** While keys and their results take this much, calls with a new key are rejected. Default 8 MiB. */
+  /**
+   * Size limit for idempotency keys and their cached results. At the limit, calls with a new key
+   * are rejected. Default 8 MiB.
+   */
   readonly maxIdempotencyBytes: number
-  /** The interval at which replicas compare a state that changes. Default 1 min. */
+  /** Interval between consistency checks while the state is changing. Default 1 min. */
   readonly checkIntervalMs: number
-  /** An encoded state of this size raises the alarm `state-large`. Default: half of `maxStateBytes`. */
+  /** Encoded state size that raises the `state-large` alarm. Default: half of `maxStateBytes`. */
   readonly warnStateBytes: number
   /**
-   * While the encoded state has this size, calls are rejected, except those with `shrinks`. Default
-   * 64 MiB.
+   * Maximum encoded state size. At the limit, only calls with `shrinks` are accepted. Default 64
+   * MiB.
    */
   readonly maxStateBytes?: number
   /**
-   * A call with a larger encoded result is applied, but rejects with a TypeError whose `code` is
-   * `INVALID_RESULT`. Calls that are made together and return the same large object share this limit.
-   * Default 2 MiB.
+   * Maximum encoded result size. A call that exceeds it is still applied, but rejects with a
+   * TypeError whose `code` is `INVALID_RESULT`. Batched calls that return the same large object
+   * share the limit. Default 2 MiB.
    */
   readonly maxResultBytes?: number
 }
 
 export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
   /**
-   * By default, a replica whose state differs takes the one that the cluster agrees on. With `stop`
-   * it stops if a majority has another state. With `alarm` it keeps its own, and also accepts a
-   * replay that gives other outcomes.
+   * How to handle divergence. By default, the replica replaces its state with the cluster's. With
+   * `stop`, it stops if a majority has a different state. With `alarm`, it keeps its state and also
+   * tolerates outcome mismatches during log replay.
    */
   readonly onDivergence?: 'stop' | 'alarm'
-  /** The source of `now`, in milliseconds since 1970. Default: the system's. */
+  /** The clock used for `now`, in milliseconds since the Unix epoch. Default: the system clock. */
   readonly wallClock?: () => number
 }
 
@@ -53,7 +59,7 @@ export interface Settings extends Required<ReplicaLimits> {
   readonly location: string | undefined
   readonly node: NodeOptions
   readonly electionMs: number
-  /** For how long a member that has closed and has no vote holds up new code. */
+  /** How long a cleanly stopped learner can block an upgrade. */
   readonly absenceMs: number
   readonly environment: Environment
   readonly log: Log
@@ -73,10 +79,13 @@ export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
 
 const DEFAULT_ABSENCE_MS = 30_000
 
-/** Bounds what a start must replay after a crash under load. */
+/** Limits the amount of log to replay after a crash under load. */
 const CHECKS_PER_SNAPSHOT = 10
 
-/** Separates the options of the member. Throws a RangeError that names an invalid option. */
+/**
+ * Splits the options into replica settings and cluster options. Throws a RangeError for an invalid
+ * option.
+ */
 export function resolveSettings(options: ReplicaOptions): {
   readonly settings: Settings
   readonly cluster: ClusterOptions

@@ -1,7 +1,7 @@
-/** The arguments of commands, checked by any library that follows https://standardschema.dev. */
+/** Validates command arguments with any Standard Schema library (https://standardschema.dev). */
 import { isObject, stepToProperty } from './codec/children.ts'
 
-/** The part of a Standard Schema, version 1, that a replica uses. */
+/** The subset of Standard Schema v1 that replicas use. */
 export interface Schema<Output = unknown> {
   readonly '~standard': {
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
@@ -22,8 +22,8 @@ export function isSchema(value: unknown): value is Schema {
 }
 
 /**
- * Passes the output of the schema to `use`: at once, unless the schema is asynchronous. Fails with a
- * TypeError that has the schema's `issues`.
+ * Validates the argument and passes the output to `use`, synchronously if the schema allows.
+ * Invalid input causes a TypeError with the schema's `issues`.
  */
 export function parseInput(
   schema: Schema,

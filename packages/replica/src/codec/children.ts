@@ -1,4 +1,4 @@
-/** The containers among values: arrays, plain objects, Maps and Sets. */
+/** Helpers for container values: arrays, plain objects, Maps and Sets. */
 import { types } from 'node:util'
 
 /** The elements of a container in order; keys and values alternate. */
@@ -14,8 +14,8 @@ export function childrenOf(container: object): readonly unknown[] {
 }
 
 /**
- * The step from a container to its child `at`, for a path such as `state.seats.get("a1")`. `key` is
- * that of the child, in an object or a Map.
+ * Formats the path segment for the child at index `at`, as in `state.seats.get("a1")`. For objects
+ * and Maps, `key` is the child's key.
  */
 export function stepTo(container: object, at: number, key: unknown): string {
   if (Array.isArray(container)) return `[${at}]`
@@ -29,7 +29,7 @@ export function stepToProperty(key: string): string {
   return /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${literal(key)}]`
 }
 
-/** An assignment to the key `__proto__` would set the prototype. */
+/** Sets an own property. Unlike assignment, this is safe for the key `__proto__`. */
 export function setOwn(target: object, key: string, value: unknown): void {
   if (key === '__proto__')
     Object.defineProperty(target, key, {

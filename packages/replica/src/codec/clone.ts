@@ -6,14 +6,14 @@ import { finish, type Work } from './work.ts'
 
 type Entries = Iterator<readonly [unknown, unknown], undefined>
 
-/** By their originals. One Map of all objects would grow in long steps. */
+/** Maps originals to their copies. Sharded to avoid long rehashing pauses. */
 type Copies = Map<object, object>[]
 
 const SLICE_VALUES = 8_192
 
 /**
- * A deep copy of any state, also of one that cannot be encoded, so that a migration can mend it.
- * Functions and instances of classes are not copied, but shared.
+ * Deep-copies a state. Also accepts unencodable states, so that a migration can repair them.
+ * Functions and class instances are copied by reference.
  */
 export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   const open: { readonly made: object; readonly entries: Entries }[] = []
@@ -43,14 +43,15 @@ export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   return root
 }
 
-/** Like `clone`, but a field of `state` is copied only when it is read, and then in one step. */
+/** Like `clone`, but copies each top-level field synchronously on first access. */
 export function cloneLazily(state: object): object {
   if (classify(state) !== 'Object') return finish(clone(state))
   const shards: Copies = []
   const made = {}
   for (const [key, value] of Object.entries(state)) {
     const settle = (own: unknown): unknown => {
-      // Fails if the copy was frozen, and the next read then finds the same in `shards`.
+      // This is a no-op if the object is frozen. Later reads then get the cached copy from
+      // `shards`.
       Reflect.defineProperty(made, key, { value: own, writable: true })
       return own
     }

@@ -6,7 +6,7 @@ import type { Work } from './work.ts'
 /** A container whose children are being decoded. */
 interface Frame {
   readonly container: object
-  /** The number of children to come; keys and values count separately. */
+  /** Number of remaining children. Keys and values count separately. */
   missing: number
   key: unknown
 }
@@ -21,7 +21,7 @@ export function decode(bytes: Uint8Array): unknown {
   return decoder.root
 }
 
-/** Like `decode`, for the bytes of these chunks. */
+/** Incremental version of `decode` for chunked input. */
 export function* decodeInSlices(chunks: readonly Uint8Array[]): Work<unknown> {
   const bytes = Buffer.allocUnsafe(chunks.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -36,7 +36,7 @@ export function* decodeInSlices(chunks: readonly Uint8Array[]): Work<unknown> {
 }
 
 class Decoder {
-  /** Complete when nothing is left to continue. */
+  /** The decoded value. Complete once `continue` returns false. */
   readonly root: unknown
   readonly #tokens: Tokenizer
   readonly #frames: Frame[] = []
@@ -47,7 +47,7 @@ class Decoder {
     this.root = this.#value()
   }
 
-  /** Decodes one slice. Returns whether anything is left. */
+  /** Decodes for one time slice. Returns true if input remains. */
   continue(): boolean {
     const frames = this.#frames
     const end = this.#tokens.pos() + SLICE_BYTES
@@ -61,7 +61,9 @@ class Decoder {
     return false
   }
 
-  /** A container is returned empty, so that its children can refer to it. */
+  /**
+   * Decodes the next value. Containers are returned empty and filled later, which allows cycles.
+   */
   #value(): unknown {
     const { type, value } = this.#tokens.next()
     switch (type) {
@@ -103,7 +105,7 @@ class Decoder {
       case TAGS.negativeBigint:
         return -1n - magnitudeOf(value)
       case TAGS.date:
-        // One multiplication would round the most distant dates to the wrong millisecond.
+        // Convert the fraction separately to avoid rounding errors for extreme dates.
         // eslint-disable-next-line no-restricted-globals -- a stored time, not the clock
         return new Date(Math.trunc(value) * 1_000 + Math.round((value % 1) * 1_000))
       default:

@@ -2,7 +2,7 @@ import { inspect, isDeepStrictEqual, types } from 'node:util'
 import { childrenOf, isObject, stepTo } from './children.ts'
 import { isSame, pack } from './packed.ts'
 
-/** The path of the first difference, with both values; null if they encode alike. */
+/** Returns the path and values of the first difference, or null if the encodings are equal. */
 export function differenceOf(
   [one, other]: readonly [unknown, unknown],
   root: string,

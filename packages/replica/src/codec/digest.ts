@@ -8,7 +8,7 @@ export function digestOf(bytes: Uint8Array | string): string {
   return shorten(createHash('sha256').update(bytes))
 }
 
-/** Like `digestOf`, for the bytes of these chunks. */
+/** Incremental version of `digestOf` for chunked input. */
 export function* digestInSlices(chunks: readonly Uint8Array[]): Work<string> {
   const hash = createHash('sha256')
   let bytes = 0

@@ -1,6 +1,6 @@
 /**
- * Values as CBOR. A restored state must behave exactly like the original: with its order, its shared
- * references, -0 and 1n.
+ * CBOR encoder. Preserves ordering, shared references, -0 and bigints, so that a restored state
+ * behaves exactly like the original.
  */
 import { stepTo } from './children.ts'
 import { classify, describeForeign, type Kind } from './kinds.ts'
@@ -10,18 +10,20 @@ import { finish, type Work } from './work.ts'
 import { MAJOR, Writer } from './writer.ts'
 
 export interface EncodeOptions {
-  /** The encoding ends with a {@link TooLarge} as soon as it exceeds this. */
+  /** Output size limit. Encoding throws {@link TooLarge} as soon as the limit is exceeded. */
   readonly maxBytes?: number
-  /** What becomes of an object that inherits nothing. Default `plain`, an ordinary object. */
+  /**
+   * How to handle null-prototype objects. The default, `plain`, encodes them as ordinary objects.
+   */
   readonly bare?: 'plain' | 'kept' | 'refused'
-  /** The object to encode in the place of another. */
+  /** Replacer function, applied to each object before encoding. */
   readonly resolve?: (value: object) => object
 }
 
 export interface Encoded {
   readonly chunks: readonly Uint8Array[]
   readonly bytes: number
-  /** Some object was frozen or sealed, which its decoded copy will not be. */
+  /** Whether any object was frozen or sealed. Decoding does not preserve this. */
   readonly hasFrozen: boolean
 }
 
@@ -31,9 +33,9 @@ export class TooLarge extends RangeError {}
 interface Frame {
   readonly container: object
   readonly length: number
-  /** Those of an object. */
+  /** Property names, if the container is a plain object. */
   readonly keys: readonly string[] | null
-  /** Those of a Map or a Set. */
+  /** Entry iterator, if the container is a Map or Set. */
   readonly entries: Iterator<readonly [unknown, unknown], undefined> | null
   readonly isMap: boolean
   entry: readonly [unknown, unknown] | undefined
@@ -46,15 +48,15 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 const SIMPLE = { false: 20, true: 21, null: 22, undefined: 23 } as const
 
 /**
- * Equal values give equal bytes. Throws a TypeError for a value that the format cannot keep, with
- * its path below `root`.
+ * Encodes a value deterministically. Throws a TypeError for an unsupported value, with its path
+ * relative to `root`.
  */
 export function encode(value: unknown, root: string, options: EncodeOptions = {}): Uint8Array {
   const { chunks } = finish(encodeInSlices(value, root, options))
   return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
 }
 
-/** Like `encode`. The value must not change until the work is done. */
+/** Incremental version of `encode`. The value must not change until encoding completes. */
 export function* encodeInSlices(
   value: unknown,
   root: string,
@@ -65,15 +67,15 @@ export function* encodeInSlices(
     const encoder = new Encoder(root, shared, options)
     encoder.value(value)
     while (encoder.continue()) yield
-    // A shared object is marked where it occurs first, which only a second pass knows.
+    // Shared objects must be tagged at their first occurrence, which requires a second pass.
     if (isLast || shared.size === 0) return encoder.encoded
   }
 }
 
-/** Not recursive: whether a deep value overflows the stack would differ between replicas. */
+/** Uses an explicit stack, because recursion could overflow on some replicas but not on others. */
 class Encoder {
   readonly #root: string
-  /** The objects that occur more than once, as far as they are known. */
+  /** Objects found so far that are referenced more than once. */
   readonly #shared: Set<object>
   readonly #options: EncodeOptions
   readonly #seen = new Seen()
@@ -93,7 +95,7 @@ class Encoder {
     return { chunks: this.#writer.chunks, bytes: this.#writer.length, hasFrozen: this.#hasFrozen }
   }
 
-  /** Encodes one slice of the open containers. Returns whether anything is left. */
+  /** Encodes for one time slice. Returns true if work remains. */
   continue(): boolean {
     const frames = this.#frames
     const end = this.#writer.length + SLICE_BYTES
@@ -106,7 +108,7 @@ class Encoder {
     return true
   }
 
-  /** Of a container it writes the head, and leaves the children to `continue`. */
+  /** Encodes a value. For a container, writes only the header; `continue` writes the children. */
   value(value: unknown): void {
     const writer = this.#writer
     this.#checkRoom(0)
@@ -156,7 +158,7 @@ class Encoder {
 
   #number(value: number): void {
     if (!Number.isSafeInteger(value) || Object.is(value, -0))
-      // The bits of a computed NaN depend on the processor.
+      // Canonicalise NaN, whose bit pattern depends on the CPU.
       this.#writer.float(Number.isNaN(value) ? Number.NaN : value)
     else if (value < 0) this.#writer.head(MAJOR.negative, -1 - value)
     else this.#writer.head(MAJOR.unsigned, value)

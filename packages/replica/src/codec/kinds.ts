@@ -1,7 +1,9 @@
-/** Which objects are values. */
+/** Classifies objects into the types that the codec supports. */
 import { types } from 'node:util'
 
-/** `bare` is an object that inherits nothing, as parsers of queries and routes make them. */
+/**
+ * `bare` is an object with no inherited properties, as created by query string and route parsers.
+ */
 export type Kind = 'Object' | 'bare' | 'Array' | 'Map' | 'Set' | 'Date' | 'Uint8Array' | 'Buffer'
 
 /** This realm's classes, by prototype. */
@@ -13,16 +15,19 @@ const KINDS = new Map<unknown, Kind>(
   ]),
 )
 
-/** Also knows the classes of another realm, such as Jest's. Null for an object that is no value. */
+/**
+ * Returns the object's kind, or null if unsupported. Also handles objects from other realms, such
+ * as Jest's.
+ */
 export function classify(value: object): Kind | null {
   const prototype = Object.getPrototypeOf(value) as object | null
   const kind = KINDS.get(prototype) ?? classifyPrototype(prototype)
   if (kind === 'Object' || kind === 'bare' || kind === 'Array') return kind
-  // Only objects and arrays show their content through a proxy.
+  // Proxies are supported only for plain objects and arrays.
   return types.isProxy(value) ? null : kind
 }
 
-/** What an object is that is no value. */
+/** Describes an unsupported object for an error message. */
 export function describeForeign(value: object): string {
   const prototype = Object.getPrototypeOf(value) as object
   if (KINDS.has(prototype)) return `a proxy of a ${KINDS.get(prototype)}`

@@ -2,23 +2,26 @@ import { decode } from './decode.ts'
 import { encode, type EncodeOptions } from './encode.ts'
 import { HEAD_BYTES } from './writer.ts'
 
-/** A value as of one moment: a primitive as it is, anything else encoded. */
+/**
+ * An immutable copy of a value. Simple primitives are stored directly, and other values are
+ * encoded.
+ */
 export type Packed = undefined | null | boolean | number | string | Uint8Array
 
-/** Throws a TypeError as `encode` does. */
+/** Throws a TypeError if the value cannot be encoded. */
 export function pack(value: unknown, root: string, options?: EncodeOptions): Packed {
   if (value === undefined || value === null) return value
   if (typeof value === 'number' || typeof value === 'boolean') return value
-  // One that may exceed the limit is measured by the encoder.
+  // If the string might exceed the limit, encode it to check the exact size.
   if (typeof value === 'string') {
     if (bytesAtMost(value) > (options?.maxBytes ?? Infinity)) encode(value, root, options)
     return value
   }
-  // A plain copy: a small Buffer would keep its whole pool alive.
+  // Copy the bytes, because a small Buffer would retain its entire pool.
   return new Uint8Array(encode(value, root, options))
 }
 
-/** A new copy at every call. */
+/** Returns a fresh copy of the value. */
 export function unpack(packed: Packed): unknown {
   return packed instanceof Uint8Array ? decode(packed) : packed
 }
@@ -27,7 +30,7 @@ export function copy<Value>(value: Value, root: string): Value {
   return unpack(pack(value, root)) as Value
 }
 
-/** About the encoded size. */
+/** Returns the approximate encoded size. */
 export function bytesOf(packed: Packed): number {
   if (typeof packed === 'string') return HEAD_BYTES + Buffer.byteLength(packed)
   return HEAD_BYTES + (packed instanceof Uint8Array ? packed.length : 0)

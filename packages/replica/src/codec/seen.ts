@@ -1,18 +1,26 @@
 import { types } from 'node:util'
 
-/** Growing a Set of this size takes a few milliseconds; one of a million takes a hundred. */
+/**
+ * Maximum entries per Set. Rehashing takes a few milliseconds at this size, but 100 ms at a million
+ * entries.
+ */
 const SET_SIZE = 1 << 16
 const SHARDS = 251
-/** How many values of an object, and how many characters of each, choose its shard. */
+/** Number of properties, and characters per property, sampled for the shard hash. */
 const SAMPLES = 4
 
-/** A set of objects that never grows in one long step. The objects must not change meanwhile. */
+/**
+ * An object set that is sharded to avoid long rehashing pauses. Its objects must not be mutated.
+ */
 export class Seen {
   readonly #first = new Set<object>()
-  /** Objects with like contents share a shard, so each is a list of Sets. */
+  /** Each shard is a list of Sets, because many similar objects can hash to the same shard. */
   readonly #shards: Set<object>[][] = []
 
-  /** Returns false if the object was added before. `keys` are those of a plain object. */
+  /**
+   * Returns false if the object is already present. For a plain object, `keys` lists its
+   * properties.
+   */
   add(value: object, keys: readonly string[] | null): boolean {
     const first = this.#first
     if (first.size < SET_SIZE) return first.size < first.add(value).size
@@ -26,7 +34,7 @@ export class Seen {
   }
 }
 
-/** JavaScript has no hash of an identity, so this is one of the contents. */
+/** Hashes a sample of the object's contents, because JavaScript exposes no identity hash. */
 export function chooseShard(value: object, keys: readonly string[] | null): number {
   let hash = types.isDate(value) ? Number(value) % SHARDS : 0
   for (let at = 0; at < SAMPLES; at++) {

@@ -1,20 +1,20 @@
-/** The CBOR tags (RFC 8949, section 3.4) of the format. Logs and snapshots contain them. */
+/** CBOR tags (RFC 8949, section 3.4). These values are persisted in logs and snapshots. */
 export const TAGS = {
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   date: 1,
   bigint: 2,
   negativeBigint: 3,
   /** Marks a value that occurs again later. */
   shared: 28,
-  /** The number of an earlier shared value. */
+  /** A back-reference to a shared value, by index. */
   reference: 29,
-  /** Bytes without a tag are a Buffer. */
+  /** Untagged byte strings decode as Buffers. */
   uint8Array: 64,
-  /** The code units of a string with a lone surrogate, which UTF-8 cannot hold. */
+  /** UTF-16 encoding for strings with lone surrogates, which UTF-8 cannot represent. */
   utf16: 69,
   set: 258,
-  /** A map without a tag is a plain object. */
+  /** Untagged maps decode as plain objects. */
   map: 259,
-  /** An object that inherits nothing; from format 2 on. The number is not registered. */
+  /** A null-prototype object (format 2 and later). This tag is not registered with IANA. */
   bare: 53_001,
 } as const

@@ -1,7 +1,9 @@
-/** A long computation. It yields every few milliseconds, where the event loop may take a turn. */
+/**
+ * An incremental computation that yields every few milliseconds to avoid blocking the event loop.
+ */
 export type Work<Value> = Generator<void, Value, void>
 
-/** Does all of the work now. */
+/** Runs the computation to completion synchronously. */
 export function finish<Value>(work: Work<Value>): Value {
   for (;;) {
     const step = work.next()

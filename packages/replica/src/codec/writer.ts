@@ -1,4 +1,4 @@
-/** The major types of CBOR (RFC 8949, section 3.1), as they stand in the first byte. */
+/** CBOR major types (RFC 8949, section 3.1), shifted into position for the initial byte. */
 export const MAJOR = {
   unsigned: 0x00,
   negative: 0x20,
@@ -10,16 +10,18 @@ export const MAJOR = {
   simple: 0xe0,
 } as const
 
-/** The most bytes of a number, or of the type and length of anything else. */
+/** Maximum size of an encoded number or item header. */
 export const HEAD_BYTES = 9
 
 const FLOAT_64 = 0xfb
-/** Lower arguments are part of the first byte; this and the next three say how many bytes follow. */
+/**
+ * Arguments below 24 fit in the initial byte. Values 24 to 27 mean that 1, 2, 4 or 8 bytes follow.
+ */
 const ONE_BYTE = 24
 const FIRST_CHUNK_BYTES = 512
 const CHUNK_BYTES = 256 << 10
 
-/** Writes CBOR items into chunks, so that no step copies what was written before. */
+/** Writes CBOR items to a list of chunks, which avoids copying as the output grows. */
 export class Writer {
   readonly #full: Uint8Array[] = []
   #fullBytes = 0
@@ -61,7 +63,10 @@ export class Writer {
     this.#at += value.length
   }
 
-  /** Returns false, and writes nothing, unless the text is short and ASCII: that needs no call of Node. */
+  /**
+   * Fast path for short ASCII strings that avoids a native call. For other strings, writes nothing
+   * and returns false.
+   */
   trySimpleText(value: string): boolean {
     const { length } = value
     if (length >= ONE_BYTE) return false

@@ -1,6 +1,6 @@
 import type { Log, LogEvent } from '@coracle/cluster'
 
-/** A lasting condition that needs an operator. */
+/** A persistent condition that requires operator attention. */
 export interface Alarm extends LogEvent {
   readonly type:
     | 'state-large'
@@ -8,18 +8,21 @@ export interface Alarm extends LogEvent {
     | 'diverged'
     | 'migration-failed'
     | 'upgrade-waiting'
-  /** After a replica has healed from `diverged`: returns a copy of the state that it gave up. */
+  /** Returns a copy of the discarded state. Available after a replica recovers from `diverged`. */
   readonly readState?: () => unknown
 }
 
 const WARNINGS: readonly Alarm['type'][] = ['state-large', 'upgrade-waiting']
 
-/** Logs an alarm when it is raised or its message changes, and when it ends. */
+/** Tracks alarms, and logs when they are raised, updated or cleared. */
 export class Alarms {
   #log: Log = () => {}
   readonly #raised = new Map<Alarm['type'], Alarm>()
 
-  /** Called after the start: its replay raises the alarms of the past again, and ends them. */
+  /**
+   * Enables logging. Called after startup, so that old alarms raised during log replay are not
+   * logged.
+   */
   logTo(log: Log): void {
     this.#log = log
     for (const alarm of this.raised) log(alarm)

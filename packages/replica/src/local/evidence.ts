@@ -1,4 +1,4 @@
-/** What a replica that has healed leaves for the developer. */
+/** Saves diagnostics after a replica recovers from divergence. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { decode } from '../codec/decode.ts'
@@ -9,13 +9,13 @@ import type { Replicated } from '../state/interpreter.ts'
 import type { Alarms } from './alarms.ts'
 import type { Size } from './size.ts'
 
-/** A storage refuses a directory with other files than its own, unless they are hidden. */
+/** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
 const FILE = '.diverged.cbor'
-/** Finding the path of a difference is not done in slices. */
+/** Size limit for diffing states, which blocks the event loop. */
 const MAX_COMPARED_BYTES = 256 << 10
 
 interface Healing {
-  /** `encoded` is null if that state was invalid. */
+  /** The diverged state. `encoded` is null if it could not be encoded. */
   readonly discarded: { readonly state: object; readonly encoded: Encoded | null }
   readonly state: object
   readonly size: Size
@@ -41,7 +41,8 @@ function locate({ discarded, state, size }: Healing): string {
     const path = differenceOf([discarded.state, state], 'state')
     return path === null ? '' : `, which differed at ${path}`
   } catch {
-    // A command has made the new state invalid since the transfer; its own alarm says where.
+    // A command made the new state unencodable after the transfer. A separate alarm reports the
+    // path.
     return ''
   }
 }

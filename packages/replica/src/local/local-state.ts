@@ -27,18 +27,18 @@ import { Standing } from './standing.ts'
 import { Incoming, splitChunks, splitIntoParts } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
-/** Null stands for the outcomes of a batch while the state is in doubt: its caller must ask again. */
+/** Null means the batch was applied while the state was untrusted, so the session must retry it. */
 export type LocalResult = Result | null
 
 const CHUNK_BYTES = 256 << 10
-/** The size of the entries that are applied in one turn of the event loop. */
+/** Entry bytes to apply before yielding to the event loop. */
 const SLICE_BYTES = 128 << 10
-/** A seal may be computed at every tick, so only a small state gets one. */
+/** Maximum state size for a state checksum, which may be computed on every tick. */
 const MAX_SEALED_BYTES = 64 << 10
-/** The pause after a state could not be encoded, in election timeouts. */
+/** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
-/** The state machine of the node: the replicated state, and what only this replica knows of it. */
+/** The Raft state machine. Wraps the replicated state with replica-local bookkeeping. */
 export class LocalState implements StateMachine<LocalResult> {
   readonly durableIndex = 0
   readonly interpreter: Interpreter
@@ -47,26 +47,29 @@ export class LocalState implements StateMachine<LocalResult> {
   readonly size: Size
   readonly standing: Standing
   readonly uptime: Uptime
-  /** The state changes only within its work, so whatever reads all of the state runs there, too. */
+  /** Serialises state access. All mutations and full-state reads must run through this queue. */
   readonly slices: Slices
   readonly release: Release
-  /** Marks the registration of this process. */
+  /** Random id that identifies this process's registration entry. */
   readonly process: number
-  /** The uptime from which on the replicated clock has counted nothing. */
+  /** The uptime at which the replicated clock last advanced. */
   tickedAtMs = 0
-  /** Calls that gave their callers other outcomes than here, until a check is proposed for them. */
+  /**
+   * Calls whose local outcomes differ from the proposer's. Cleared once a consistency check is
+   * proposed.
+   */
   mismatch: readonly Call[] | null = null
-  /** Set once the calls of a closing replica have ended. */
+  /** Set during shutdown, after pending calls have drained. */
   isClosing = false
   incoming: Incoming | null = null
-  /** The parts that this replica has yet to propose. */
+  /** Snapshot chunks waiting to be proposed. */
   outgoing: Part[] = []
   readonly #versions: Versions
   readonly #settings: Settings
-  /** The commands whose large results have been reported. */
+  /** Commands that have already triggered a large-result warning. */
   readonly #wasteful = new Set<string>()
   #receipts = new Receipts()
-  /** Null from the registration of this process on. */
+  /** Verifies log replay at startup. Null once this process has registered. */
   #replay: Replay | null
   #member: NodeId | null = null
   #snapshot: Encoded | null = null
@@ -100,7 +103,7 @@ export class LocalState implements StateMachine<LocalResult> {
     })
   }
 
-  /** As far as this replica knows, its state is the cluster's. */
+  /** True unless this replica suspects that its state has diverged. */
   get isTrusted(): boolean {
     return this.standing.finding === null && this.#replay?.isFaithful !== false
   }
@@ -109,14 +112,19 @@ export class LocalState implements StateMachine<LocalResult> {
     return this.slices.run(this.#applyAll(commands))
   }
 
-  /** A state in doubt gets no snapshot: it would replace the log, and might reach other members. */
+  /**
+   * Skips the snapshot if the state is untrusted, because it would replace the log and could spread
+   * to other members.
+   */
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
     if (this.#snapshot !== null || isPaused || !this.isTrusted) return undefined
     return this.slices.run(this.#prepareSnapshot()) ?? undefined
   }
 
-  /** If a command has stored an invalid value, the log grows until one removes it. */
+  /**
+   * False while the state contains an unencodable value. The log grows until the value is removed.
+   */
   canSnapshot(): boolean {
     return this.#snapshot !== null
   }
@@ -143,7 +151,7 @@ export class LocalState implements StateMachine<LocalResult> {
     this.standing.sources = []
   }
 
-  /** Encodes the state for its size. Returns null, after raising an alarm, if that fails. */
+  /** Encodes the state to measure its size. On failure, raises an alarm and returns null. */
   *measure(): Work<Encoded | null> {
     const encoded = yield* this.#tryEncoding(this.interpreter.encodeState())
     const { keys } = this.interpreter.replicated
@@ -151,12 +159,12 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /** Decides when its turn has come, since the work before it may have measured the state. */
+  /** Rechecks whether a measurement is due, because an earlier queued task may have taken one. */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
 
-  /** Null if the state is too large for one, or in doubt. */
+  /** Returns the state checksum, or null if the state is too large or untrusted. */
   seal(): Seal | null {
     const digest =
       this.isTrusted && this.size.bytes <= MAX_SEALED_BYTES ? this.#digestSmall() : null
@@ -181,7 +189,8 @@ export class LocalState implements StateMachine<LocalResult> {
       const entry = (
         isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
       ) as Entry
-      // The registration ends the replay, and may add fields to the state.
+      // Finish replay verification before applying the registration, which may add fields to the
+      // state.
       if (entry.type === 'register' && entry.process === this.process)
         this.#replay?.reachedEnd(entry.member, this.interpreter.replicated, () =>
           this.#digestSmall(),
@@ -196,7 +205,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Also after the last entry: its callers go on at once, often to encode the next large call.
+      // Yield even after the last entry, because callers resume immediately and often encode
+      // another large call.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -238,11 +248,11 @@ export class LocalState implements StateMachine<LocalResult> {
     const { replicated } = this.interpreter
     if (entry.type === 'register' && entry.process === this.process)
       yield* this.#endReplay(entry.member)
-    // The checks of the past are decided, or will be repeated: a start does not compute them.
+    // Skip consistency checks during replay. They are either already resolved or will run again.
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
       this.#receipts.retain(replicated.sessions)
-      // The rest of the parts has ended with the process of the source.
+      // The source process exited, so the remaining chunks will never arrive.
       if (entry.member === this.incoming?.source) this.abandonTransfer()
     } else if (entry.type === 'check') yield* this.#check(index)
     else if (entry.type === 'report' || entry.type === 'ruling') {
@@ -251,7 +261,7 @@ export class LocalState implements StateMachine<LocalResult> {
     } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
     else if (entry.type === 'upgrade') {
       this.alarms.clear('migration-failed')
-      // The migration may have mended the state.
+      // The migration may have made the state encodable again.
       this.#retryAtMs = -Infinity
       const message = `version ${entry.version} is running`
       this.#settings.log({ level: 'info', type: 'upgraded', message })
@@ -262,11 +272,12 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.standing.replayed(finding)
-    // After further calls, the log would have those of two releases, and neither could replay it.
+    // Request a snapshot now. Otherwise the log would mix calls from two releases, and neither
+    // could replay it.
     else if (!this.#replay.isFaithful) this.standing.isUnsaved = true
     this.#replay = null
     this.#member = member
-    // What the replay has computed for them is judged, and must not count as a new mismatch.
+    // Discard the checksums from replay, so they are not reported again as new mismatches.
     this.#receipts = new Receipts()
   }
 
@@ -286,7 +297,10 @@ export class LocalState implements StateMachine<LocalResult> {
     this.outgoing = splitIntoParts(snapshot?.chunks ?? [], { transfer, maxBytes })
   }
 
-  /** After the last part, takes the snapshot of the source and applies the later entries to it. */
+  /**
+   * Receives a state transfer. After the last chunk, restores the snapshot and reapplies subsequent
+   * entries.
+   */
   *#receive(entry: Entry, command: Command): Work<void> {
     const { incoming, interpreter } = this
     if (incoming === null || !incoming.add(command, entry)) return
@@ -320,7 +334,10 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#snapshot !== null) this.#measuredSnapshot(this.#snapshot.bytes)
   }
 
-  /** A snapshot also holds the outcomes of sessions, so near the limit the state is measured alone. */
+  /**
+   * Uses the snapshot size as an estimate of the state size. Snapshots include cached outcomes, so
+   * reaching the limit triggers an exact measurement.
+   */
   #measuredSnapshot(bytes: number): void {
     const { maxStateBytes } = this.#settings
     if (bytes < maxStateBytes) return this.size.measured(bytes)

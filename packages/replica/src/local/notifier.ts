@@ -1,4 +1,4 @@
-/** Wakes all waiters at once. */
+/** A condition variable that wakes all waiters. */
 export class Notifier {
   readonly #waiters = new Set<() => void>()
 

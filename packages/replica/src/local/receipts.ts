@@ -8,9 +8,9 @@ interface Computed {
   readonly sum: number
 }
 
-/** Compares the outcomes that this replica has computed with those that callers were told. */
+/** Compares locally computed outcomes with the outcomes that were returned to callers. */
 export class Receipts {
-  /** The batches without a receipt, by session and sequence number. */
+  /** Batches awaiting the proposer's outcome checksum, by session and sequence number. */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
   ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
@@ -29,7 +29,7 @@ export class Receipts {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // A batch that was given up gets no receipt.
+    // Drop abandoned batches, whose checksums will never arrive.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)
@@ -37,13 +37,13 @@ export class Receipts {
     return differing
   }
 
-  /** Forgets all sessions but these. */
+  /** Drops the data of all other sessions. */
   retain(sessions: Sessions): void {
     for (const id of this.#awaited.keys()) if (!sessions.has(id)) this.#awaited.delete(id)
   }
 }
 
-/** The names of their commands, for a message. */
+/** Formats the distinct command names for a message. */
 export function formatCalls(calls: readonly Call[]): string {
   return [...new Set(calls.map(([name]) => name))].join(', ')
 }

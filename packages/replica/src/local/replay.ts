@@ -9,10 +9,12 @@ import { type Outcome, sumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
 import { type Facts, type Finding, judgeReplay } from './verdict.ts'
 
-/** In a source text. A minifier drops the parentheses of `new Date()`. */
+/**
+ * Detects clock reads in source code, including the minified form `new Date` without parentheses.
+ */
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
-/** The facts that are known before the conclusion. */
+/** The facts collected while replay is in progress. */
 type Gathered = { -readonly [Name in Exclude<keyof Facts, 'wasThawed' | 'isErratic'>]: Facts[Name] }
 
 /** The snapshot from which a replay begins. */
@@ -22,8 +24,8 @@ interface Origin {
 }
 
 /**
- * Watches the entries that a process applies before its own registration. Other code may have
- * written them, and callers were told their outcomes.
+ * Verifies log replay at startup, up to this process's registration. A different release may have
+ * applied these entries originally and returned their outcomes to callers.
  */
 export class Replay {
   readonly #versions: Versions
@@ -42,11 +44,11 @@ export class Replay {
     isSealed: null,
   }
   readonly #commands: Command[] = []
-  /** Those of the machine that have run. */
+  /** User functions that ran during replay. */
   readonly #functions = new Set<unknown>()
-  /** Of all outcomes. */
+  /** Running checksum of all outcomes. */
   #sum = 0
-  /** The batches with calls of edited commands, by `formatBatchId`. */
+  /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
   #seal: Seal | null = null
   readonly #registered = new Set<NodeId>()
@@ -57,7 +59,7 @@ export class Replay {
     this.#snapshot = snapshot
   }
 
-  /** Nothing so far casts doubt on the state. */
+  /** Whether replay has shown no sign of divergence so far. */
   get isFaithful(): boolean {
     const { edited, missing, differing, wasTransferred } = this.#facts
     return edited.size === 0 && missing === null && differing === null && !wasTransferred
@@ -107,15 +109,19 @@ export class Replay {
     this.#facts.wasDivided ||= new Set(known).size > 1
   }
 
-  /** These calls gave their callers other outcomes than here. */
+  /** Records calls whose replayed outcomes differ from the originals. */
   differed(calls: readonly Call[]): void {
     this.#facts.differing ??= calls
   }
 
-  /** Call before the own registration. Only the last seal counts, so a start encodes the state once. */
+  /**
+   * Must be called before applying this process's registration. Verifies only the last state
+   * checksum, so the state is encoded once.
+   */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // A close at rest takes no snapshot, and one without a majority is not in the log.
+    // Check both signs of a clean shutdown: an idle replica takes no final snapshot, and a replica
+    // without quorum cannot log its shutdown.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
@@ -136,7 +142,10 @@ export class Replay {
       )
   }
 
-  /** A second replay does not show all: a result with the date of today is the same twice in a row. */
+  /**
+   * Detects nondeterminism by replaying again. Also scans the source for clock reads, because a
+   * result based on today's date would match in both replays.
+   */
   *#isErratic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true
     let sum = 0

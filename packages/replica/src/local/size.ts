@@ -3,21 +3,21 @@ import type { Settings } from '../options.ts'
 import type { Alarms } from './alarms.ts'
 
 const MIB = 1 << 20
-/** A generous guess at the time to encode a state. Pauses are multiples of it. */
+/** Conservative estimate of encoding time, used to scale delays. */
 const ENCODING_MS_PER_MIB = 100
-/** However near the limit is, this share of it is applied between two measurements. */
+/** Minimum bytes applied between measurements, as a fraction of the size limit. */
 const LEAST_GROWTH = 1 / 32
-/** The pause between measurements of a state with room, in times that one takes. */
+/** Measurement interval while below the limit, as a multiple of the encoding time. */
 const PAUSE_FACTOR = 10
 
-/** The size of the state. Only an encoding tells it, so this also decides when one is worth its cost. */
+/** Tracks the state size. Measuring requires a full encoding, so measurements are throttled. */
 export class Size {
-  /** At the last encoding. */
+  /** The most recently measured size. */
   bytes = 0
   readonly #settings: Settings
   readonly #alarms: Alarms
   #measuredAtMs: number
-  /** The size of the entries that have changed the state since. */
+  /** Total size of state-changing entries since the last measurement. */
   #appliedBytes = 0
 
   constructor(settings: Settings, alarms: Alarms) {
@@ -34,7 +34,10 @@ export class Size {
     return this.bytes >= this.#settings.maxStateBytes
   }
 
-  /** A state mostly grows by the arguments of its calls; time catches the commands that add more. */
+  /**
+   * Estimates growth from entry sizes. Also measures periodically, because a command can add more
+   * data than its argument contains.
+   */
   get isMeasurementDue(): boolean {
     if (this.#appliedBytes === 0) return false
     const { environment, electionMs, maxStateBytes } = this.#settings

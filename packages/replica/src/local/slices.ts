@@ -1,19 +1,21 @@
 import { bindContext, type Environment } from '@coracle/raft-core'
 import type { Work } from '../codec/work.ts'
 
-/** Does one piece of work at a time, and gives the event loop a turn between its slices. */
+/** Runs incremental tasks serially, yielding to the event loop between time slices. */
 export class Slices {
   readonly #environment: Environment
-  /** Resolves when all work so far has ended; null if it has. */
+  /** Resolves when all queued tasks finish. Null when idle. */
   #idle: Promise<void> | null = null
-  /** The work runs functions of the machine, and what it computes serves every caller. */
+  /**
+   * Runs user code in the replica's async context, because the results are shared by all callers.
+   */
   readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
 
   constructor(environment: Environment) {
     this.#environment = environment
   }
 
-  /** Work of a single slice is done at once, unless other work is under way. */
+  /** Runs a task. Completes synchronously if the queue is idle and the task never yields. */
   run<Value>(work: Work<Value>): Value | Promise<Value> {
     if (this.#idle === null) {
       const step = this.#step(work)

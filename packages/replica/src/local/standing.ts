@@ -8,19 +8,22 @@ import type { Finding } from './verdict.ts'
 const CAUSES =
   'a command is not deterministic, stores a constant of its module, or differs between members'
 
-/** Whether the state of this replica is the cluster's. While that is in doubt, it does not serve. */
+/**
+ * Tracks whether this replica has diverged. The replica serves no requests while divergence is
+ * suspected.
+ */
 export class Standing {
-  /** Why the state is in doubt; null if it is not. */
+  /** The reason the state is untrusted, or null if it is trusted. */
   finding: Finding | null = null
-  /** This replica's digest for the last check that it applied. */
+  /** This replica's digest for the latest consistency check. */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
-  /** Some check since the start has been decided. */
+  /** Whether any consistency check has been resolved since startup. */
   wasCompared = false
-  /** The members whose state counts, once it is known that this one does not. */
+  /** Members that have the authoritative state. Set once this replica is known to have diverged. */
   sources: readonly NodeId[] = []
-  /** When the replay or the last check ended. */
+  /** Completion time of log replay or the latest consistency check. */
   progressAtMs: number
-  /** The state must get into a snapshot, since a replay would not lead to it again. */
+  /** Whether a snapshot is required because replay would not reproduce the current state. */
   isUnsaved = false
   healings = 0
   readonly #settings: Settings
@@ -32,7 +35,7 @@ export class Standing {
     this.progressAtMs = settings.environment.now()
   }
 
-  /** What the report of this replica says beside its digest. */
+  /** The reason for distrust to report with this replica's digest, if any. */
   get doubt(): Doubt | undefined {
     const doubt = this.finding?.doubt
     return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
@@ -56,7 +59,7 @@ export class Standing {
     const { check, digest } = this.own
     const verdict = verdictOn(digest, comparison)
     const agreed = findAgreed(comparison)
-    // Such a state cannot be transferred, and says nothing about any other.
+    // An unencodable state cannot be transferred, and does not show that other replicas diverged.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
     if (verdict === 'confirmed') return this.#confirm(comparison)
@@ -81,7 +84,7 @@ export class Standing {
     this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
   }
 
-  /** The replica has another state now. */
+  /** Resets the check results after the state is replaced. */
   replaced(): void {
     this.own = null
     this.sources = []
@@ -94,7 +97,7 @@ export class Standing {
     this.healings += 1
   }
 
-  /** The error of a start whose replay no other member can correct. */
+  /** Creates the startup error for a replay mismatch that no other member can repair. */
   refusal({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
       isMissing ? 'VERSION_MISSING' : 'DIVERGED',
@@ -110,7 +113,7 @@ export class Standing {
     this.finding = null
     this.sources = []
     this.wasCompared = true
-    // Winning for want of a majority does not mean that all is well.
+    // Keep the alarm if the leader had to break a tie between different trusted states.
     if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
       this.#alarms.clear('diverged')
   }

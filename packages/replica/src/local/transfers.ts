@@ -1,14 +1,14 @@
-/** A snapshot on its way through the log, from a replica whose state counts to those that differ. */
+/** State transfer: sends a snapshot through the log from a healthy replica to diverged replicas. */
 import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
 import type { Entry, Part } from '../state/entries.ts'
 
-/** Collects the parts, and the entries after the snapshot, which must be applied to it again. */
+/** Buffers snapshot chunks, and the subsequent entries to reapply after restoring the snapshot. */
 export class Incoming {
   readonly chunks: Uint8Array[] = []
   readonly later: Command[] = []
   readonly transfer: LogIndex
   readonly source: NodeId
-  /** When it began, or its last part came. */
+  /** The time the transfer started or last received a chunk. */
   progressAtMs: number
 
   constructor({
@@ -21,7 +21,7 @@ export class Incoming {
     this.progressAtMs = progressAtMs
   }
 
-  /** Returns whether the entry is the next part. A retry may repeat one. */
+  /** Returns true if the entry is the next expected chunk. Ignores duplicate chunks. */
   add(command: Command, entry: Entry): boolean {
     if (entry.type !== 'part') this.later.push(command)
     else if (entry.transfer === this.transfer && entry.number === this.chunks.length) {

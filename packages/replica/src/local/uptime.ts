@@ -1,10 +1,10 @@
 import type { Settings } from '../options.ts'
 
-/** A monotonic clock that stands still while this member knows no leader, or is suspended. */
+/** A monotonic clock that pauses while there is no known leader or the process is suspended. */
 export class Uptime {
   readonly #settings: Settings
   #countedMs = 0
-  /** Null while the clock stands. */
+  /** Null while the clock is paused. */
   #runsSinceMs: number | null = null
 
   constructor(settings: Settings) {
@@ -17,7 +17,7 @@ export class Uptime {
     return this.#countedMs + Math.min(environment.now() - this.#runsSinceMs, electionMs)
   }
 
-  /** Call once per tick of the node. */
+  /** Must be called on every Raft tick. */
   tick({ hasLeader }: { readonly hasLeader: boolean }): void {
     this.#countedMs = this.now()
     this.#runsSinceMs = hasLeader ? this.#settings.environment.now() : null

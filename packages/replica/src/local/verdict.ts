@@ -1,40 +1,47 @@
-/** Whether a replayed state is the cluster's, as a function of what the replay has shown. */
+/** Rules that decide whether the state can be trusted after log replay. */
 import type { Call } from '../state/entries.ts'
 import { formatCalls } from './receipts.ts'
 
 export interface Facts {
-  /** A command that the log has calls of, and this code lacks. */
+  /** A command that appears in the log but is not defined in this release. */
   readonly missing: string | null
-  /** Calls that gave their callers other outcomes than here. */
+  /** Calls whose replayed outcomes differ from the originals. */
   readonly differing: readonly Call[] | null
-  /** The commands, and `onTimer`, whose source text is not the one that first ran the entry. */
+  /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
   readonly edited: Set<string>
-  /** The log has a receipt for an edited command, so callers rely on what the previous code did. */
+  /**
+   * Whether the log shows that a caller received a result from a command that has since changed.
+   */
   readonly wasAnswered: boolean
-  /** The previous process of this member has ended by `close`. */
+  /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
-  /** The members differed among themselves, so no code can give all that their callers were told. */
+  /** Whether members already disagreed, in which case no release can reproduce every outcome. */
   readonly wasDivided: boolean
   readonly wasTransferred: boolean
-  /** The state could not be encoded, so the code that wrote the log cannot leave a snapshot. */
+  /**
+   * Whether the state was unencodable, which prevents the previous release from taking a snapshot.
+   */
   readonly wasInvalid: boolean
   readonly wasThawed: boolean
   readonly isOtherEngine: boolean
-  /** The text of replayed code reads the system's clock, or a second replay has given other outcomes. */
+  /**
+   * Whether the replayed code reads the system clock or produced different outcomes on a second
+   * replay.
+   */
   readonly isErratic: boolean
-  /** Whether the replay has ended in the state that was sealed; null if the log has no seal of it. */
+  /** Whether the final state matches the logged checksum, or null if no checksum was logged. */
   readonly isSealed: boolean | null
 }
 
-/** Why a replayed state may not be the one that the cluster had. */
+/** The reason a replayed state may have diverged. */
 export interface Finding {
   readonly doubt: 'unverified' | 'contradicted'
   readonly why: string
-  /** The code lacks a command. */
+  /** Set if a logged command is not defined in this release. */
   readonly isMissing?: true
 }
 
-/** The first that applies decides. */
+/** The first matching rule wins. */
 const RULES: readonly ((facts: Facts) => Finding | null)[] = [
   lacksCommand,
   cannotRepeatOutcome,
@@ -44,7 +51,7 @@ const RULES: readonly ((facts: Facts) => Finding | null)[] = [
   givesOtherState,
 ]
 
-/** Null if nothing casts doubt on the state. */
+/** Returns null if the state can be trusted. */
 export function judgeReplay(facts: Facts): Finding | null {
   for (const rule of RULES) {
     const finding = rule(facts)
@@ -59,7 +66,10 @@ function lacksCommand({ missing }: Facts): Finding | null {
   return { doubt: 'contradicted', why, isMissing: true }
 }
 
-/** A refusal must have a way out, and no code would give these outcomes again. */
+/**
+ * Allows startup if no release could reproduce the outcomes, because the operator would have no way
+ * to recover.
+ */
 function cannotRepeatOutcome(facts: Facts): Finding | null {
   const { differing, edited, isOtherEngine, wasThawed, isErratic } = facts
   if (differing === null || edited.size > 0) return null
@@ -78,8 +88,8 @@ function runsEditedCode(facts: Facts): Finding | null {
   if (edited.size === 0 || isSealed === true) return null
   const state = isSealed === null ? 'cannot be shown to give the same' : 'gives another'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
-  // The last member to close may leave calls in the log that only the next start commits. A call
-  // that was answered is in the last snapshot of its own member, unless that one has crashed.
+  // The last member to shut down may leave calls that commit only after restart. Acknowledged calls
+  // are always in their member's final snapshot, unless that member crashed.
   const isLeftOver = wasClosed && !wasAnswered
   return { doubt: isLeftOver || wasInvalid || wasDivided ? 'unverified' : 'contradicted', why }
 }
@@ -89,7 +99,7 @@ function followsDivergence({ wasTransferred }: Facts): Finding | null {
   return { doubt: 'unverified', why: 'replicas had diverged before this start' }
 }
 
-/** The same text has many innocent ways to another state, so no start fails on a digest alone. */
+/** A digest mismatch alone never fails startup, because it has many harmless causes. */
 function givesOtherState({ isSealed }: Facts): Finding | null {
   if (isSealed !== false) return null
   const why =

@@ -11,9 +11,9 @@ import { resolveSettings } from '../options.ts'
 import { describeRelease } from '../state/release.ts'
 
 /**
- * The state in a backup, without a cluster, migrated to the version of `machine`. Rejects with a
- * RangeError if the backup is damaged or not that of a replica, and with `VERSION_MISSING` if the
- * machine lacks its version.
+ * Reads the state from a backup offline and migrates it to the version of `machine`. Rejects with a
+ * RangeError if the backup is corrupt or is not a replica backup, and with `VERSION_MISSING` if the
+ * machine does not support the backup's version.
  *
  * @example
  * const { state, index } = await readBackup(counter, createReadStream('counter.backup'))
@@ -32,11 +32,11 @@ export async function readBackup<State extends object, Own>(
 }
 
 /**
- * Makes an empty directory the only replica of a new cluster, with the state of a backup and a higher
- * term. Start the others empty: they join it.
+ * Restores a backup into an empty directory, creating a new single-member cluster with a higher
+ * term. Start the other replicas with empty directories to join it.
  *
- * Rejects with a RangeError if the backup is damaged or not that of a replica, and with `WRONG_STORAGE`
- * if the directory has data. It restores nothing then.
+ * Rejects with a RangeError if the backup is corrupt or is not a replica backup, and with
+ * `WRONG_STORAGE` if the directory contains data. Nothing is restored in either case.
  *
  * @example
  * await restoreBackup(createReadStream('counter.backup'), { location: './data' })

@@ -3,7 +3,7 @@ import { formatCalls } from '../local/receipts.ts'
 import { chooseRuling, findAgreed, isContested } from '../state/comparison.ts'
 import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
-/** Compares the states of the replicas, and brings the one that counts to those that differ. */
+/** Runs consistency checks and transfers the authoritative state to diverged replicas. */
 export class Checks {
   readonly #parts: Parts
   #checkedAtMs: number
@@ -13,13 +13,16 @@ export class Checks {
     this.#checkedAtMs = this.#nowMs
   }
 
-  /** How long a step of a check or a transfer may take, since it encodes the state. */
+  /** Timeout for one step of a check or transfer, including the time to encode the state. */
   get patienceMs(): number {
     const { settings, local } = this.#parts
     return PAUSE_TIMEOUTS * settings.electionMs + 2 * local.size.encodingMs
   }
 
-  /** A process that has just started is checked at once: it may run other code. */
+  /**
+   * Whether a check is needed now. A new process is checked immediately, because its code may have
+   * changed.
+   */
   isUnchecked({ membership }: NodeStatus): boolean {
     const { standing, interpreter } = this.#parts.local
     if (interpreter.replicated.format === 1) return false
@@ -42,9 +45,9 @@ export class Checks {
     const isDue =
       (changeIndex > comparison.index || isContested(comparison)) &&
       this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
-    // A process of format 1 does not ask for its own check.
+    // Format 1 processes do not request a check at startup, so the leader starts it.
     const hasNewcomer = format === 1 && Math.max(...sessions.keys()) > comparison.index
-    // Another check would end this one before its ruling.
+    // Wait for the leader's tie-break, because a new check would supersede the current check.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
     if (isUndecided || (!isDue && !hasNewcomer)) return
@@ -58,7 +61,7 @@ export class Checks {
     const { local, settings, tasks } = this.#parts
     const { standing, mismatch } = local
     const { voters } = status.membership
-    // The checks of others are no progress of a transfer.
+    // During a transfer, checks started by other members do not count as progress.
     const isStalled = this.#nowMs - (local.incoming ?? standing).progressAtMs >= 2 * this.patienceMs
     const isAwaited = standing.finding !== null && isStalled
     if (
@@ -89,7 +92,10 @@ export class Checks {
     tasks.start('report', 0, () => propose(this.#parts, { type: 'report', ...report }))
   }
 
-  /** Waits for the remaining voters, unless a majority has the state of one that is not in doubt. */
+  /**
+   * Picks the authoritative state. Waits for the remaining voters unless a majority agrees and
+   * includes a trusted replica.
+   */
   #rule(): void {
     const { node, local, tasks } = this.#parts
     const { comparison } = local.interpreter.replicated
@@ -112,7 +118,7 @@ export class Checks {
       tasks.start('transfer', 0, () => propose(this.#parts, { type: 'transfer', source }))
   }
 
-  /** One part at a time, so that calls get their share of the log. */
+  /** Proposes one chunk at a time to avoid starving user commands. */
   #send(): void {
     const { outgoing } = this.#parts.local
     if (outgoing.length === 0) return

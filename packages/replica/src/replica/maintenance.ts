@@ -2,15 +2,18 @@ import type { LogIndex, NodeStatus } from '@coracle/raft-core'
 import { isContested } from '../state/comparison.ts'
 import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
-/** While a deadline is running, a restart of all members delays it by at most this and the downtime. */
+/**
+ * Maximum tick interval while timers are active. A full cluster restart delays a timer by at most
+ * this plus the downtime.
+ */
 const MAX_TICK_MS = 10_000
-/** The pause between the snapshots of a resting state, in times that one takes. */
+/** Minimum interval between idle snapshots, as a multiple of the encoding time. */
 const REST_FACTOR = 100
 
-/** Keeps the clock running, the sessions current, and the log short. */
+/** Advances the replicated clock, cleans up sessions and compacts the log. */
 export class Maintenance {
   readonly #parts: Parts
-  /** Since when this leader has seen each closed session without a vote. */
+  /** The time this leader first observed each closed learner session. */
   #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
@@ -35,17 +38,18 @@ export class Maintenance {
 
   #tick({ appliedIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#parts
-    // This start may yet be refused. If its `onTimer` had run, the previous code would be refused too.
+    // Do not fire timers while startup may still fail. Running the new `onTimer` would prevent a
+    // rollback.
     if (local.standing.finding?.doubt === 'contradicted') return
     const { nextTickInMs, replicated } = local.interpreter
     const measuredAtMs = local.uptime.now()
-    // Not rounded: a long timer would be late by the remainders of all ticks.
+    // Do not round, because the error would accumulate and delay long timers.
     const elapsedMs = measuredAtMs - local.tickedAtMs
     if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
     tasks.start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
       const { index } = await propose(this.#parts, { type: 'tick', ...tick, ...settings.stamp() })
-      // Otherwise the clock would lose the time of every commit.
+      // Measure the next tick from the proposal time, so that commit latency does not cause drift.
       if (index === local.interpreter.replicated.tickIndex) local.tickedAtMs = measuredAtMs
     })
   }
@@ -58,7 +62,10 @@ export class Maintenance {
         tasks.start('unregister', 0, () => propose(this.#parts, { type: 'unregister', member }))
   }
 
-  /** A replaced machine stays a learner for long. One that only restarts registers again before this. */
+  /**
+   * Marks stopped learners as departed after `absenceMs`, because replaced hosts can remain
+   * learners for a long time. A restarting member re-registers before the timeout.
+   */
   #noteDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#parts
     const nowMs = settings.environment.now()
@@ -75,7 +82,7 @@ export class Maintenance {
         )
   }
 
-  /** Leaves a crash nothing to replay after a divergence, or once the state has come to rest. */
+  /** Takes a snapshot after divergence or when idle, so that crash recovery needs no replay. */
   #snapshot({ snapshotIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#parts
     const { environment, electionMs, node } = settings
@@ -91,14 +98,14 @@ export class Maintenance {
       tasks.start('rest', electionMs + REST_FACTOR * local.size.encodingMs, save)
   }
 
-  /** Code without `previous` cannot apply the entries before an upgrade, so no log may keep them. */
+  /** Compacts all pre-upgrade entries, because a release without `previous` cannot replay them. */
   #compact({ firstIndex }: NodeStatus): void {
     const { node, local, settings, tasks } = this.#parts
     if (firstIndex > local.interpreter.replicated.upgradeIndex) return
     tasks.start('compact', PAUSE_TIMEOUTS * settings.electionMs, async () => {
       await node.reconfigure({ keepEntries: 0 })
       try {
-        // Only a new snapshot compacts the log, and it needs a new entry.
+        // Compaction requires a new snapshot, which in turn requires a new entry.
         await propose(this.#parts, { type: 'no-op' })
         await node.snapshot()
       } finally {
@@ -108,7 +115,7 @@ export class Maintenance {
   }
 }
 
-/** Takes a snapshot. Rejects with a `RaftError` if the state is in doubt, or cannot be encoded. */
+/** Takes a snapshot. Rejects with a `RaftError` if the state is untrusted or cannot be encoded. */
 export async function saveState({ node, local }: Parts): Promise<void> {
   const { standing } = local
   const { healings } = standing

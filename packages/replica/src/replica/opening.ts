@@ -13,11 +13,13 @@ interface Running extends Parts {
   readonly versions: Versions
   readonly checks: Checks
   readonly upgrades: Upgrades
-  /** Resolves at the next tick or change. Rejects when the start is aborted or the replica stops. */
+  /**
+   * Resolves on the next tick or state change. Rejects if startup is aborted or the replica stops.
+   */
   readonly next: (what: 'tick' | 'change') => Promise<void>
 }
 
-/** The steps between a member that has caught up and a replica that serves. */
+/** Startup steps that run after the member catches up and before it serves requests. */
 export class Opening {
   readonly #parts: Running
 
@@ -25,10 +27,11 @@ export class Opening {
     this.#parts = parts
   }
 
-  /** Opens the session of this process, and resolves with its id. */
+  /** Registers this process's session and returns the session id. */
   async register(waiting: Waiting): Promise<number> {
     const { node, local, versions } = this.#parts
-    // Before it announces its version, so that the members with the old one are not held up.
+    // Dry-run migrations before announcing the new version, so that a failure does not block other
+    // members.
     if (local.isTrusted) await this.#tryMigrations()
     for (;;) {
       const { index, result } = await this.#retry(() =>
@@ -40,12 +43,14 @@ export class Opening {
     }
   }
 
-  /** Resolves when the state is the cluster's, and has the newest version that all members have. */
+  /**
+   * Waits until the state is verified and upgraded to the newest version that all members support.
+   */
   async settle(): Promise<void> {
     const { local, upgrades } = this.#parts
     const { version } = local.interpreter.replicated
     const { finding } = local.standing
-    // Members of format 1 cannot correct this one.
+    // Format 1 does not support repairing a diverged replica.
     if (finding !== null && local.interpreter.replicated.format === 1)
       throw local.standing.refusal(finding)
     await this.#retry(() => upgrades.reformat())
@@ -72,7 +77,9 @@ export class Opening {
     }
   }
 
-  /** A state without doubt needs no verdict, so then the wait is short. */
+  /**
+   * Waits for the startup consistency check. If the state is already trusted, waits only briefly.
+   */
   async #awaitCheck(): Promise<void> {
     const { node, local, settings, checks, next } = this.#parts
     const { standing, interpreter } = local
@@ -92,7 +99,7 @@ export class Opening {
     }
   }
 
-  /** Repeats a proposal after an operational error. */
+  /** Retries a proposal on operational errors. */
   async #retry<Value>(propose: () => Promise<Value>): Promise<Value> {
     for (;;) {
       try {
@@ -105,7 +112,7 @@ export class Opening {
   }
 }
 
-/** For work that is tried again later, or that the next start makes up for. */
+/** Ignores Raft errors. Use for operations that are retried later or at the next startup. */
 export function unlessOperational(error: unknown): void {
   if (!(error instanceof RaftError)) throw error
 }

@@ -7,12 +7,12 @@ interface Read {
   readonly deadlineMs: number
   readonly resolve: () => void
   readonly reject: (reason: unknown) => void
-  /** The node has not settled the last attempt. */
+  /** Whether an attempt is in flight. */
   isRequested: boolean
   lastError: RaftError | null
 }
 
-/** The reads that wait for the node. They are retried until their deadline, as calls are. */
+/** Tracks pending reads and retries them until their deadline. */
 export class Reads {
   readonly #parts: Parts
   readonly #pending = new Set<Read>()
@@ -25,7 +25,7 @@ export class Reads {
     return this.#pending.size === 0
   }
 
-  /** Resolves when the local state is as recent as the options ask. */
+  /** Resolves when the local state satisfies the requested consistency level. */
   wait(options: ReadOptions): Promise<void> {
     const { environment, timeoutMs } = this.#parts.settings
     const deadlineMs = environment.now() + timeoutMs
@@ -36,7 +36,7 @@ export class Reads {
     })
   }
 
-  /** Gives up reads after their deadline, and repeats those that have failed. */
+  /** Rejects expired reads and retries failed reads. */
   retry(): void {
     const nowMs = this.#parts.settings.environment.now()
     for (const read of this.#pending)

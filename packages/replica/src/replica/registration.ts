@@ -1,4 +1,4 @@
-/** What a process tells the others about itself. */
+/** Builds the registration entry that describes this process to the cluster. */
 import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
@@ -6,7 +6,7 @@ import { listInitialFields } from '../state/fields.ts'
 import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { Parts } from './tasks.ts'
 
-/** Twice the fields that one release can have. The oldest are forgotten. */
+/** Size limit for the field history: twice the per-release limit. The oldest fields are evicted. */
 const MAX_GIVEN_FIELDS = 2_000
 
 export function createRegistration(parts: Parts, versions: Versions): Register {
@@ -23,7 +23,10 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
   }
 }
 
-/** Another text may behave alike, as after a refactoring, so this refuses nothing. */
+/**
+ * Warns if command source code differs between members. This is not an error, because refactored
+ * code may behave identically.
+ */
 export function warnOfOtherCode({ local, settings }: Parts): void {
   const { sessions, version } = local.interpreter.replicated
   const others = listPresent(sessions).map(({ release }) => release?.code.get(version)?.commands)
@@ -38,8 +41,8 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
 }
 
 /**
- * The fields to add are not those that the state lacks, which a command may have deleted, but those
- * that it was never given. The proposer decides this, so members of every release apply the same.
+ * Lists the `initial` fields that were never added to the state, so that fields deleted by a
+ * command are not restored. The proposer computes the list to keep it identical across releases.
  */
 function offerFields(
   { local }: Parts,
@@ -47,7 +50,7 @@ function offerFields(
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // A migration that is still to come decides what the new fields hold.
+  // If a migration is pending, it is responsible for initialising the new fields.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

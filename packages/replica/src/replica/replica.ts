@@ -3,89 +3,95 @@ import type { LogIndex, NodeId, Peer, ReadOptions, Role, Waiting } from '@coracl
 import type { Calls } from '../calls.ts'
 import type { Alarm } from '../local/alarms.ts'
 
-/** The state of a machine; any other type stands for itself. */
+/** Extracts the state type from a machine type. Other types are returned unchanged. */
 export type StateIn<Subject> = Subject extends {
   readonly initial: () => infer State
   readonly commands: unknown
 }
-  ? // With `never` here, generic code sees that a `StateIn<Subject>` is a `Subject`.
+  ? // Using `never` keeps `StateIn<Subject>` assignable to `Subject` in generic code.
     unknown extends State
     ? never
     : State
   : Subject
 
-/** The commands of a machine. */
+/** Extracts the commands type from a machine type. */
 export type CommandsIn<Subject> = Subject extends { readonly commands: infer Own } ? Own : unknown
 
 /**
- * One copy of a replicated state. Everything works on every replica, leader or not. Name its type as
- * `Replica<typeof machine>`, or by the types of the state and the commands.
+ * A replica of a state machine. All methods work on both leaders and followers. Write the type as
+ * `Replica<typeof machine>`, or pass the state and command types explicitly.
  */
 export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'node'> {
   /**
-   * The commands of the machine. A call resolves with a copy of the result when the command is
-   * committed and this replica has applied it. It is applied exactly once if it resolves, and at most
-   * once otherwise. Calls that overlap may be applied in any order.
+   * The machine's commands. A call resolves with a copy of the result once the command is committed
+   * and applied locally. The command is applied exactly once if the call resolves, and at most once
+   * otherwise. Concurrent calls may be applied in any order.
    *
-   * Rejects with a {@link ReplicaError}; with a TypeError or a RangeError for an argument that cannot
-   * be encoded, is too large or fails its schema, which is not applied. A TypeError with the `code`
-   * `INVALID_RESULT` means that the call was applied, but its result cannot be encoded or is too large.
+   * Operational failures reject with a {@link ReplicaError}. An unencodable, oversized or invalid
+   * argument rejects with a TypeError or RangeError, and the command is not applied. A TypeError
+   * with code `INVALID_RESULT` means the command was applied but its result is unencodable or too
+   * large.
    */
   readonly commands: Calls<Own>
 
   /**
-   * Resolves with a copy of what `selector` returns, which should not change the state. By default
-   * the read is linearizable: it sees every call that had resolved, at any replica. Rejects with
-   * `UNAVAILABLE` without a majority, or with the error of the selector.
+   * Runs `selector` on the state and returns a copy of its result. The selector should not mutate
+   * the state. Reads are linearizable by default, so they observe every call completed on any
+   * replica. Rejects with `UNAVAILABLE` if there is no quorum, or with the selector's error.
    */
   read<Value>(selector: (state: StateIn<State>) => Value, options?: ReadOptions): Promise<Value>
 
   /**
-   * A copy of what `selector` returns, now and whenever it differs, as this replica applies the log.
-   * A slow reader skips to the newest value. Ends when the replica is closed, and throws if it fails.
+   * Yields a copy of the selector's result immediately, and again whenever it changes on this
+   * replica. A slow consumer skips to the latest value. Finishes when the replica closes, and
+   * throws if the replica fails.
    */
   watch<Value>(selector: (state: StateIn<State>) => Value, options?: Waiting): AsyncIterable<Value>
 
-  /** The current status of this replica, without contacting others. */
+  /** Returns this replica's status without contacting other members. */
   status(): LocalStatus
 
   /**
-   * Rejects new calls, waits up to five election timeouts for pending ones, takes a snapshot, hands
-   * leadership over and stops. The replica stays a member: this is for restarts. The same as disposal.
+   * Shuts down gracefully: rejects new calls, drains pending calls for up to five election
+   * timeouts, takes a snapshot and transfers leadership. The replica remains a cluster member and
+   * can be restarted. Equivalent to disposing the replica.
    */
   close(): Promise<void>
 }
 
-/** The result of `startReplica`: a replica with health, backups and work on the leader. */
+/** The replica returned by `startReplica`. Adds health checks, backups and leader-only tasks. */
 export interface RunningReplica<State, Own = CommandsIn<State>>
   extends Replica<State, Own>, Operations {}
 
 export interface ReplicaStatus {
   readonly id: NodeId
   readonly role: Role
-  /** The id of the leader; null if this replica knows none. */
+  /** The leader's id, or null if unknown. */
   readonly leader: NodeId | null
   readonly members: readonly MemberStatus[]
-  /** The running version of the machine. */
+  /** The active machine version. */
   readonly version: number
-  /** The encoded size of the state, with timers and idempotency keys, when it was last measured. */
+  /** The last measured size of the encoded state, including timers and idempotency keys. */
   readonly stateBytes: number
   readonly alarms: readonly Alarm[]
 }
 
 export interface LocalStatus extends ReplicaStatus {
   /**
-   * The last entry that this replica has applied. After a call, a read with
-   * `consistency: { atLeast: appliedIndex }` sees it at any replica, without asking the leader.
+   * Index of the last entry applied on this replica. For read-your-writes on any replica without
+   * contacting the leader, read with `consistency: { atLeast: appliedIndex }`.
    */
   readonly appliedIndex: LogIndex
 }
 
 export interface MemberStatus extends Peer {
   readonly isVoter: boolean
-  /** The newest version in its code; null until it has started. */
+  /** The newest machine version that the member supports, or null if it has not started yet. */
   readonly version: number | null
-  /** The entries that it lacks, and the time since its last reply. Only the leader knows them. */
+  /**
+   * Replication lag in entries. Like `silentMs`, the time since the last response, it is reported
+   * only by the leader.
+   */
   readonly lag?: number
   readonly silentMs?: number
 }

@@ -23,22 +23,22 @@ import { Session } from './session.ts'
 import { type Parts, propose, Tasks } from './tasks.ts'
 import { Upgrades } from './upgrades.ts'
 
-/** How long a closing replica waits for its calls and reads, in election timeouts. */
+/** Shutdown timeout for draining calls and reads, in election timeouts. */
 const DRAIN_TIMEOUTS = 5
 
-/** What a watch has selected, and from which revision of the state. */
+/** A watch's selector result and the state revision it was computed from. */
 interface Seen {
   readonly revision: number
   readonly selection: Packed
 }
 
-/** A running replica, from the registration of its session to its end. */
+/** Manages a replica's lifecycle from session registration to shutdown. */
 export class Runtime {
   readonly stopped: Promise<Error | null>
   readonly #member: RunningMember<LocalResult>
   readonly #local: LocalState
   readonly #settings: Settings
-  /** Whether a file waits for space or for a descriptor. */
+  /** Whether I/O is blocked by a lack of disk space or file descriptors. */
   readonly #hasShortage: () => boolean
   readonly #parts: Parts
   readonly #maintenance: Maintenance
@@ -79,7 +79,7 @@ export class Runtime {
     })
   }
 
-  /** Resolves when the replica can serve. */
+  /** Resolves when the replica is ready to serve requests. */
   async open(versions: Versions, waiting: Waiting): Promise<void> {
     const next = async (what: 'tick' | 'change'): Promise<void> => {
       if (this.#isStopped) throw this.#refusal()
@@ -92,7 +92,10 @@ export class Runtime {
     this.#isOpen = true
   }
 
-  /** Opens when there is a majority. Until then, calls wait and only local reads succeed. */
+  /**
+   * Completes startup in the background once there is a quorum. Until then, calls wait and only
+   * local reads succeed.
+   */
   openLater(versions: Versions): void {
     const open = async (): Promise<void> => {
       while (!this.#isStopped && !this.#member.health().isReady) await this.#ticks.next()
@@ -112,7 +115,7 @@ export class Runtime {
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
       if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
-      // From format 2 on, the log decides this.
+      // In format 2, this check happens when the entry is applied.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
       if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
     }
@@ -129,7 +132,7 @@ export class Runtime {
   }
 
   watch<Value>(selector: Selector, waiting: Waiting): AsyncGenerator<Value> {
-    // A generator goes on in the async context of whoever asks for its next value.
+    // Bind the async context, because a generator resumes in the context of the `next()` caller.
     const select = bindContext((): Seen => ({
       revision: this.#local.interpreter.revision,
       selection: this.#selections.select(selector),
@@ -147,7 +150,7 @@ export class Runtime {
         await local.changes.next(signal)
         continue
       }
-      // The first value is like a read: its caller asks for it now.
+      // Do not throttle the initial value.
       const pause = last === null ? null : this.#selections.pause
       if (pause !== null) {
         await pause
@@ -161,7 +164,7 @@ export class Runtime {
     if (this.#failure !== null) throw this.#refusal()
   }
 
-  /** Adds to the health of the member what the replica knows. */
+  /** Adds the replica's readiness and alarms to the member's health report. */
   qualify(health: Health): Health {
     const { isTrusted, alarms } = this.#local
     return {
@@ -171,7 +174,7 @@ export class Runtime {
     }
   }
 
-  /** The work ends before the replica begins to refuse its calls. */
+  /** Runs a leader-only task, which is aborted as soon as shutdown begins. */
   lead(work: (leadership: Leadership) => unknown, { signal }: Waiting): Promise<void> {
     const ends = [this.#closing.signal, ...(signal ? [signal] : [])]
     return this.#member.lead(work, { signal: AbortSignal.any(ends) })
@@ -196,25 +199,30 @@ export class Runtime {
     return { id, role, leader, members, version, stateBytes, appliedIndex, alarms: alarms.raised }
   }
 
-  /** Leaves the next start nothing to replay, so that it can have other code. */
+  /**
+   * Shuts down with a final snapshot, so that a new release can start without replaying the log.
+   */
   async close(): Promise<void> {
-    // Asked now, since there is none for a moment when a leader hands its vote over.
+    // Check up front, because there is briefly no leader while a retiring leader transfers its
+    // vote.
     const hasLeader = this.#member.node.status().leader !== null
     const closed = this.shutDown(async () => {
       try {
         if (!this.#isOpen || this.#isStopped) return
         if (hasLeader) await this.#announceClose()
-        // The log has the changes too, and a full disk must not hold up the close.
+        // Do not let a full disk block shutdown. The changes are already in the log.
         await Promise.race([this.#saveChanges(), this.#awaitShortage()])
       } finally {
         await this.#member.close()
       }
     })
-    // No vote must go to a replica that is draining, or taking its last snapshot.
+    // Retire concurrently, so that the replica is not promoted to voter while shutting down.
     await Promise.all([closed, this.#member.retire?.()])
   }
 
-  /** Drains calls and reads, then ends the member. If that fails, the replica serves again. */
+  /**
+   * Drains calls and reads, then stops the member. If stopping fails, the replica resumes serving.
+   */
   async shutDown(end: () => Promise<void>): Promise<void> {
     const { environment, electionMs } = this.#settings
     const deadlineMs = environment.now() + DRAIN_TIMEOUTS * electionMs
@@ -230,7 +238,10 @@ export class Runtime {
     }
   }
 
-  /** Migrates the copy for selectors in slices, and selects before the next entry can outdate it. */
+  /**
+   * Builds the migrated view incrementally, then runs the selector before any further entry is
+   * applied.
+   */
   async #withView<Value>(select: () => Value): Promise<Value> {
     const { slices, interpreter } = this.#local
     const selectAsCaller = bindContext(select)
@@ -241,7 +252,7 @@ export class Runtime {
     return await slices.run(work())
   }
 
-  /** Without a majority this fails, and the member then counts as one that has crashed. */
+  /** Records a clean shutdown in the log. Without a quorum, the shutdown is treated as a crash. */
   async #announceClose(): Promise<void> {
     const { environment, electionMs } = this.#settings
     const { membership } = this.#member.node.status()
@@ -278,11 +289,12 @@ export class Runtime {
     local.isClosing = true
     const { changeIndex } = local.interpreter.replicated
     if (changeIndex <= this.#member.node.status().snapshotIndex) return
-    // A command may have mended it since the last attempt.
+    // Encode again, because a command may have repaired the state since the last attempt.
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slices.run(local.measure())) === null
-    // Without a snapshot, the receipts are what lets mended code replay the log.
+    // If no snapshot is possible, log the outcome checksums so that a fixed release can replay the
+    // log.
     const saving = isInvalid
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
       : saveState(this.#parts)

@@ -18,7 +18,7 @@ interface Caller {
   readonly reject: (reason: unknown) => void
 }
 
-/** A batch without an outcome. */
+/** A batch that is awaiting its outcome. */
 interface Pending {
   readonly sequence: number
   /** The number of calls in all earlier batches. */
@@ -26,33 +26,36 @@ interface Pending {
   readonly entry: Uint8Array
   readonly callers: readonly Caller[]
   readonly deadlineMs: number
-  /** The number of its proposals that the node has not settled. */
+  /** Number of in-flight proposals for this batch. */
   proposals: number
-  /** It has left this replica or entered its log, so it may be applied. */
+  /** Whether the batch was forwarded or appended to the log, and so may be applied. */
   wasSent: boolean
   lastError: RaftError | null
 }
 
 const MAX_BATCH_BYTES = 64 << 10
-/** In one entry. */
+/** Maximum outcome checksums per entry. */
 const MAX_RECEIPTS = 4_096
 
-/** The client side of a session (thesis 6.3): numbers batches of calls, and retries them. */
+/**
+ * The client side of a session (Raft thesis, section 6.3). Batches calls, assigns sequence numbers
+ * and retries.
+ */
 export class Session {
   readonly id: LogIndex
   readonly #parts: Parts
-  /** By sequence number. */
+  /** Pending batches by sequence number. */
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
-  /** The calls of this turn of the event loop: they share one entry. */
+  /** Calls made in the current event-loop iteration, batched into one entry. */
   #open: { readonly calls: Call[]; readonly callers: Caller[]; bytes: number } | null = null
   #callCount = 0
   #nextSequence = 0
   #floor = 0
   #term: Term
-  /** Those that no entry has yet. */
+  /** Outcome checksums that have not been proposed yet. */
   #receipts: number[] = []
-  /** A batch belongs to none of its callers. */
+  /** Flushes in the session's async context, because a batch is shared by several callers. */
   readonly #flush = bindContext(() => this.#sendOpen())
 
   constructor(id: LogIndex, parts: Parts) {
@@ -67,7 +70,7 @@ export class Session {
 
   submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
     const bytes = bytesOf(call[0]) + bytesOf(call[1]) + bytesOf(call[2])
-    // A call that is too large must fail alone.
+    // Put a large call in its own batch, so that a size error does not fail other calls.
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
     this.#checkRoom()
@@ -81,10 +84,10 @@ export class Session {
     })
   }
 
-  /** Gives up batches after their deadline, and proposes those again that may be lost. */
+  /** Rejects expired batches and resends batches that may have been lost. */
   retry({ term, leader }: NodeStatus): void {
     const nowMs = this.#parts.settings.environment.now()
-    // The node would wait for its request timeout before it gave up on the previous leader.
+    // Resend immediately after a leader change instead of waiting for the request timeout.
     const isNewLeader = leader !== null && term !== this.#term
     if (isNewLeader) this.#term = term
     for (const batch of this.#pending.values())
@@ -93,8 +96,8 @@ export class Session {
   }
 
   /**
-   * Logs the receipts that no batch has taken along, and after the last call a seal. Rejects with a
-   * `RaftError`.
+   * Proposes outcome checksums that were not piggybacked on a batch, plus a state checksum if the
+   * session is idle. Rejects with a `RaftError` on failure.
    */
   async sendReceipts(given?: Seal): Promise<void> {
     const { local } = this.#parts
@@ -111,7 +114,10 @@ export class Session {
     for (const batch of this.#pending.values()) this.#giveUp(batch, 'the replica has stopped')
   }
 
-  /** Counts from the oldest pending call, since every replica keeps all outcomes from there on. */
+  /**
+   * Applies backpressure. Counts from the oldest pending call, because replicas must cache all
+   * later outcomes.
+   */
   #checkRoom(): void {
     const { maxPendingCalls, node } = this.#parts.settings
     const oldest = this.#pending.get(this.#floor)
@@ -174,7 +180,7 @@ export class Session {
   #answer(batch: Pending, outcomes: LocalResult): void {
     batch.proposals -= 1
     if (outcomes === null) return
-    // Never sent again under a new session, which would not know whether it was applied.
+    // Do not retry in a new session, which could not deduplicate the batch.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
     if (this.#parts.local.interpreter.replicated.format === 2)
@@ -200,7 +206,7 @@ export class Session {
     if (this.#settle(batch)) for (const { reject } of batch.callers) reject(error)
   }
 
-  /** Returns false if the batch was settled before. */
+  /** Returns false if the batch was already settled. */
   #settle({ sequence, entry }: Pending): boolean {
     if (!this.#pending.delete(sequence)) return false
     this.#pendingBytes -= entry.length

@@ -9,14 +9,16 @@ import type { RunningReplica } from './replica.ts'
 import { Runtime } from './runtime.ts'
 
 /**
- * Starts a replica, which founds a cluster, joins one, or returns to its own. Resolves when it has
- * caught up, and has upgraded if it is the last to bring a version. It waits for its peers until `signal` aborts, and logs for whom.
+ * Starts a replica, which bootstraps, joins or rejoins a cluster. Resolves once the replica has
+ * caught up. If it is the last member to deploy a new version, it also completes the upgrade first.
+ * Waits for its peers until `signal` aborts, and logs which peers are missing.
  *
- * Rejects with `VERSION_MISSING` or `DIVERGED` if the machine does not fit the log or its migration
- * fails; otherwise as `startMember` does.
+ * Rejects with `VERSION_MISSING` or `DIVERGED` if the machine is incompatible with the log or its
+ * migration fails. Other errors are the same as for `startMember`.
  *
  * @example
- * await using replica = await startReplica(counter, { address, founders, secret, location: './data' })
+ * await using replica = await startReplica(counter, { address, founders, secret, location: './data'
+ * })
  * await replica.commands.add(1)
  * await replica.read((state) => state.count)
  */

@@ -4,7 +4,7 @@ import type { LocalResult, LocalState } from '../local/local-state.ts'
 import type { Settings } from '../options.ts'
 import type { Entry } from '../state/entries.ts'
 
-/** What the background work of a replica uses. */
+/** Dependencies shared by a replica's background tasks. */
 export interface Parts {
   readonly node: RaftNode<LocalResult>
   readonly local: LocalState
@@ -12,17 +12,17 @@ export interface Parts {
   readonly tasks: Tasks
 }
 
-/** The least pause between tasks that encode the state, in election timeouts. */
+/** Minimum interval between tasks that encode the state, in election timeouts. */
 export const PAUSE_TIMEOUTS = 5
 
 /**
- * The work that no caller asks for. Each task is derived from the state at every tick of the node,
- * so one that fails or is lost with its leader is simply due again.
+ * Runs background tasks. Tasks are derived from the current state on every tick, so they are
+ * retried automatically after a failure or leader change.
  */
 export class Tasks {
   readonly #settings: Settings
   readonly #fail: (error: Error) => void
-  /** When each task may start again; infinite while it runs. */
+  /** Earliest next start time for each task. Infinity while the task is running. */
   readonly #blockedUntilMs = new Map<string, number>()
 
   constructor(settings: Settings, fail: (error: Error) => void) {
@@ -30,7 +30,9 @@ export class Tasks {
     this.#fail = fail
   }
 
-  /** Does nothing while a task of this name runs, or for `pauseMs` after its end. */
+  /**
+   * Starts a task, unless a task with the same name is running or finished less than `pauseMs` ago.
+   */
   start(name: string, pauseMs: number, task: () => Promise<unknown>): void {
     const { environment } = this.#settings
     if (environment.now() < (this.#blockedUntilMs.get(name) ?? -Infinity)) return
@@ -51,7 +53,7 @@ export function propose(
   return node.propose(encode(entry, 'entry'), signal && { signal })
 }
 
-/** Why a call or a read has not ended in time. */
+/** Describes why a call or read timed out. */
 export function describeTimeout({ local, settings: { timeoutMs } }: Parts): string {
   if (local.isTrusted) return `no majority replied within ${timeoutMs} ms`
   const { format } = local.interpreter.replicated

@@ -6,8 +6,8 @@ import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 type Holdup = readonly [what: string, members: readonly Peer[]]
 
 /**
- * Switches to the next format, and to the next version of the machine. All members must have it,
- * not a majority: the others could not apply the log.
+ * Upgrades the log format and the machine version. An upgrade requires support from all members,
+ * because an outdated member could not apply the log.
  */
 export class Upgrades {
   readonly #parts: Parts
@@ -28,13 +28,13 @@ export class Upgrades {
       tasks.start('upgrade', PAUSE_TIMEOUTS * settings.electionMs, () => this.upgrade())
   }
 
-  /** Does nothing unless every member has format 2. */
+  /** Switches to format 2 if every member supports it. */
   async reformat(): Promise<void> {
     const entry = this.#findReformat(this.#parts.node.status())
     if (entry !== null) await propose(this.#parts, entry)
   }
 
-  /** Upgrades as far as all members have the versions, and the migrations work. */
+  /** Upgrades to the newest version that all members support. Stops if a migration fails. */
   async upgrade(): Promise<void> {
     const { node, local } = this.#parts
     const { interpreter, slices } = local
@@ -63,7 +63,10 @@ export class Upgrades {
     return { type: 'reformat', releases }
   }
 
-  /** After every registration: that member may have started from a snapshot of format 1. */
+  /**
+   * Re-announces this release after every registration, because the new member may have restored a
+   * format 1 snapshot that omits it.
+   */
   #announce(): void {
     const { node, local, tasks } = this.#parts
     const { format, sessions } = local.interpreter.replicated
@@ -83,7 +86,7 @@ export class Upgrades {
     return local.isTrusted && local.interpreter.canUpgrade
   }
 
-  /** The members that an upgrade needs: all but the learners that have departed. */
+  /** Lists the members required for an upgrade, which excludes departed learners. */
   #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
     const { sessions } = this.#parts.local.interpreter.replicated
     return peers.filter(
@@ -97,7 +100,10 @@ export class Upgrades {
     return peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
   }
 
-  /** What waits, and for whom. Only code that has a command can tell that it was not removed. */
+  /**
+   * Lists pending upgrades and the members blocking them. Checks only locally defined commands,
+   * because others may have been removed deliberately.
+   */
   #listHoldups(status: NodeStatus): readonly Holdup[] {
     const { interpreter, release } = this.#parts.local
     const { format, version, sessions } = interpreter.replicated
@@ -118,7 +124,7 @@ export class Upgrades {
     return holdups.filter(([, members]) => members.length > 0)
   }
 
-  /** Not at once, since every rollout passes through this. */
+  /** Raises the alarm only after a delay, because mixed versions are normal during a rollout. */
   #alarmIfWaiting(status: NodeStatus): void {
     const { local, settings } = this.#parts
     const holdups = this.#listHoldups(status)

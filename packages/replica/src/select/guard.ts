@@ -1,17 +1,17 @@
-/** Views of the state that keep changes from it, and name the first one. */
+/** Read-only proxies that protect the state and record the first attempted mutation. */
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
-/** A view is slower than the state, so after this many values small records are given as they are. */
+/** After this many accesses, small records are returned unwrapped to reduce proxy overhead. */
 const MAX_STEPS = 10_000
-/** The most values in such a record, with all that it contains. */
+/** Maximum number of values, including nested values, in a record returned unwrapped. */
 const RECORD_VALUES = 200
 
 const ARRAY_CHANGES = new Set<unknown>(
   'copyWithin fill pop push reverse shift sort splice unshift'.split(' '),
 )
 const COLLECTION_CHANGES = new Set<unknown>(['set', 'add', 'delete', 'clear'])
-/** Those of newer engines. They change nothing. */
+/** Non-mutating Set methods available in newer engines. */
 const SET_OPERATIONS = new Set<unknown>(
   'union intersection difference symmetricDifference isSubsetOf isSupersetOf isDisjointFrom'.split(
     ' ',
@@ -25,18 +25,18 @@ interface Place {
   readonly path: () => string
 }
 
-/** The views of one run. An object has only one, so that identities compare as in the state. */
+/** Creates the proxies for one selector run. Proxies are cached to preserve object identity. */
 export class Guard {
-  /** The first that the selector has made, or tried. */
+  /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * Whether the run counts. It does not after a change that a view cannot show, nor after a question
-   * for the type of a collection, as in a deep comparison, since a view is none.
+   * Whether the selector's result is usable. False after a mutation that proxies cannot emulate, or
+   * after a type check on a proxied collection, as in a deep comparison.
    */
   isFit = true
   readonly #views = new Map<object, object>()
   readonly #originals = new Map<object, object>()
-  /** The arrays that the selector has sorted or reversed, as it sees them. */
+  /** Reordered copies of the arrays that the selector sorted or reversed. */
   #reordered: Map<object, object> | null = null
   #steps = 0
 
@@ -50,7 +50,8 @@ export class Guard {
 
   view(value: unknown, path: () => string): unknown {
     this.#steps += 1
-    // A proxy must not hide the children of a frozen object, and cannot stand for bytes.
+    // Typed arrays cannot be proxied, and proxy invariants forbid wrapping a frozen object's
+    // properties.
     if (!isObject(value) || ArrayBuffer.isView(value) || !Object.isExtensible(value)) return value
     let view = this.#views.get(value)
     if (view === undefined) {
@@ -66,8 +67,8 @@ export class Guard {
   }
 
   /**
-   * What remains of `room` after the values within this one. It is negative also if any of them has a
-   * view: the selector must not reach one object both with and without.
+   * Subtracts the number of nested values from the budget. Returns a negative number if any of them
+   * is already proxied, because exposing both forms would break object identity.
    */
   #deduct(value: unknown, room: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return room - 1
@@ -101,7 +102,7 @@ export class Guard {
       setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#refuse(`freezes ${path()}`),
     }
-    // Code that lists the properties of a collection has taken it for a plain object.
+    // Enumerating a collection's keys means the selector mistook the proxy for a plain object.
     if (hasEntries)
       traps.ownKeys = () => {
         this.isFit = false
@@ -110,7 +111,10 @@ export class Guard {
     return traps
   }
 
-  /** A view can show another order. Not in a slow run, where the selector has records without one. */
+  /**
+   * Intercepts a mutating method. `sort` and `reverse` are emulated, unless the selector may
+   * already hold unwrapped records.
+   */
   #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {
       const what = `calls ${path()}.${String(name)}()`
@@ -135,7 +139,7 @@ export class Guard {
     return (isObject(value) && this.#originals.get(value)) || value
   }
 
-  /** The methods of a Map or a Set do not work on a proxy. */
+  /** Wraps Map and Set methods, which reject a proxy as their receiver. */
   #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))

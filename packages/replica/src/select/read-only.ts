@@ -1,4 +1,4 @@
-/** Runs selectors so that they give what they would on the state itself, but cannot change it. */
+/** Runs selectors with transparent write protection for the state. */
 import { types } from 'node:util'
 import type { Log } from '@coracle/cluster'
 import { cloneLazily } from '../codec/clone.ts'
@@ -8,30 +8,33 @@ export type Selector = (state: never) => unknown
 
 export interface Selected {
   readonly value: unknown
-  /** The object of the state for which one within `value` stands; any other as it is. */
+  /** Unwraps a proxy found in `value`. Other objects are returned unchanged. */
   readonly resolve: (value: object) => object
-  /** The selector has seen another order than the state has. */
+  /** Whether the selector sorted or reversed a proxied array. */
   readonly isChanged?: boolean
 }
 
 /**
- * What a selector gets. If a view is too slow or unfit for it, that is the state itself, or a copy
- * if it may make changes.
+ * How a selector accesses the state. If a proxy is too slow or incompatible, read-only selectors
+ * get the raw state and mutating selectors get a copy.
  */
 type Access = 'view' | 'state' | 'copy'
 
-/** A program has few source texts, unless it generates them. */
+/** Cache size limit. Only programs that generate selectors dynamically should reach it. */
 const MAX_KNOWN = 1_000
-/** How the engine refuses a proxy, as in `structuredClone` or `Map.prototype.get.call`. */
+/**
+ * Matches the errors thrown when built-ins such as `structuredClone` or `Map.prototype.get.call`
+ * receive a proxy.
+ */
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
-/** These tell a view from the state without touching it, so only the source text shows them. */
+/** Matches source code that can detect a proxy without triggering a trap. */
 const ASKS_ENGINE = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 
 export class ReadOnly {
   readonly #log: Log
   /**
-   * The selectors that are no ordinary ones; those with a view have made a change. They are known by
-   * their source texts: most are closures, and new at every call.
+   * Access modes for selectors that need special handling; `view` marks a mutating selector. Keyed
+   * by source code, because most selectors are closures created on each call.
    */
   readonly #known = new Map<string, Access>()
 
@@ -39,7 +42,7 @@ export class ReadOnly {
     this.#log = log
   }
 
-  /** Throws the error of the selector. */
+  /** Runs the selector and propagates its errors. */
   select(state: object, selector: Selector): Selected {
     const source = String(selector)
     const access = this.#chooseAccess(source)
@@ -58,7 +61,7 @@ export class ReadOnly {
     } finally {
       this.#learn(source, guard)
     }
-    // Only this run is repeated, and without a view.
+    // Retry once without a proxy.
     return this.select(state, selector)
   }
 

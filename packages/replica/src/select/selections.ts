@@ -6,16 +6,16 @@ import type { Settings } from '../options.ts'
 import type { Interpreter } from '../state/interpreter.ts'
 import { ReadOnly, type Selector } from './read-only.ts'
 
-/** How long watches may work before the event loop gets a turn. */
+/** Time budget for evaluating watches before yielding to the event loop. */
 const SLICE_MS = 10
 
-/** Evaluates selectors. Between two changes of the state, watches share the encoding of an object. */
+/** Evaluates selectors, and caches encoded results until the state changes. */
 export class Selections {
   readonly #interpreter: Interpreter
   readonly #environment: Environment
   readonly #readOnly: ReadOnly
   #revision = -1
-  /** By the object of the state: the watches of one route are closures that select the same. */
+  /** Keyed by the selected object, because many different closures often select the same object. */
   #byObject = new WeakMap<object, Packed>()
   #slice: { readonly endMs: number; readonly over: Promise<void> } | null = null
 
@@ -28,7 +28,10 @@ export class Selections {
     this.#readOnly = new ReadOnly(log)
   }
 
-  /** Resolves at the next turn of the event loop; null while this one has time for another watch. */
+  /**
+   * Null while time remains in the current slice. Otherwise resolves on the next event-loop
+   * iteration.
+   */
   get pause(): Promise<void> | null {
     const nowMs = this.#environment.now()
     this.#slice ??= {
@@ -43,7 +46,7 @@ export class Selections {
     return nowMs < this.#slice.endMs ? null : this.#slice.over
   }
 
-  /** Runs the selector for every caller: one function may select by the caller's async context. */
+  /** Always runs the selector, because its result may depend on the caller's async context. */
   select(selector: Selector): Packed {
     this.#dropOutdated()
     const state = finish(this.#interpreter.view())

@@ -1,34 +1,36 @@
-/** The comparison of the replicas' states at one entry. */
+/** Compares replica state digests at a given log index. */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 
 /**
- * Why a state may not be the cluster's, from the least reason to the most.
+ * Reasons to distrust a state, in increasing order of severity.
  *
- * - `unverified`: it came from a replay that may differ, or it has lost a comparison.
- * - `invalid`: it cannot be encoded, so no other replica could take it.
- * - `contradicted`: a replay has changed what callers were told. It never counts.
+ * - `unverified`: replay may have diverged, or the state failed a consistency check.
+ * - `invalid`: the state cannot be encoded, so it cannot be transferred.
+ * - `contradicted`: replay changed acknowledged outcomes. The state is never authoritative.
  */
 export type Doubt = 'unverified' | 'invalid' | 'contradicted'
 
-/** The digest of every state that cannot be encoded. */
+/** Placeholder digest for an unencodable state. */
 export const INVALID = 'invalid'
 
 export interface Comparison {
-  /** The index of the check; 0 before the first. */
+  /** Log index of the check entry, or 0 if no check has run. */
   readonly index: LogIndex
   readonly voters: readonly NodeId[]
   /** The digests that voters have reported. */
   readonly digests: Map<NodeId, string>
   doubts?: Map<NodeId, Doubt>
-  /** The digest that counts for want of a majority. */
+  /** The digest chosen by the leader when there is no majority. */
   ruling?: string
 }
 
 /**
- * - `outvoted`: a majority of the voters has another state than this replica.
- * - `overruled`: no majority agrees, and the leader has chosen another state.
- * - `disputed`: states differ, and nothing says yet which is right.
- * - `confirmed`: the state of this replica counts.
+ * The result of a consistency check for this replica.
+ *
+ * - `outvoted`: a majority of voters has a different state.
+ * - `overruled`: there is no majority, and the leader chose a different state.
+ * - `disputed`: states differ, and the check is not resolved yet.
+ * - `confirmed`: this replica has the authoritative state.
  */
 export type Verdict = 'outvoted' | 'overruled' | 'disputed' | 'confirmed' | 'open'
 
@@ -39,12 +41,14 @@ export function verdictOn(own: string, comparison: Comparison): Verdict {
   return listDigests(comparison, undefined).some((digest) => digest !== own) ? 'disputed' : 'open'
 }
 
-/** The digest that counts. Once there is one, it does not change. */
+/** Returns the authoritative digest, if decided. The decision is final. */
 export function findAgreed(comparison: Comparison): string | undefined {
   return comparison.ruling ?? findMajority(listDigests(comparison, undefined), comparison)
 }
 
-/** Among the states with the least doubt: that of a majority, else the leader's, else any. */
+/**
+ * Picks a digest from the most trusted states. Prefers the majority's digest, then the leader's.
+ */
 export function chooseRuling(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison
   for (const doubt of [undefined, 'unverified', 'invalid'] as const) {
@@ -55,7 +59,7 @@ export function chooseRuling(comparison: Comparison, leader: NodeId): string | u
   return undefined
 }
 
-/** Whether some reported state is in doubt, or differs from another. */
+/** Whether any reported state is untrusted or the digests disagree. */
 export function isContested({ digests, doubts }: Comparison): boolean {
   return doubts !== undefined || new Set(digests.values()).size > 1
 }

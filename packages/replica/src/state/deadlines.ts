@@ -1,15 +1,15 @@
 /**
- * Named deadlines on the replicated clock. That clock stands still between ticks, so a delay starts
- * only with the first tick that was measured after it was set: late is possible, early is not.
+ * Named deadlines on the replicated clock. The clock advances only on ticks, so a delay starts at
+ * the first tick measured after it was set. Deadlines can therefore fire late, but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
 export interface Deadlines {
-  /** Delays that have not started, in the order of the entries that set them. */
+  /** Delays that have not started yet, in log order. */
   readonly pending: Map<string, { readonly index: LogIndex; readonly delayMs: number }>
-  /** The time at which each of the others expires. */
+  /** Expiry times of the delays that have started. */
   readonly running: Map<string, number>
-  /** None expires before this time. */
+  /** Lower bound on the next expiry time. */
   earliestMs: number
 }
 
@@ -61,13 +61,13 @@ export function advance(
     if (atMs <= clockMs) due.push([name, atMs])
     else deadlines.earliestMs = Math.min(deadlines.earliestMs, atMs)
   })
-  // The handler of one may cancel a later one, or set it anew.
+  // A handler may cancel or reset a later deadline.
   for (const [name] of due.sort(([, a], [, b]) => a - b)) if (running.delete(name)) expire(name)
 }
 
 /**
- * Like `advance`, but none expires before those that started earlier. For many equal delays: it
- * looks at no more than those that are due.
+ * Like `advance`, but expires deadlines in FIFO order and stops at the first that is not due.
+ * Efficient for many equal delays.
  */
 export function advanceInOrder(
   deadlines: Deadlines,

@@ -1,8 +1,9 @@
 /**
- * The commands that replicas write to the Raft log, each encoded as it stands here.
+ * Raft log entry types. These objects are encoded directly, so their fields are part of the log
+ * format.
  *
- * A member of format 1 ignores fields that it does not know, and stops at a type that it does not
- * know. So the types of format 2 are written only from the {@link Reformat} on.
+ * Format 1 members ignore unknown fields but stop on unknown entry types, so format 2 types must
+ * not be written before the {@link Reformat} entry.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import type { Packed } from '../codec/packed.ts'
@@ -14,82 +15,92 @@ type FirstFormat = Register | Unregister | Batch | Tick | Upgrade | Check | Repo
 
 type SecondFormat = Reformat | Absence | Receipt | Ruling | Transfer | Part
 
-/** The time and the randomness of an entry, chosen by its proposer. */
+/** An entry's timestamp and random seed, chosen by the proposer. */
 export interface Stamp {
   readonly now: number
   readonly seed: number
 }
 
-/** A process opens its session, which ends that of the member's previous process. */
+/** Opens a session for a new process and closes the member's previous session. */
 export interface Register extends KeyLimits {
   readonly type: 'register'
   readonly member: NodeId
-  /** The id of the session to end, or 0. */
+  /** The id of the session to close, or 0. */
   readonly replaces: LogIndex
-  /** The newest version of the machine that the process has. */
+  /** The newest machine version that the process supports. */
   readonly version: number
-  /** A random number by which the process knows its own entry, and so the end of its replay. */
+  /**
+   * Random id that lets the process recognise its own registration, which marks the end of replay.
+   */
   readonly process?: number
   readonly release?: Release
   readonly additions?: readonly Addition[]
 }
 
-/** The code of one process. A process of format 1 announces none. */
+/** Describes the code that a process runs. Format 1 processes do not send it. */
 export interface Release {
-  /** By version of the machine. */
+  /** Source digests by machine version. */
   readonly code: Map<number, Code>
   /** The paths of the fields that `initial` returns in the newest version. */
   readonly fields: readonly string[]
   /**
-   * Those and the fields of earlier releases, which each process hands on so that they outlast a
-   * rollback. Absent if the process has brought a migration, or runs 0.3.0.
+   * Field paths from this and earlier releases, carried forward so that they survive a rollback.
+   * Absent if the process has a pending migration or runs 0.3.0.
    */
   readonly givenFields?: readonly string[]
-  /** The version of the JavaScript engine, on which the last digits of `**` and `Math` depend. */
+  /** The JavaScript engine version, which can affect rounding in `**` and `Math` functions. */
   readonly engine: string
   readonly maxResultBytes: number
 }
 
-/** Digests of source texts. Equal ones prove nothing, since a function may call others. */
+/**
+ * Source code digests. Equal digests do not guarantee equal behaviour, because callees are not
+ * hashed.
+ */
 export interface Code {
   readonly commands: Map<string, string>
   readonly onTimer: string
 }
 
-/** A new field of `initial`: the keys from the state down to it, as JSON, and its value. */
+/** A field added to `initial`: its JSON-encoded path and its value. */
 export type Addition = readonly [path: string, value: Packed]
 
 export interface NoOp {
   readonly type: 'no-op'
-  /** Repeats a release, since a member of format 1 leaves it out of the snapshots that it sends. */
+  /** Re-announces a release, because format 1 members omit releases from their snapshots. */
   readonly announces?: readonly [session: LogIndex, release: Release]
 }
 
 /**
- * Switches to format 2, unless the sessions have changed. It brings the releases of all, since until
- * now a replica may have lost some.
+ * Switches to format 2, unless the sessions changed. Includes every session's release, because
+ * format 1 snapshots may have dropped some.
  */
 export interface Reformat {
   readonly type: 'reformat'
   readonly releases: Map<LogIndex, Release>
 }
 
-/** They decide what is applied, so they come from the log, not from each replica's options. */
+/**
+ * Idempotency key limits. They affect which calls are applied, so they are replicated through the
+ * log.
+ */
 export interface KeyLimits {
   readonly idempotencyMs: number
   readonly maxIdempotencyBytes: number
 }
 
-/** Ends the session of a removed member. */
+/** Closes the session of a removed member. */
 export interface Unregister {
   readonly type: 'unregister'
   readonly member: NodeId
 }
 
 /**
- * - `closed`: the process of the session has ended by `close`, and says so itself.
- * - `departed`: the leader has since seen its member without a vote for a while, so that its code no
- *   longer holds up new commands and versions.
+ * Marks a session as inactive.
+ *
+ * - `closed`: written by the process itself during a clean shutdown.
+ * - `departed`: written by the leader once the closed member has been a learner for some time. The
+ *   member then no longer blocks new commands or versions.
  */
 export interface Absence {
   readonly type: 'absence'
@@ -97,7 +108,7 @@ export interface Absence {
   readonly absence: 'closed' | 'departed'
 }
 
-/** Calls that were made together. A retry proposes the same bytes. */
+/** A batch of calls. Retries propose identical bytes. */
 export interface Batch extends Stamp {
   readonly type: 'batch'
   readonly session: LogIndex
@@ -108,10 +119,13 @@ export interface Batch extends Stamp {
   readonly receipts?: Receipts
 }
 
-/** What a session has told its callers: sequence numbers and checksums of outcomes alternate. */
+/**
+ * Checksums of the outcomes returned to callers, as a flat list of (sequence number, checksum)
+ * pairs.
+ */
 export type Receipts = readonly number[]
 
-/** The receipts that no batch has taken along. */
+/** Carries outcome checksums that were not piggybacked on a batch. */
 export interface Receipt {
   readonly type: 'receipt'
   readonly session: LogIndex
@@ -119,7 +133,7 @@ export interface Receipt {
   readonly seal?: Seal
 }
 
-/** The digest of the state after the entry that last changed it, for a replay to compare with. */
+/** The state digest as of `changeIndex`, used to verify log replay. */
 export interface Seal {
   readonly changeIndex: LogIndex
   readonly digest: string
@@ -143,15 +157,15 @@ export interface Upgrade {
   readonly version: number
 }
 
-/** Every replica computes the digest of its state at this entry. */
+/** Starts a consistency check. Every replica computes its state digest at this entry. */
 export interface Check {
   readonly type: 'check'
   readonly voters: readonly NodeId[]
-  /** Its proposer has computed another outcome than a caller was told. */
+  /** Set if an outcome mismatch triggered the check. */
   readonly mismatch?: true
 }
 
-/** A member's digest for a check. */
+/** A member's digest for a consistency check. */
 export interface Report {
   readonly type: 'report'
   readonly check: LogIndex
@@ -160,23 +174,23 @@ export interface Report {
   readonly doubt?: Doubt
 }
 
-/** The leader ends a check in which no majority agrees. */
+/** The leader's tie-break for a consistency check without a majority. */
 export interface Ruling {
   readonly type: 'ruling'
   readonly check: LogIndex
   readonly digest: string
 }
 
-/** Asks a member for its snapshot as of this entry, for the replicas that have diverged. */
+/** Requests a member's snapshot as of this entry, to repair diverged replicas. */
 export interface Transfer {
   readonly type: 'transfer'
   readonly source: NodeId
 }
 
-/** A piece of that snapshot. */
+/** A snapshot chunk in a state transfer. */
 export interface Part {
   readonly type: 'part'
-  /** The index of the transfer. */
+  /** Log index of the transfer request. */
   readonly transfer: LogIndex
   readonly number: number
   readonly isLast: boolean

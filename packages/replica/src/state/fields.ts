@@ -1,4 +1,4 @@
-/** Fields that a release adds to `initial`. A state that exists already gets them, too. */
+/** Adds new `initial` fields to an existing state. */
 import { isObject, setOwn } from '../codec/children.ts'
 import { classify } from '../codec/kinds.ts'
 import { unpack } from '../codec/packed.ts'
@@ -6,12 +6,12 @@ import type { Versions } from '../machine.ts'
 import type { Addition } from './entries.ts'
 import { initialState } from './user-code.ts'
 
-/** An object with more keys holds data, not fields. */
+/** Objects with more keys are treated as dictionaries and are not traversed. */
 const MAX_KEYS = 100
 const MAX_FIELDS = 1_000
 const MAX_DEPTH = 4
 
-/** The fields of nested plain objects by their paths, outer ones first. */
+/** Returns the initial state's fields by path, in breadth-first order. */
 export function listInitialFields(versions: Versions): ReadonlyMap<string, unknown> {
   const state = initialState(versions.get(versions.newest))
   const fields = new Map<string, unknown>()
@@ -27,7 +27,7 @@ export function listInitialFields(versions: Versions): ReadonlyMap<string, unkno
   return fields
 }
 
-/** Leaves a field that exists as it is, and omits one whose parent is gone. */
+/** Adds a field, unless it already exists or its parent was deleted. */
 export function addField(state: object, [path, value]: Addition): void {
   const keys = JSON.parse(path) as string[]
   const name = keys.pop() as string

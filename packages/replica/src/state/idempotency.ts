@@ -1,4 +1,4 @@
-/** The outcomes of calls with an idempotency key, for retries at any replica. */
+/** Caches outcomes by idempotency key, so that calls can be retried on any replica. */
 import type { LogIndex } from '@coracle/raft-core'
 import { digestOf } from '../codec/digest.ts'
 import { encode } from '../codec/encode.ts'
@@ -8,22 +8,28 @@ import type { Call, KeyLimits } from './entries.ts'
 import { isFailure, type Outcome } from './outcome.ts'
 
 export interface Keys {
-  /** By key: the digest of the call, and its outcome. */
+  /** Maps each key to the call's digest and outcome. */
   readonly calls: Map<string, readonly [string, Outcome]>
   readonly expiry: Deadlines
   bytes: number
 }
 
-/** The digest and the deadline of a key. */
+/** Per-key overhead for the digest and deadline. */
 const OVERHEAD_BYTES = 24
-/** A constant, since stacks and the messages of the engine differ between replicas. */
+/**
+ * Failures are charged a fixed size, because stack traces and engine messages vary between
+ * replicas.
+ */
 const FAILURE_BYTES = 1_024
 
 export function noKeys(): Keys {
   return { calls: new Map(), expiry: noDeadlines(), bytes: 0 }
 }
 
-/** Applies a call unless its key is known. A full table refuses: evicting a key could repeat a call. */
+/**
+ * Applies a call unless its key was already used. When full, rejects new keys, because eviction
+ * could let a call apply twice.
+ */
 export function applyOncePerKey(
   keys: Keys,
   call: Call,

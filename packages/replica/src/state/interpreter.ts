@@ -37,31 +37,40 @@ import {
 } from './sessions.ts'
 import { initialState, migratedState, runCommand, runTimer, timersOf } from './user-code.ts'
 
-/** Everything that is replicated. A snapshot is this object, encoded. */
+/** The complete replicated state. Snapshots are an encoding of this object. */
 export interface Replicated {
-  /** The format of entries and snapshots. Every cluster begins with 1, which all releases read. */
+  /** The entry and snapshot format. Clusters start at format 1, which all releases can read. */
   format: 1 | 2
-  /** The running version of the machine; 0 until the first session is registered. */
+  /** The active machine version, or 0 before the first session registers. */
   version: number
   /** The user's state. */
   state: object
   readonly timers: Deadlines
   readonly sessions: Sessions
   readonly keys: Keys
-  /** The sum of all ticks. It never runs faster than the clocks of the members. */
+  /**
+   * The replicated clock: the sum of all tick durations. It never runs faster than the members'
+   * clocks.
+   */
   clockMs: number
   comparison: Comparison
-  /** The indexes of the last entries that ticked, upgraded, and ran the user's code. */
+  /** Log indexes of the latest tick, upgrade and user code execution, respectively. */
   tickIndex: LogIndex
   upgradeIndex: LogIndex
   changeIndex: LogIndex
-  /** Some snapshot has thawed a frozen object, so a replay may differ with the same code. */
+  /**
+   * Set if a snapshot contained a frozen object. Restoring unfreezes it, so replay may differ even
+   * with identical code.
+   */
   wasThawed?: true
-  /** Only in a snapshot: a member took it as it closed. */
+  /** Set only in snapshots taken during shutdown. */
   isFinal?: true
 }
 
-/** The outcomes of a batch; for any other entry, whether it took effect. A void batch is false. */
+/**
+ * A batch's outcomes, or false if the batch is stale. For other entries, whether the entry took
+ * effect.
+ */
 export type Result = readonly Outcome[] | boolean
 
 /** A migrated copy of one revision of the state. */
@@ -72,13 +81,13 @@ interface Migrated {
 
 type Limit = Pick<EncodeOptions, 'maxBytes'>
 
-/** Learns what the user's code does. */
+/** Callbacks invoked after user code runs. */
 export interface Observer {
-  /** A batch was applied for the first time. */
+  /** Called when a batch is applied for the first time. */
   ran(batch: Batch, session: Session, outcomes: readonly Outcome[]): void
-  /** `onTimer` has run, and perhaps thrown. */
+  /** Called after `onTimer` returns or throws. */
   fired(name: string, failure: Failure | null): void
-  /** `migrate` has failed, so the running version stays. */
+  /** Called when `migrate` fails. The active version is unchanged. */
   notMigrated(failure: Failure): void
 }
 
@@ -101,7 +110,7 @@ export class Interpreter {
   }
   #revision = 0
   #preview: Migrated | null = null
-  /** The state of the next version from the last dry run, so that the upgrade need not repeat it. */
+  /** Cached result of the last migration dry run, reused by the actual upgrade. */
   #rehearsal: Migrated | null = null
 
   constructor(versions: Versions, observer: Observer) {
@@ -109,7 +118,7 @@ export class Interpreter {
     this.#observer = observer
   }
 
-  /** Grows whenever the user's state may have changed here. */
+  /** A local counter, incremented whenever the user state may have changed. */
   get revision(): number {
     return this.#revision
   }
@@ -118,34 +127,37 @@ export class Interpreter {
     return this.#replicated
   }
 
-  /** The time after the last tick at which the next is needed; infinite without deadlines. */
+  /** Delay from the last tick until the next is needed, or Infinity if there are no deadlines. */
   get nextTickInMs(): number {
     const { timers, keys, clockMs } = this.#replicated
     return Math.max(0, Math.min(nextTickMs(timers), nextTickMs(keys.expiry)) - clockMs)
   }
 
-  /** Whether `view` has nothing to compute. */
+  /** Whether `view` can return without running a migration. */
   get hasView(): boolean {
     const isNewest = this.#replicated.version === this.#versions.newest
     return isNewest || this.#preview?.revision === this.#revision
   }
 
   /**
-   * The state in the shape of the newest version, for which selectors are written. Until the
-   * upgrade that is a migrated copy. Throws if a migration fails.
+   * Returns the state in the newest version's shape, as selectors expect. Before the upgrade, this
+   * is a migrated copy. Throws if a migration fails.
    */
   *view(): Work<object> {
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
     if (this.#preview?.revision !== this.#revision)
       this.#preview = { revision: this.#revision, state: yield* this.migrateToNewest() }
-    // A selector may change what it gets.
+    // Do not reuse this copy for the upgrade, because a selector may mutate it.
     this.#rehearsal = null
     return this.#preview.state
   }
 
-  /** The state of the newest version. Throws if a migration fails, and changes nothing. */
+  /**
+   * Returns the state migrated to the newest version, leaving the original unchanged. Throws if a
+   * migration fails.
+   */
   *migrateToNewest(): Work<object> {
-    // Without a majority, a replica may not know that the first registration is committed.
+    // Without a quorum, the first registration may not have been applied yet.
     if (this.#replicated.version === 0)
       return initialState(this.#versions.get(this.#versions.newest))
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
@@ -155,15 +167,18 @@ export class Interpreter {
     return state
   }
 
-  /** Whether every process that counts has the next version. */
+  /** Whether all members, except departed learners, support the next version. */
   get canUpgrade(): boolean {
     const { sessions, version } = this.#replicated
     return listPresent(sessions).every((session) => session.version > version)
   }
 
-  /** The state of the next version; null, after reporting why, if the migration fails. */
+  /**
+   * Returns the state migrated to the next version. On failure, notifies the observer and returns
+   * null.
+   */
   *tryMigration(): Work<object | null> {
-    // Code that lacks the version must stop, which a failing migration does not.
+    // Keep this outside the `try`: a missing version is fatal, but a failed migration is not.
     this.#versions.get(this.#replicated.version + 1)
     try {
       return yield* this.#rehearse()
@@ -174,15 +189,15 @@ export class Interpreter {
   }
 
   /**
-   * What replicas compare. Outcomes are left out: the text of an error may differ between versions of
-   * Node. Throws a TypeError with a path if the user's state holds a value that cannot be encoded.
+   * Encodes the state for consistency checks. Excludes outcomes, because error messages vary
+   * between Node.js versions. Throws a TypeError with the path of any unencodable value.
    */
   encodeState(limit: Limit = {}): Work<Encoded> {
     const { version, state, timers } = this.#replicated
     return this.#encode({ version, state, timers }, limit)
   }
 
-  /** Throws as `encodeState` does. */
+  /** Encodes a snapshot. Throws a TypeError if the state is unencodable. */
   *snapshot({ isFinal }: { readonly isFinal?: boolean } = {}): Work<Encoded> {
     const replicated = this.#replicated
     if (replicated.format === 1) return yield* this.#encode(replicated)
@@ -229,7 +244,8 @@ export class Interpreter {
         return this.#noteAbsence(entry)
       case 'transfer':
         return yield* this.#detach()
-      // These concern only the replicas that check or heal their own state.
+      // These entries are used for local verification and repair, and do not affect the replicated
+      // state.
       case 'receipt':
       case 'part':
         return true
@@ -238,7 +254,7 @@ export class Interpreter {
     }
   }
 
-  /** Like `apply`, but a batch needs no slices, and most entries are batches. */
+  /** Synchronous fast path of `apply` for batches, the most common entry type. */
   applyBatch(batch: Batch, index: LogIndex): Result {
     return this.#batch(batch, index) ?? false
   }
@@ -262,7 +278,7 @@ export class Interpreter {
       this.#changed(index)
     }
     if (replicated.format === 1) return register(replicated.sessions, entry, index)
-    // A process of format 1 has stopped at the switch, after it had sent this.
+    // Ignore a late registration from a format 1 process, which stopped when the format changed.
     if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
     if (entry.version >= replicated.version)
       for (const addition of entry.additions ?? []) {
@@ -287,14 +303,15 @@ export class Interpreter {
   }
 
   /**
-   * The receiver of a transfer gets a copy, which holds no constant of the user's module and nothing
-   * frozen. So all go on with a copy: otherwise the next command could make them differ again.
+   * Replaces the state with a deep copy on every replica. A transferred state has no frozen objects
+   * or references to module constants, so the other replicas must match to avoid diverging again.
    */
   *#detach(): Work<boolean> {
     try {
       this.#replicated.state = yield* clone(this.#replicated.state)
     } catch {
-      // A getter of the user has thrown. Such a state is not transferred, and has its own alarm.
+      // A user-defined getter threw. The state cannot be transferred, and a separate alarm reports
+      // it.
     }
     this.#revision += 1
     return true
@@ -317,7 +334,7 @@ export class Interpreter {
       let admitted: string | null = null
       const run = (call: Call): Outcome => {
         if (format === 1 || call[0] === admitted) return runCommand(machine, context, call, results)
-        // The log decides, not the code at hand: all replicas apply the call, or none.
+        // Check the replicated release data instead of the local code, so that all replicas agree.
         const lacking = listLacking(sessions, version, call[0])
         if (lacking.length > 0) return refuseUnknown(call[0], lacking)
         admitted = call[0]
@@ -352,7 +369,8 @@ export class Interpreter {
     // Since the proposal, another leader may have upgraded, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
     const state = yield* this.tryMigration()
-    // A failure counts too: a replay with a corrected migration would upgrade here.
+    // Record the index even on failure, because replay with a fixed migration would upgrade at this
+    // entry.
     replicated.upgradeIndex = index
     if (state === null) return false
     replicated.state = state
@@ -392,7 +410,10 @@ export class Interpreter {
     return this.#versions.get(this.#replicated.version)
   }
 
-  /** Frozen, so that an assignment to `context.state` fails instead of being lost. */
+  /**
+   * Creates the command context. It is frozen so that assigning to `context.state` throws instead
+   * of being ignored.
+   */
   #beginChange({ now, seed }: Stamp, index: LogIndex): Context<object> {
     const { state, timers } = this.#replicated
     this.#changed(index)

@@ -1,4 +1,4 @@
-/** The outcome of a call, as data: a retry gets it from the replicated state. */
+/** Serialisable call outcomes, cached in the replicated state for retries. */
 import { inspect, types } from 'node:util'
 import type { NodeId } from '@coracle/raft-core'
 import { crc32 } from '@coracle/raft-core/codec'
@@ -42,7 +42,10 @@ export function resultOf(outcome: Outcome): unknown {
   throw new ReplicaError(code, message, { cause })
 }
 
-/** The outcome of a call whose command these members lack; none if the running version does. */
+/**
+ * Creates the failure for a command that `members` do not support. An empty list means that the
+ * active version lacks the command.
+ */
 export function refuseUnknown(name: string, members: readonly NodeId[]): Failure {
   const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`
   return {
@@ -51,7 +54,9 @@ export function refuseUnknown(name: string, members: readonly NodeId[]): Failure
   }
 }
 
-/** Never throws, whatever was thrown: that would stop every replica. */
+/**
+ * Converts any thrown value to a failure. Must not throw, because that would stop every replica.
+ */
 export function failureOf(thrown: unknown): Failure {
   const code = 'COMMAND_THREW'
   try {
@@ -66,8 +71,8 @@ export function failureOf(thrown: unknown): Failure {
 }
 
 /**
- * A checksum of what callers are told. Of a failure it covers only the code: its text may differ
- * between versions of Node. Logs contain it, so it must never change.
+ * Computes a checksum of outcomes. For failures, only the code is included, because messages vary
+ * between Node.js versions. Checksums are stored in the log, so the algorithm must never change.
  */
 export function sumOutcomes(outcomes: readonly Outcome[]): number {
   let sum = outcomes.length
@@ -75,10 +80,12 @@ export function sumOutcomes(outcomes: readonly Outcome[]): number {
   return sum >>> 0
 }
 
-/** Every replica does this for every call, so it encodes nothing. The first word tells the type. */
+/**
+ * Mixes a type tag and the value into the checksum. Avoids encoding, because this is a hot path.
+ */
 function addOutcome(sum: number, outcome: Outcome): number {
   if (typeof outcome === 'number') {
-    // The bits of a computed NaN depend on the processor.
+    // Special-case NaN, whose bit pattern depends on the CPU.
     if (Number.isNaN(outcome)) return mix(sum, 0)
     FLOAT.setFloat64(0, outcome)
     return mix(mix(mix(sum, 1), FLOAT.getInt32(0)), FLOAT.getInt32(4))
@@ -89,13 +96,13 @@ function addOutcome(sum: number, outcome: Outcome): number {
   return mix(sum, 5 + CONSTANTS.indexOf(outcome))
 }
 
-/** One to one in each argument, so a change of a single word always changes the checksum. */
+/** Bijective in each argument, so changing a single word always changes the checksum. */
 function mix(sum: number, word: number): number {
   const product = Math.imul(sum ^ word, 0x9e37_79b1)
   return product ^ (product >>> 15)
 }
 
-/** Also those that are not enumerable, as the issues of a validation error may be. */
+/** Copies an error's properties, including non-enumerable properties such as validation issues. */
 function copyFields(error: object): Readonly<Record<string, unknown>> {
   const fields: (readonly [string, unknown])[] = []
   let maxBytes = MAX_FIELD_BYTES
@@ -108,7 +115,7 @@ function copyFields(error: object): Readonly<Record<string, unknown>> {
       maxBytes -= bytes.length
       fields.push([name, decode(bytes)])
     } catch {
-      // A field that is no plain data, or too large, is left out.
+      // Skip properties that are unencodable or too large.
     }
   }
   return Object.fromEntries(fields)

@@ -1,10 +1,12 @@
-/** What the members know of each other's code. */
+/** Builds the release metadata that members exchange. */
 import { digestOf } from '../codec/digest.ts'
 import type { AnyMachine, Versions } from '../machine.ts'
 import type { Code, Release } from './entries.ts'
 import { listInitialFields } from './fields.ts'
 
-/** Throws for an invalid initial state, before an entry asks every replica for it. */
+/**
+ * Throws if the initial state is invalid, so that the error occurs before anything is replicated.
+ */
 export function describeRelease(
   versions: Versions,
   { maxResultBytes }: Pick<Release, 'maxResultBytes'>,

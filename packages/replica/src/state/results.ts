@@ -3,23 +3,23 @@ import { isObject } from '../codec/children.ts'
 import { TooLarge } from '../codec/encode.ts'
 import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 
-/** A result up to this share of the limit is small: any number of calls may return it. */
+/** Results up to this fraction of the limit do not count towards the per-batch total. */
 const SMALL_SHARE = 1 / 64
 
 /**
- * Packs the results of one batch, each within a limit. An object that several calls return counts
- * every time, because `=> state.map.set(key, value)` would otherwise copy the Map for each of them.
+ * Encodes a batch's results and enforces the size limit. The limit is cumulative per object,
+ * because `=> state.map.set(key, value)` would otherwise copy the entire Map for every call.
  */
 export class Results {
   readonly #maxBytes: number
-  /** The bytes of the copies of each large object so far; infinite once it was refused. */
+  /** Total bytes copied for each large object, or Infinity once the object was rejected. */
   #copied: Map<unknown, number> | null = null
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes
   }
 
-  /** Throws a RangeError beyond the limit, and otherwise as `pack` does. */
+  /** Throws a RangeError if the result exceeds the limit, or a TypeError if it is unencodable. */
   pack(result: unknown): Packed {
     if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
     const maxBytes = this.#maxBytes
@@ -43,7 +43,7 @@ export class Results {
   }
 }
 
-/** Whether this is an object whose copies are worth a warning. */
+/** Whether an encoded result is large enough to warrant a warning. */
 export function isLarge(packed: unknown, maxBytes: number): packed is Uint8Array {
   return packed instanceof Uint8Array && packed.length > maxBytes * SMALL_SHARE
 }

@@ -1,26 +1,26 @@
 /**
- * Client sessions (thesis 6.3). The clients are the members themselves, so there is one session per
- * member, and none expires by time.
+ * Client sessions (Raft thesis, section 6.3). The clients are the members themselves, so each
+ * member has one session, which never times out.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import type { Absence, Batch, KeyLimits, Register, Release } from './entries.ts'
 import type { Outcome } from './outcome.ts'
 
 export interface Session extends KeyLimits {
-  /** The index of its registration, so that no id is ever reused. */
+  /** Log index of the registration entry, which guarantees uniqueness. */
   readonly id: LogIndex
   readonly member: NodeId
   readonly version: number
-  /** Batches below this sequence number are answered or given up. */
+  /** All batches below this sequence number were acknowledged or abandoned. */
   floor: number
-  /** The outcomes of applied batches from `floor` on, by sequence number. */
+  /** Cached outcomes by sequence number, starting at `floor`. */
   readonly outcomes: Map<number, readonly Outcome[]>
-  /** In format 1, replicas may differ in whether they know it. */
+  /** In format 1, this may be missing on some replicas. */
   release?: Release
   absence?: Absence['absence']
 }
 
-/** By id. */
+/** Sessions by id. */
 export type Sessions = Map<LogIndex, Session>
 
 export function sessionOf(sessions: Sessions, member: NodeId): Session | undefined {
@@ -28,7 +28,7 @@ export function sessionOf(sessions: Sessions, member: NodeId): Session | undefin
   return undefined
 }
 
-/** The sessions whose code counts for new commands and versions. */
+/** Lists the sessions that must support a new command or version before it can be used. */
 export function listPresent(sessions: Sessions): readonly Session[] {
   return [...sessions.values()].filter(({ absence }) => absence !== 'departed')
 }
@@ -42,7 +42,10 @@ export function listLacking(sessions: Sessions, version: number, name: string): 
   return members
 }
 
-/** Returns false for a delayed registration: it must not end the session of a later process. */
+/**
+ * Registers a session. Returns false for a stale registration, which must not replace a newer
+ * session.
+ */
 export function register(sessions: Sessions, entry: Register, id: LogIndex): boolean {
   const { member, replaces, version, idempotencyMs, maxIdempotencyBytes } = entry
   if (replaces !== (sessionOf(sessions, member)?.id ?? 0)) return false
@@ -65,8 +68,8 @@ export function unregister(sessions: Sessions, member: NodeId): boolean {
 }
 
 /**
- * Applies a batch unless it was applied before, and returns its outcomes. Returns null, and applies
- * nothing, if that is no longer known.
+ * Applies a batch, or returns its cached outcomes if it is a duplicate. Returns null without
+ * applying it if the deduplication record is no longer available.
  */
 export function applyOnce(
   sessions: Sessions,

@@ -1,4 +1,4 @@
-/** Calls of the user's code. What a command or a timer throws must not stop the replicas. */
+/** Invokes user code. Exceptions from commands and timers must not stop the replicas. */
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { clone } from '../codec/clone.ts'
@@ -12,7 +12,10 @@ import type { Call } from './entries.ts'
 import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
 import type { Results } from './results.ts'
 
-/** The changes before a `throw` stay, alike on all replicas. Format 1 has no `results`. */
+/**
+ * Runs a command. Mutations made before a `throw` are kept on all replicas. `results` is null in
+ * format 1.
+ */
 export function runCommand(
   { commands }: AnyMachine,
   context: Context<object>,
@@ -49,12 +52,12 @@ export function runTimer(
   }
 }
 
-/** A copy, so that the state shares nothing with the constants of the user's module. */
+/** Returns a copy of the initial state, so that it shares no objects with the user's module. */
 export function initialState({ initial }: AnyMachine): object {
   return finish(ownedState(initial(), 'initial()'))
 }
 
-/** Throws if the migration fails, and leaves `state` as it is. */
+/** Migrates a copy of `state`. Throws if the migration fails. */
 export function* migratedState({ migrate }: AnyMachine, state: object): Work<object> {
   if (migrate === undefined) return state
   return yield* ownedState(migrate(yield* clone(state)), 'migrate()')
@@ -83,7 +86,8 @@ function* ownedState(state: unknown, source: string): Work<object> {
 
 function synchronous(result: unknown): unknown {
   if (!(result instanceof Promise)) return result
-  // The caller gets the error below. An unhandled rejection would end the process of every replica.
+  // Suppress the unhandled rejection, which would crash every replica. The caller gets the error
+  // below.
   result.catch(() => {})
   throw new TypeError('the functions of a machine must be synchronous, but one returned a promise')
 }

@@ -1,8 +1,9 @@
 const DAY_MS = 86_400_000
 
 /**
- * Runs `work` with a system clock that is `skewDays` ahead, and adds to `used` the sources of time
- * and randomness that it reads. They do not throw, since a command could catch that.
+ * Runs `work` with the system clock advanced by `skewDays`, and records any use of time or
+ * randomness in `used`. Throwing instead would be unreliable, because a command could catch the
+ * error.
  */
 export function withWatchedGlobals<Value>(
   skewDays: number,

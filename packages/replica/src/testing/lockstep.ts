@@ -11,7 +11,7 @@ import { withWatchedGlobals } from './environment.ts'
 
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
-/** What the user's code can change, by the root of its path. */
+/** The values that user code can mutate, keyed by their name in error paths. */
 type Visible = Readonly<Record<string, unknown>>
 
 const OBSERVER: Observer = {
@@ -20,7 +20,7 @@ const OBSERVER: Observer = {
   notMigrated: ({ message }) => fail(`migrate failed: ${message}`),
 }
 
-/** Three replicas that apply each entry together. The last is restored from a snapshot after each. */
+/** Runs three replicas in lockstep. The third is restored from a snapshot after every entry. */
 export class Lockstep {
   /** The index of the last entry. */
   index: LogIndex = 0
@@ -34,14 +34,17 @@ export class Lockstep {
     return this.#all[0]
   }
 
-  /** Restarts all replicas with other code. */
+  /** Restarts all replicas with a new machine definition. */
   restart(versions: Versions): void {
     const { chunks } = finish(this.first.snapshot())
     this.#all = threeOf(versions)
     for (const replica of this.#all) finish(replica.restore(chunks))
   }
 
-  /** Returns the outcome of a batch of one call. `subject` names the user's code in a finding. */
+  /**
+   * Applies an entry and returns the outcome of its single call. `subject` names the user function
+   * in error messages.
+   */
   apply(entry: Entry, subject: string): Outcome {
     const before = copy(visibleOf(this.first), 'replica')
     const used = new Set<string>()

@@ -8,16 +8,16 @@ import { describeRelease } from '../state/release.ts'
 import { Lockstep } from './lockstep.ts'
 
 export interface TestOptions {
-  /** The seed of `random`, a whole number. Default 1. */
+  /** Integer seed for `random`. Default 1. */
   readonly seed?: number
-  /** The first value of `now`, in milliseconds since 1970. Default 0. */
+  /** Initial value of `now`, in milliseconds since the Unix epoch. Default 0. */
   readonly now?: number
 }
 
 export interface TestReplicas<State, Own> {
   readonly commands: Calls<Own>
   read<Value>(selector: (state: State) => Value): Promise<Value>
-  /** Advances virtual time, and fires each timer at its time. */
+  /** Advances virtual time, firing timers as they become due. */
   advance(ms: number): Promise<void>
   /** Migrates the state to a later version. Use the returned replicas from then on. */
   upgrade<Next extends object, NextOwn>(
@@ -26,13 +26,16 @@ export interface TestReplicas<State, Own> {
 }
 
 /**
- * Runs a machine on three replicas and virtual time, without disks or sockets. One of them is
- * restored from a snapshot after every step.
+ * Runs a machine on three in-memory replicas with virtual time. One replica is restored from a
+ * snapshot after every step.
  *
- * A step rejects with an AssertionError that names the path if the replicas differ, if a command
- * changed the state before it threw, or if a selector changed it; also if the machine reads the
- * system's clock or `Math.random`, or if `onTimer` or `migrate` throws. It rejects with a TypeError
- * if the state cannot be encoded.
+ * A step rejects with an AssertionError, including the affected path where applicable, if:
+ * - the replicas diverge;
+ * - a selector mutates the state, or a command mutates it and then throws;
+ * - the machine uses the system clock or `Math.random`;
+ * - `onTimer` or `migrate` throws.
+ *
+ * A step rejects with a TypeError if the state cannot be encoded.
  *
  * @example
  * const { commands, advance, read } = testReplicas(jobs)
@@ -46,7 +49,7 @@ export function testReplicas<State extends object, Own>(
   return new VirtualCluster(machine, options).replicas()
 }
 
-/** Writes the entries that the members of a cluster would. */
+/** Generates the log entries that a real cluster would write. */
 class VirtualCluster {
   readonly #random: () => number
   readonly #startMs: number
@@ -97,7 +100,7 @@ class VirtualCluster {
     let leftMs = ms
     do {
       this.#tick(0)
-      // At least a millisecond, or a timer that sets itself without a delay would never end.
+      // Advance at least 1 ms, so that a timer that re-arms with zero delay cannot loop forever.
       const stepMs = Math.min(leftMs, Math.max(1, this.#lockstep.first.nextTickInMs))
       this.#tick(stepMs)
       leftMs -= stepMs
