@@ -1,9 +1,11 @@
-/** A rule of this package is broken. The database then ends all its calls, and takes no more. */
+/**
+ * An internal invariant was violated. The database fails all pending calls and rejects new calls.
+ */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** Also runs in production. The rule is a constant, so that a check costs almost nothing. */
+/** Checks an invariant, even in production. Pass a constant message to keep the check cheap. */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(`a bug in @coracle/tables has broken a rule: ${rule}`)
 }

@@ -1,17 +1,23 @@
-/** Where a call was made. An error that arises in a shared loop has that loop's stack, which helps nobody. */
+/**
+ * Captures the caller's stack trace for errors raised in background loops, whose own stacks are not
+ * useful.
+ */
 import { ClientError } from '@coracle/etcd-client'
 import { TablesError } from './errors.ts'
 
 export class CallSite {
   declare readonly stack: string
 
-  /** With `isKnown: false`, it costs nothing and adds no frames. */
+  /** Pass `isKnown: false` to skip the cost of capturing a stack. */
   constructor({ isKnown = true }: { readonly isKnown?: boolean } = {}) {
     if (isKnown) Error.captureStackTrace(this, CallSite)
     else this.stack = ''
   }
 
-  /** A copy of the error with this stack, since one failure of a request may end many calls. */
+  /**
+   * Returns a copy of the error with this stack. Copying is needed because many calls can share one
+   * error.
+   */
   claim(error: unknown): unknown {
     if (!(error instanceof TablesError || error instanceof ClientError)) return error
     const copy =
@@ -22,7 +28,7 @@ export class CallSite {
     return copy
   }
 
-  /** Continues the stack of an error of this package or of the client. */
+  /** Appends this stack to a TablesError or ClientError. */
   extend(error: unknown): unknown {
     if (error instanceof TablesError || error instanceof ClientError)
       Reflect.set(error, 'stack', `${error.stack}${this.#frames}`)
@@ -41,7 +47,8 @@ export type EntryPoint = (...args: never[]) => unknown
 export function findCaller(entryPoint: EntryPoint): string {
   const { stackTraceLimit } = Error
   const trace: { stack?: unknown } = {}
-  // Formatting a complete stack costs more than a nested call. The property is read-only with frozen intrinsics.
+  // Capture only one frame, because a full stack costs more than the nested transaction itself. Use
+  // Reflect.set, because the limit is read-only with frozen intrinsics.
   Reflect.set(Error, 'stackTraceLimit', 1)
   Error.captureStackTrace(trace, entryPoint)
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)

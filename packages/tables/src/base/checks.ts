@@ -1,6 +1,6 @@
-/** Checks of arguments, for callers without types. */
+/** Runtime argument validation. */
 
-/** An ignored option, such as a misspelt `unique`, would silently change what a call means. */
+/** Rejects unknown options, such as a misspelt `unique`, instead of silently ignoring them. */
 export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError(`${name} must be an object`)
@@ -23,7 +23,7 @@ export function checkInteger(name: string, value: number, min: number): void {
     throw new RangeError(`${name} must be a whole number from ${min}, not ${value}`)
 }
 
-/** A whole number, or Infinity for no limit. */
+/** Accepts an integer, or Infinity for no limit. */
 export function checkLimit(name: string, value: number, min: number): void {
   if (value !== Infinity) checkInteger(name, value, min)
 }
@@ -33,7 +33,7 @@ export function checkSignal(signal: AbortSignal | undefined): void {
     throw new TypeError('signal must be an AbortSignal')
 }
 
-/** Names become parts of keys, where `.` and `/` end them. */
+/** Validates a name. Names are embedded in keys, where `.` and `/` are delimiters. */
 export function checkName(what: string, name: string): void {
   if (typeof name !== 'string' || !/^[a-z][\w-]*$/i.test(name))
     throw new TypeError(
