@@ -1,4 +1,4 @@
-/** What happens around a user's function: it gets its tables, and its rows get their entries. */
+/** Runs user callbacks: creates their table handles and updates indexes for the rows they write. */
 import { LockLostError } from '@coracle/coordination'
 import type { Condition } from '@coracle/etcd-client'
 import { checkType } from './base/checks.ts'
@@ -42,7 +42,7 @@ export class Bodies {
       return result
     for (const feature of context.shared.features) await declareFeature(context.draft, feature)
     await this.#followIndexes(context)
-    // A helper that was between two reads a moment ago is seen now.
+    // Drain again to catch unawaited code that was between two reads at the first check.
     await context.drain()
     return result
   }
@@ -57,7 +57,10 @@ export class Bodies {
     }
   }
 
-  /** The outermost transaction writes the entries of all rows. A nested one only looks for its duplicates. */
+  /**
+   * Updates index entries in a top-level transaction. A nested transaction only checks unique
+   * constraints.
+   */
   async #followIndexes({ draft, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(draft)
     const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
@@ -72,7 +75,10 @@ export class Bodies {
     }
   }
 
-  /** Whatever a function has made of rows in a later format, or past a changed index, must not count. */
+  /**
+   * Discards the callback's result by throwing if the format or an index definition is
+   * incompatible.
+   */
   #checkCatalog({ draft, shared }: Context): void {
     const catalog = peekCatalog(draft.attempt)
     if (catalog !== null) this.#declarations.checkUse(catalog, shared.tables)
@@ -89,7 +95,10 @@ export class Bodies {
   }
 }
 
-/** Runs the body once for the key. The result is a row like any other, so two transactions with one key conflict. */
+/**
+ * Runs the callback at most once per idempotency key. The result is stored like a row, so
+ * concurrent transactions with the same key conflict.
+ */
 export function idempotent(idempotencyKey: string, run: Run): Run {
   checkType('idempotencyKey', idempotencyKey, 'string')
   if (idempotencyKey === '') throw new RangeError('idempotencyKey must not be empty')
@@ -105,7 +114,10 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
   }
 }
 
-/** Runs the body only under the lock. Its key is read like a row, so the commit fails once it is gone. */
+/**
+ * Fences a transaction with a lock. The lock key joins the read set, so the commit fails if the
+ * lock is lost.
+ */
 export function fenced(held: Condition, run: Run): Run {
   const { key, createRevision, is = '=' } = { createRevision: 0, ...held }
   if (typeof key !== 'string' || is !== '=' || !(createRevision > 0))
@@ -113,7 +125,8 @@ export function fenced(held: Condition, run: Run): Run {
   return async (context) => {
     const { attempt } = context.draft
     if ((await attempt.getCreation(key)) === createRevision) return await run(context)
-    // A lock that the outer callback acquires is released before the commit, and so cannot protect it.
+    // A lock acquired inside the outer callback is released before the commit, so it cannot fence
+    // the commit.
     if (context.isNested && createRevision > attempt.snapshot.revision)
       throw new TypeError(
         `${key} was acquired after the outer transaction began, so the nested transaction did not run: ` +

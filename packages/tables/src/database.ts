@@ -1,4 +1,4 @@
-/** The public interface. */
+/** The public database API. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { Assembly } from './open-database.ts'
 import type { MadeFrom, QueryTables, Transaction, TransactionTables, View } from './handles.ts'
@@ -21,22 +21,23 @@ import type {
   WalkName,
 } from './walks/definition.ts'
 
-/** The type of the payload of each queue, by name. */
+/** Maps queue names to payload types. */
 export type Payloads<Tables extends Definitions> = {
   [
     Name in keyof Tables as Tables[Name] extends QueueDefinition ? Name : never
   ]: Tables[Name] extends QueueDefinition<infer Payload, unknown> ? Payload : never
 }
 
-/** The names of the tables, without those of the queues. */
+/** The union of table names, excluding queues. */
 export type TableName<Tables extends Definitions> = Exclude<
   keyof Tables & string,
   keyof Payloads<Tables>
 >
 
 /**
- * Calls reject with what their body throws, with a {@link TablesError}, with the client's error if the
- * cluster refuses them, with the reason of their signal, or with a TypeError or RangeError for misuse.
+ * An open database. Methods can reject with the callback's error, a {@link TablesError}, the
+ * client's error if the cluster rejects a request, the abort reason, or a TypeError or RangeError
+ * for invalid arguments.
  */
 export interface OpenDatabase<Tables extends Definitions = Definitions> extends Calls<
   Tables,
@@ -44,14 +45,14 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
   QueryTables<Tables>
 > {
   /**
-   * Calls the body for each row of a table, or of an index named as `table.index`, in order, and resolves with
-   * their number. The calls are grouped into transactions whose size follows from the limits, the time that
-   * they take and their conflicts. So the body may run several times for a row, and its writes commit once.
+   * Runs a callback for each row of a table or index (`table.index`), in order, and returns the row
+   * count. Rows are processed in batched transactions, sized automatically from server limits,
+   * latency and conflicts. The callback may run more than once per row, but its writes commit once.
    *
-   * The whole is no transaction. If it rejects, as with what the body throws, the earlier rows stay done. A row
-   * that is put or moved behind its position is not visited. No key is visited twice.
-   * It waits through outages, rejects with `CLOSED` when the database closes, and cannot be called in a
-   * transaction or a query.
+   * The scan is not atomic: if it fails, earlier batches stay committed. Rows inserted or moved
+   * behind the cursor are skipped, and no key is visited twice. The scan retries during outages and
+   * rejects with `CLOSED` if the database closes. It cannot be started inside a transaction or
+   * query.
    *
    * @example
    * await db.each('tickets', { prefix: [tenant] }, ({ tickets }, { key }) => tickets.delete(key))
@@ -62,26 +63,30 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
     body: (tables: TransactionTables<Tables>, row: WalkEntry<Tables, Name>) => unknown,
   ): Promise<number>
   /**
-   * Compares an index, named as `table.index`, with its rows, while transactions go on. The two differ only if
-   * another tool has written keys. A repair rejects with `UNIQUE_VIOLATION` if two rows have the same values:
-   * change one and call again. Rejects with `UNREADABLE` for a damaged row, with `INDEX_NOT_READY`, and with a
-   * RangeError if the database has no such index.
+   * Verifies an index (`table.index`) against its table without blocking transactions.
+   * Inconsistencies arise only from writes by external tools.
+   *
+   * A repair rejects with `UNIQUE_VIOLATION` if it finds duplicates; fix one of the rows and retry.
+   * Also rejects with `UNREADABLE` for a corrupt row, `INDEX_NOT_READY` during backfill, or a
+   * RangeError if the index does not exist.
    */
   checkIndex(name: string, options?: CheckIndexOptions): Promise<IndexReport>
   /**
-   * Yields the rows of a table as JSON lines, `{"key":…,"value":…}` and a line feed, in the order of their
-   * keys. All are of one revision, the latest when the iteration begins. It holds about 1 MiB at a time, and
-   * waits through outages once it has begun. It throws `TIMEOUT` if the cluster compacts that revision
-   * meanwhile, and `CLOSED` when the database closes: an iteration that ends by itself is complete.
+   * Streams a table in key order as JSON Lines of the form `{"key":…,"value":…}`. The export is a
+   * consistent snapshot taken when iteration starts. It buffers about 1 MiB and, once started,
+   * retries during outages.
+   *
+   * Throws `TIMEOUT` if the snapshot revision is compacted, or `CLOSED` if the database closes. The
+   * export is complete if iteration finishes without an error.
    *
    * @example
    * await pipeline(db.exportRows('users'), createWriteStream('users.jsonl'))
    */
   exportRows(table: TableName<Tables>, options?: Pick<ReadOptions, 'signal'>): AsyncIterable<string>
   /**
-   * Puts a row for each JSON line, with its schema and its indexes, and resolves with their number. It makes
-   * many transactions as `each` does, and holds a few MiB at a time. At the first line that cannot be imported
-   * it rejects with an {@link ImportError}; all lines before that one are imported.
+   * Imports rows from JSON Lines, validating them and updating indexes, and returns the row count.
+   * Uses batched transactions like `each`, and buffers a few MiB. Rejects with an
+   * {@link ImportError} at the first line that fails; all earlier lines remain imported.
    *
    * @example
    * await db.importRows('users', createReadStream('users.jsonl'))
@@ -92,13 +97,14 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
     options?: ImportOptions,
   ): Promise<number>
   /**
-   * The metrics of this object's calls and workers, and of its queues, in the text format of Prometheus. It
-   * needs no majority, takes two seconds at most, and never rejects: it leaves out what the cluster does not tell.
+   * Returns this instance's call, worker and queue metrics in Prometheus text format. Needs no
+   * quorum, takes at most two seconds and never rejects. Metrics that cannot be read from the
+   * cluster are omitted.
    */
   metrics(this: void): Promise<string>
 }
 
-/** The part of {@link OpenDatabase} that release 0.3 had. */
+/** The subset of {@link OpenDatabase} available in release 0.3. */
 export interface Database<Tables extends Definitions = Definitions> extends Calls<
   Tables,
   Transaction<Tables>,
@@ -108,43 +114,45 @@ export interface Database<Tables extends Definitions = Definitions> extends Call
 export interface Calls<Tables extends Definitions, Writable, Readable>
   extends AsyncDisposable, MadeFrom<Tables> {
   /**
-   * Runs the body and commits its writes, all or none, as if no other transaction ran meanwhile. If it
-   * resolves, they were committed exactly once. If the body throws, nothing is written.
+   * Runs the callback in an atomic, serializable transaction. If the call resolves, its writes were
+   * committed exactly once. If the callback throws, nothing is written.
    *
-   * The body may run several times, so it must have no effect but on its tables. Add a job to a queue
-   * for anything else.
+   * The callback may be retried, so it must have no external side effects. Enqueue a job for those
+   * instead.
    *
-   * To nest a `transaction` or `read`, pass the callback's argument as its `within` option. A nested
-   * transaction is a savepoint: if it throws, only its own writes are rolled back.
+   * To nest a `transaction` or `read`, pass the callback's argument as its `within` option. A
+   * nested transaction is a savepoint: if it throws, only its own writes are rolled back.
    */
   transaction<Result>(
     body: (tables: Writable) => Result | PromiseLike<Result>,
     options?: TransactionOptions,
   ): Promise<Result>
   /**
-   * Runs a query at one revision, which includes every transaction that resolved before the call,
-   * unless its `consistency` is local. It conflicts with nothing and may read any amount. After a failed
-   * read, it runs again.
+   * Runs a read-only query on a consistent snapshot. Unless `consistency` is `local`, the snapshot
+   * includes every transaction that completed before the call. Queries never conflict and have no
+   * size limit. The callback is retried if a read fails.
    */
   read<Result>(
     query: (tables: Readable) => Result | PromiseLike<Result>,
     options?: QueryOptions,
   ): Promise<Result>
   /**
-   * Yields the result of the query, and a new one whenever something that it has read was written. A
-   * slow consumer gets the latest result and misses those between. The iteration waits through outages,
-   * throws what the query throws, and ends when it is left, the signal aborts or the database closes.
+   * Runs a live query. Yields the initial result, and a new result whenever the data it read
+   * changes. A slow consumer skips to the latest result. Retries during outages and propagates
+   * errors from the query. Stops when the loop exits, the signal aborts or the database closes.
    */
   watch<Result>(
     query: (tables: Readable) => Result | PromiseLike<Result>,
     options?: Pick<ReadOptions, 'signal'>,
   ): AsyncIterable<Result>
   /**
-   * Calls the handler for each job of a queue, at least once. A job is finished when its handler
-   * returns, and is tried again later if it throws. Waits through outages and while the database is
-   * full. Resolves when the signal has aborted or the database closes, and the handlers have ended.
-   * Rejects if the cluster refuses the worker, as for a missing permission, and with `INCOMPATIBLE` if
-   * the database has a later format.
+   * Starts a worker that processes a queue with at-least-once delivery. A job completes when its
+   * handler returns, and is retried later if the handler throws. The worker keeps retrying during
+   * outages and while the database is full.
+   *
+   * Resolves after the signal aborts or the database closes, once active handlers finish. Rejects
+   * on permanent errors such as a missing permission, and with `INCOMPATIBLE` if the database
+   * format is newer.
    */
   work<Name extends keyof Payloads<Tables> & string>(
     queue: Name,
@@ -152,34 +160,38 @@ export interface Calls<Tables extends Definitions, Writable, Readable>
     options?: WorkOptions,
   ): Promise<void>
   /**
-   * Resolves when all declared indexes are filled, so that they answer queries and `unique` holds.
-   * Rejects with `UNIQUE_VIOLATION` or `UNREADABLE` if a row is in the way; repair it and call again.
-   * Rejects with `INCOMPATIBLE` if an index has changed under its name.
+   * Resolves when all declared indexes are backfilled, so that they can be queried and enforce
+   * `unique`. Rejects with `UNIQUE_VIOLATION` or `UNREADABLE` if an existing row cannot be indexed;
+   * fix the row and call again. Rejects with `INCOMPATIBLE` if an index differs from its stored
+   * definition.
    */
   ready(options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**
-   * Deletes an index, named as `table.index`, if it exists. Do this when no running code declares it: a
-   * process with its declaration creates it again. Safe to repeat. Without `table._expiry`, the rows of the
-   * table no longer expire.
+   * Drops an index (`table.index`) if it exists. Idempotent. Remove the declaration from all
+   * running processes first, or they will recreate the index. Dropping `table._expiry` disables row
+   * expiry for the table.
    */
   dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
-  /** As `close()`, with a limit on the wait. `onError` is told if the limit cuts something short. */
+  /**
+   * Like `close()`, with a timeout or abort signal. Any interrupted work is reported to `onError`.
+   */
   close(options: CloseOptions): Promise<void>
   /**
-   * Ends live queries and workers, and waits for handlers and for the calls under way. Later calls reject
-   * with `CLOSED`, and so do those under way if the cluster is silent for three seconds. The client stays
-   * open; close it afterwards. Idempotent.
+   * Stops live queries and workers, and waits for job handlers and in-flight calls. New calls
+   * reject with `CLOSED`, as do in-flight calls if the cluster is unresponsive for three seconds.
+   * Does not close the client. Idempotent.
    */
   close(): Promise<void>
 }
 
 /**
- * Opens the tables under a prefix, and begins to create the indexes that are new. Throws a TypeError or
- * a RangeError that names a wrong option.
+ * Opens a database under a key prefix and starts building any new indexes. Throws a TypeError or
+ * RangeError for an invalid option.
  *
  * @example
  * ```ts
- * const db = database(etcd, { prefix: 'shop/', strict: true, tables: { seats: table<{ buyer: string }>() } })
+ * const db = database(etcd, { prefix: 'shop/', strict: true, tables: { seats: table<{ buyer: string
+ * }>() } })
  * await db.transaction(async ({ seats }) => {
  *   if (await seats.get('A1')) throw new Error('the seat is taken')
  *   seats.put('A1', { buyer: 'ada' })

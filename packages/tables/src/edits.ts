@@ -1,6 +1,6 @@
 /**
- * Changes by a tool that has no declarations. They are ordinary transactions, which take the indexes from the
- * catalog as those of old code do. Only the schemas are not stored, and so are not checked.
+ * Row and job edits for tools that lack the table definitions. Edits are ordinary transactions that
+ * maintain the indexes listed in the catalog. Schemas are not stored, so they are not enforced.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { isTablesError, TablesError } from './base/errors.ts'
@@ -23,7 +23,7 @@ export interface RowEdit {
   readonly key: Key
   /** JSON in UTF-8, or null to delete the row. */
   readonly value: Uint8Array | null
-  /** At which the row was shown; 0 for a new one. */
+  /** The row's expected revision, or 0 to create a row. */
   readonly modRevision: number
 }
 
@@ -31,7 +31,7 @@ export type JobChange =
   | { readonly verb: 'retry' | 'discard'; readonly id: string }
   | ({ readonly verb: 'cancel' } & Pick<Job, 'id' | 'dueAt' | 'group'>)
 
-/** The row is not as it was shown. Nothing was written. */
+/** The row was modified after it was read. Nothing was written. */
 export class ConflictError extends Error {
   override readonly name = 'ConflictError'
 }
@@ -39,8 +39,9 @@ export class ConflictError extends Error {
 const TIMEOUT_MS = 10_000
 
 /**
- * Rejects as a transaction does, with a {@link ConflictError}, and with INCOMPATIBLE if an index could not be
- * kept right. The text is stored without its white space, so a number keeps digits that parsing would round.
+ * Writes or deletes a row. In addition to transaction errors, rejects with a {@link ConflictError},
+ * or with INCOMPATIBLE if an index cannot be maintained. The JSON is minified rather than
+ * re-serialised, to preserve numeric precision.
  */
 export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit): Promise<void> {
   const { table: name, key, value, modRevision } = edit
@@ -67,7 +68,7 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
     const text = toText(value)
     const row = maybeParse(text)
     if (row === undefined) throw new TypeError('the row is not JSON')
-    // This throws for what no service could have put.
+    // Apply the same value and size checks as `put`.
     formatValue(store, 'row', row)
     const field = findExpiryField(catalog.indexes, name)
     checkExpiry(store, { table: name, subject: 'row', field }, row)
@@ -76,8 +77,8 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
 }
 
 /**
- * Each change is a transaction. Resolves with how many found their job as it was, and rejects as `writeRow` does.
- * A damaged job can only be discarded, and does not keep the others from a retry.
+ * Applies each change in its own transaction and returns the number that took effect. Errors are
+ * the same as for `writeRow`. Corrupt jobs can be discarded, but are skipped on retry.
  */
 export async function changeJobs(
   etcd: EtcdClient,
@@ -104,7 +105,7 @@ export async function changeJobs(
 }
 
 function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDatabase {
-  // Without indexes or workers, only an outage is reported, and the call then rejects with the same cause.
+  // Without indexes or workers, `onError` reports only outages, which also reject the call.
   return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
 }
 

@@ -1,4 +1,7 @@
-/** The types of what a body gets. Those of release 0.3 stay as they were, since users have fakes of them. */
+/**
+ * Callback argument types. The release 0.3 types must not change, because users implement them in
+ * mocks.
+ */
 import type { Definitions } from './options.ts'
 import type {
   Queue,
@@ -16,20 +19,21 @@ import type {
 } from './tables/definition.ts'
 
 /**
- * Lets the compiler infer the definitions when something with the new calls is passed to a function that is generic
- * over a type of release 0.3. The member is protected, so that it is not among the keys, and asks nothing of a fake.
+ * Phantom type that lets the compiler infer definitions when a newer type is passed to a function
+ * that is generic over a release 0.3 type. The member is protected, so `keyof` and mocks are
+ * unaffected.
  */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- it is there to be inferred
 export declare class MadeFrom<Definition> {
   protected readonly _definition?: Definition | object
 }
 
-/** Always `never`. It is from the other branch that the compiler infers the definition of a table or queue. */
+/** Always evaluates to `never`. The unused branch exists only for type inference. */
 type Inferring<Definition> = Definition extends object
   ? never
   : Table & Queue & MadeFrom<Definition>
 
-/** What the body of a transaction gets: its tables and queues by name. */
+/** The argument of a transaction callback: tables and queues by name. */
 export type TransactionTables<Tables extends Definitions> = {
   readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
     ? TableInTransaction<Types> & MadeFrom<Tables[Name]>
@@ -38,7 +42,7 @@ export type TransactionTables<Tables extends Definitions> = {
       : never
 } & Transaction<Tables>
 
-/** What a query gets: the tables and queues by name, at one revision. */
+/** The argument of a query callback: a read-only snapshot of the tables and queues. */
 export type QueryTables<Tables extends Definitions> = View<Tables> & {
   readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
     ? TableInQuery<Types> & MadeFrom<Tables[Name]>
@@ -47,7 +51,10 @@ export type QueryTables<Tables extends Definitions> = View<Tables> & {
       : never
 }
 
-/** The part of {@link TransactionTables} that release 0.3 had: no counts, pages or keys of jobs. */
+/**
+ * The subset of {@link TransactionTables} available in release 0.3, without counts, pagination or
+ * job keys.
+ */
 export type Transaction<Tables extends Definitions> = {
   readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
     ? Table<Types>
@@ -56,7 +63,7 @@ export type Transaction<Tables extends Definitions> = {
       : Inferring<Tables[Name]>
 }
 
-/** The part of {@link QueryTables} that release 0.3 had. */
+/** The subset of {@link QueryTables} available in release 0.3. */
 export type View<Tables extends Definitions> = {
   readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
     ? ReadonlyTable<Types>

@@ -1,5 +1,6 @@
 /**
- * A database as the console sees it: by what is stored, without the code of the service.
+ * Database inspection for the console. Works from stored data alone, without the application's
+ * definitions.
  *
  * @internal
  * @packageDocumentation

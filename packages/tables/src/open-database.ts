@@ -1,4 +1,4 @@
-/** Puts the parts of a database together, without the types of its tables. */
+/** The untyped database implementation, which wires the components together. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, detached, interruptible } from '@coracle/etcd-client/carrier'
 import { CallSite } from './base/call-site.ts'
@@ -101,7 +101,8 @@ export class Assembly {
     const parent = findParent(this.#store, 'query', options, this.read)
     if (!this.#store.shortcut.isOpen)
       return await this.#call('query', run, options, { parent, isLocal })
-    // A stack costs as much as such a read. After a failure, it still has the functions that await the call.
+    // Capture the stack only on failure, because capturing costs as much as an embedded read. The
+    // async stack still includes the awaiting callers.
     try {
       return await this.#call('query', run, options, { parent, isLocal, site: NO_SITE })
     } catch (error) {
@@ -112,7 +113,7 @@ export class Assembly {
   watch(query: UserBody, options: Stoppable = {}): AsyncIterable<unknown> {
     checkType('query', query, 'function')
     this.#checkStoppable(options)
-    // A generator goes on in the context of whoever asks for its next result.
+    // Capture the async context, because a generator resumes in the context of the `next()` caller.
     const inContext = captureContext()
     const run: Body = async (attempt) => {
       const context = new Context('query', attempt)
@@ -189,7 +190,10 @@ export class Assembly {
     await dropIndex(this.#store, name, scope.signal)
   }
 
-  /** The default keeps `length` at 0, by which frameworks tell that a hook takes no callback. */
+  /**
+   * The default parameter keeps `close.length` at 0, so frameworks do not treat it as a
+   * callback-style hook.
+   */
   close(options: CloseOptions = {}): Promise<void> {
     return this.#shutdown.close(options)
   }
@@ -202,7 +206,7 @@ export class Assembly {
     return this.#call('transaction', run, {}, { parent, isAdmitted: true })
   }
 
-  /** Runs a call as a part of its parent, or independently if it has none. */
+  /** Runs a call, either nested in its parent or at the top level. */
   #call(
     kind: Kind,
     run: Run,
@@ -221,7 +225,7 @@ export class Assembly {
         isExplicit: within !== undefined,
       })
     this.#shutdown.checkOpen()
-    // The declaration needs a majority.
+    // Local reads do not wait for index registration, which requires a quorum.
     const after = isLocal ? null : this.#declarations.opening
     timeoutMs ??= this.#store.timeoutMs
     const options = { signal, timeoutMs, after, isAdmitted, isLocal, site }
@@ -234,7 +238,9 @@ export class Assembly {
     return call
   }
 
-  /** Runs a call that makes many transactions. If the database closes, it ends between two of them. */
+  /**
+   * Runs a multi-transaction bulk operation. Closing the database stops it between transactions.
+   */
   async #walk<Result>(
     call: string,
     { signal }: Stoppable,
@@ -286,7 +292,7 @@ export class Assembly {
     }
   }
 
-  /** A row that expires changes a result without a write. */
+  /** Waits for a write or a row expiry, either of which can change the query result. */
   async #awaitChange(attempt: Attempt, signal: AbortSignal): Promise<void> {
     if (attempt.validUntil === Infinity) return await this.#changes.wait(attempt, signal)
     using scope = new Scope(signal)
@@ -315,7 +321,7 @@ export class Assembly {
   }
 }
 
-/** The promise, whose error gets the stack of the present call. */
+/** Attaches the current call stack to the promise's rejection error. */
 function withSite(work: Promise<void>): Promise<void> {
   const site = new CallSite()
   return work.catch((error: unknown) => {

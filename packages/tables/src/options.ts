@@ -1,4 +1,4 @@
-/** The options of a database and of its calls. */
+/** Database and per-call options. */
 import type { Condition } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
 import { LEAST_SIZES } from './commit/limits.ts'
@@ -7,65 +7,75 @@ import type { QueueDefinition } from './queues/definition.ts'
 import type { TableDefinition } from './tables/definition.ts'
 import type { NestingOptions } from './tables/parent.ts'
 
-/** Tables and queues by name. A name begins with a letter, and has letters, digits, `_` and `-`. */
+/**
+ * Table and queue definitions by name. Names must start with a letter and contain only letters,
+ * digits, `_` and `-`.
+ */
 export type Definitions = Readonly<Record<string, TableDefinition | QueueDefinition>>
 
 export interface DatabaseOptions<Tables extends Definitions = Definitions> {
-  /** Precedes all keys, and ends with `/`. Nothing else may be stored under it, not even another database. */
+  /**
+   * The key prefix for the database, which must end with `/`. Do not store anything else under it,
+   * including another database.
+   */
   readonly prefix: string
   readonly tables: Tables
   /**
-   * Rejects ambiguous calls that can lose data with a TypeError: for example, a call inside a transaction
-   * callback that passes neither `within` nor `nested: false`, or a bound of `each` that is undefined.
-   * Recommended. Default false: such calls run, and `onError` receives a warning.
+   * Throws a TypeError for ambiguous calls that could lose data, such as an undefined `each` bound,
+   * or a nested call without `within` or `nested: false`. Recommended. Defaults to false, in which
+   * case these calls run and `onError` receives a warning.
    */
   readonly strict?: boolean
   /**
-   * The time for all attempts of a transaction or read, in milliseconds, or Infinity. A commit that is under
-   * way by then gets one more second. Under overload, a transaction that could not end in this time is
-   * refused at once with `BUSY`. Default 30,000.
+   * Timeout for a transaction or read, including retries, in milliseconds or Infinity. An in-flight
+   * commit gets one extra second. Under overload, transactions that would time out are rejected
+   * immediately with `BUSY`. Default 30,000.
    */
   readonly timeoutMs?: number
-  /** For how many seconds an idempotency key is remembered, at least. Default 86,400: a day. */
+  /** Minimum retention time for idempotency keys, in seconds. Default 86,400 (one day). */
   readonly idempotencyTtl?: number
   /**
-   * The limits of a commit: at least 16 operations and 16 KiB. Default: those that all members of a cluster of
-   * Coracle have. On etcd, which does not tell them, 128 operations and 1.5 MiB.
+   * Commit size limits, which must be at least 16 operations and 16 KiB. On Coracle, the default is
+   * the lowest limit of any member. etcd does not report its limits, so the default there is 128
+   * operations and 1.5 MiB.
    */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
-   * Receives the failures that reject no call: an outage, a handler that threw, an index that cannot be
-   * filled. Must not throw. Default: `process.emitWarning`.
+   * Called for background errors, such as an outage, a failed job handler or a failed index
+   * backfill. Must not throw. Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }
 
 export interface ReadOptions extends NestingOptions {
-  /** Ends the wait, and rejects with its reason. A commit that was sent may still be applied. */
+  /**
+   * Cancels the call and rejects with the abort reason. An in-flight commit may still be applied.
+   */
   readonly signal?: AbortSignal | undefined
-  /** In milliseconds, or Infinity. Default: the database's. */
+  /** Timeout in milliseconds, or Infinity. Defaults to the database's `timeoutMs`. */
   readonly timeoutMs?: number | undefined
 }
 
 export interface QueryOptions extends ReadOptions {
   /**
-   * A `linearizable` read sees every commit that was acknowledged before it began. A `local` one asks no
-   * other member, and so works without a majority. It is one snapshot with all commits of this database
-   * object, but may lack those of other processes, for as long as its member is cut off. Default: linearizable.
+   * The read consistency level. `linearizable`, the default, observes every commit acknowledged
+   * before the read began. `local` reads a consistent snapshot from one member and needs no quorum.
+   * It observes this instance's commits, but may miss other processes' commits while the member is
+   * partitioned.
    */
   readonly consistency?: 'linearizable' | 'local' | undefined
 }
 
 export interface TransactionOptions extends ReadOptions {
   /**
-   * The `held` of a lock or a leadership of `@coracle/coordination`, in the same cluster and namespace. The
-   * transaction takes effect only while that is held. Otherwise it rejects with a `LockLostError`, and has
-   * written nothing.
+   * Fences the transaction with the `held` condition of a `@coracle/coordination` lock or election
+   * in the same cluster and namespace. If the lock is no longer held, the transaction writes
+   * nothing and rejects with a `LockLostError`.
    */
   readonly held?: Condition | undefined
   /**
-   * If a transaction with this key has committed, in any process, its result is returned and the body
-   * does not run. The result must be JSON or undefined. A throw is not remembered.
+   * If any process already committed a transaction with this key, returns the stored result without
+   * running the callback. The result must be JSON-serialisable or undefined. Errors are not stored.
    */
   readonly idempotencyKey?: string | undefined
 }
@@ -73,18 +83,21 @@ export interface TransactionOptions extends ReadOptions {
 /** Limits on how long `close` waits. */
 export interface CloseOptions {
   /**
-   * After so many milliseconds, `close` stops waiting: calls that are left reject, and the jobs of handlers
-   * that are left go to other workers. Default: no limit.
+   * Maximum wait in milliseconds. After the timeout, pending calls reject and running jobs are
+   * released to other workers. Default: no limit.
    */
   readonly timeoutMs?: number | undefined
-  /** Has the same effect when it aborts. */
+  /** Aborting this signal has the same effect as reaching `timeoutMs`. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** The longest lease that etcd grants is 9,000,000,000 s. */
+/** Must stay below etcd's maximum lease TTL of 9,000,000,000 s. */
 const MAX_IDEMPOTENCY_TTL = 1_000_000_000
 
-/** Checks the options. Throws a TypeError or a RangeError that names a wrong one. */
+/**
+ * Validates the options and applies defaults. Throws a TypeError or RangeError for an invalid
+ * option.
+ */
 export function resolveOptions(options: DatabaseOptions): Settings {
   checkOptions('options', options, [
     'prefix',

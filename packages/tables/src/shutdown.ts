@@ -1,4 +1,4 @@
-/** How a database closes: what it waits for, and when it stops waiting. */
+/** Graceful database shutdown. */
 import { onAbort } from '@coracle/etcd-client/carrier'
 import { checkLimit } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
@@ -7,16 +7,16 @@ import type { Scheduler } from './commit/scheduler.ts'
 import type { Store } from './commit/store.ts'
 import type { CloseOptions } from './options.ts'
 
-/** After so long, `onError` is told what `close` is waiting for. */
+/** Delay before a slow shutdown is reported to `onError`. */
 const REPORT_MS = 10_000
-/** Leases and locks are given back within this time, or are left to expire. */
+/** Timeout for releasing leases and locks, after which they are left to expire. */
 const CLEAN_UP_MS = 1_000
 
 export class Shutdown {
   readonly #store: Store
   readonly #scheduler: Scheduler
   readonly #closing: Scope
-  /** Aborts when a limit of `close` is reached, or the shutdown is over. */
+  /** Aborts when shutdown completes, times out or is cancelled. */
   readonly #over = new AbortController()
   readonly #workers = new Tasks()
   readonly #calls = new Tasks()
@@ -29,7 +29,7 @@ export class Shutdown {
     this.#closing = new Scope(store.closed)
   }
 
-  /** Ends workers, live queries and the filling of indexes. */
+  /** Signal that stops workers, live queries and index backfills. */
   get closing(): AbortSignal {
     return this.#closing.signal
   }
@@ -39,7 +39,7 @@ export class Shutdown {
     if (this.#store.closed.aborted) throw this.#store.closed.reason
   }
 
-  /** Settles as the worker does, or resolves when the shutdown has stopped waiting for its handlers. */
+  /** Waits for a worker to stop, or resolves early if shutdown times out. */
   async follow(worker: Promise<void>): Promise<void> {
     using over = new Scope(this.#over.signal)
     this.#workers.add(worker)
@@ -50,7 +50,7 @@ export class Shutdown {
     this.#calls.add(call)
   }
 
-  /** `close` is often passed on as a listener, so an argument that is no options is ignored. */
+  /** Ignores unexpected arguments, because `close` is often used directly as an event listener. */
   async close(options: CloseOptions | undefined): Promise<void> {
     const { timeoutMs = Infinity, signal } = options ?? {}
     checkLimit('timeoutMs', timeoutMs, 0)
@@ -89,7 +89,7 @@ export class Shutdown {
   }
 
   async #drain(): Promise<void> {
-    // Handlers may need transactions to end.
+    // Drain workers first, because their handlers may still start transactions.
     if (!this.#workers.isEmpty) await this.#workers.settled()
     this.#isAccepting = false
     await this.#calls.settled()

@@ -1,19 +1,20 @@
-/** The errors of this package, and what it makes of the client's. */
+/** Error types, and helpers that classify client errors. */
 import { ClientError, Code, recognizeCopies } from '@coracle/etcd-client'
 
 /**
- * After every code but `OUTCOME_UNKNOWN`, the transaction has written nothing and never will.
+ * Error codes. Every code except `OUTCOME_UNKNOWN` guarantees that the transaction did not and will
+ * not commit.
  *
  * - `UNIQUE_VIOLATION`: two rows have the same values in a unique index.
- * - `INDEX_NOT_READY`: a new index is still being filled.
- * - `TOO_LARGE`: a row or a transaction exceeds a limit of the server.
- * - `UNREADABLE`: a stored key or row is not in the format of this package.
- * - `INCOMPATIBLE`: the database has another index under a declared name, or a later format.
- * - `JOB_LOST`: the job is no longer this handler's to finish.
- * - `BUSY`: so many calls are waiting in this process that this one could not end in time.
- * - `TIMEOUT`: the time ran out; `cause` is the last failure, if there was one.
- * - `CLOSED`: the database was closed, or gave the call up while it was closing.
- * - `OUTCOME_UNKNOWN`: a commit was sent, and it may have been applied, or may still be.
+ * - `INDEX_NOT_READY`: a new index is still being backfilled.
+ * - `TOO_LARGE`: a row or transaction exceeds a server limit.
+ * - `UNREADABLE`: a stored key or row is malformed.
+ * - `INCOMPATIBLE`: an index differs from its stored definition, or the database format is newer.
+ * - `JOB_LOST`: the handler no longer owns the job.
+ * - `BUSY`: the process is too overloaded to complete the call in time.
+ * - `TIMEOUT`: the call timed out. `cause` is the last error, if any.
+ * - `CLOSED`: the database is closed, or the call was cancelled during shutdown.
+ * - `OUTCOME_UNKNOWN`: a commit was sent. It may have been applied, or may be applied later.
  */
 export type TablesErrorCode =
   | 'UNIQUE_VIOLATION'
@@ -27,7 +28,7 @@ export type TablesErrorCode =
   | 'CLOSED'
   | 'OUTCOME_UNKNOWN'
 
-/** A failure that a program can act on. Codes are stable; messages are not. */
+/** An operational error. Codes are stable; messages may change. */
 export class TablesError extends Error {
   static {
     recognizeCopies(this, 'TablesError')
@@ -35,7 +36,7 @@ export class TablesError extends Error {
 
   override readonly name = 'TablesError'
   readonly code: TablesErrorCode
-  /** Of `UNIQUE_VIOLATION` and `INDEX_NOT_READY`: the index, as `table.index`. */
+  /** The affected index, as `table.index`. Set for `UNIQUE_VIOLATION` and `INDEX_NOT_READY`. */
   declare readonly index?: string
 
   constructor(
@@ -49,7 +50,9 @@ export class TablesError extends Error {
   }
 }
 
-/** Looking for its writes settles nothing: the commit may arrive after the look. */
+/**
+ * The caller cannot determine the outcome by reading, because the commit may still be in flight.
+ */
 export function unknownOutcome(cause: unknown): TablesError {
   const message =
     'the transaction may have been committed, or may still be: ' +
@@ -81,17 +84,19 @@ export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof ClientError && codes.includes(error.code)
 }
 
-/** By text, since etcd gives one code to errors that need different answers. */
+/**
+ * Matches on the message, because etcd uses the same code for errors that need different handling.
+ */
 export function hasMessage(error: unknown, pattern: RegExp): boolean {
   return error instanceof ClientError && pattern.test(error.message)
 }
 
-/** Whether the database has reached its quota, and refuses puts and leases. */
+/** Whether the error means the storage quota is exceeded, so puts and lease grants are rejected. */
 export function isFull(error: unknown): boolean {
   return hasMessage(error, /database space exceeded$/)
 }
 
-/** Whether the cluster has failed to answer a request. */
+/** Whether the error means the cluster is unavailable. */
 export function isOutage(error: unknown): boolean {
   return (
     hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL) ||
@@ -99,7 +104,7 @@ export function isOutage(error: unknown): boolean {
   )
 }
 
-/** Whether another attempt may succeed. OUT_OF_RANGE is a revision that the member does not have. */
+/** Whether a retry may succeed. OUT_OF_RANGE indicates a compacted or future revision. */
 export function isTransient(error: unknown): boolean {
   return (
     isOutage(error) ||
@@ -108,7 +113,7 @@ export function isTransient(error: unknown): boolean {
   )
 }
 
-/** Never throws, whatever a handler has thrown. */
+/** Converts any thrown value to a message. Never throws. */
 export function formatError(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error)

@@ -1,10 +1,13 @@
 /**
- * Keeps long work from holding the event loop. A member in the same process answers without a socket, so
- * nothing else would ever yield, and the member would miss its heartbeats.
+ * Time-slices long operations so that they do not block the event loop. Requests to an embedded
+ * member involve no I/O, so without explicit yields the member would miss heartbeats.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 
-/** A few stages of one call may follow each other in a turn, and must stay well below 50 ms together. */
+/**
+ * Time slice length. Several slices can run in one event-loop iteration and must total well under
+ * 50 ms.
+ */
 const SLICE_MS = 4
 const FEW_KEYS = 250
 
@@ -17,19 +20,22 @@ export class Pacer {
     this.#clock = clock
   }
 
-  /** Whether some work will go on by itself in a later turn. */
+  /** Whether any task has yielded and is waiting to resume. */
   get isResting(): boolean {
     return this.#resting > 0
   }
 
-  /** Each waiter gets a turn of its own, so ten long calls hold the loop no longer than one. */
+  /**
+   * Yields to the event loop. Only one task resumes per iteration, so concurrent tasks do not
+   * increase event-loop lag.
+   */
   async rest(): Promise<void> {
     this.#resting++
     await (this.#lastTurn = this.#lastTurn.then(() => this.#clock.nextTurn()))
     this.#resting--
   }
 
-  /** Visits the items in order, and rests after each slice of time. */
+  /** Visits the items in order, yielding after each time slice. */
   async each<Item>(items: Iterable<Item>, visit: (item: Item) => void): Promise<void> {
     let began = this.#clock.now()
     for (const item of items) {
@@ -50,7 +56,7 @@ export class Pacer {
     return results
   }
 
-  /** As `map`, for work that does not grow with the values. A few keys are not worth a look at the clock. */
+  /** Like `map`, for cheap per-key work. Small inputs are processed synchronously. */
   mapKeys<Item, Result>(
     items: readonly Item[],
     convert: (item: Item, at: number) => Result,

@@ -1,8 +1,8 @@
-/** Waits, and the signals that end them. */
+/** Promise, retry and cancellation helpers. */
 import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from './errors.ts'
 
-/** The client has backed off already; this keeps an immediate failure from spinning. */
+/** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
 export const RETRY_MS = 50
 const LOOK_AT_CLOCK_MS = 60_000
 
@@ -12,7 +12,7 @@ export interface Deferred<Value> {
   readonly reject: (reason: unknown) => void
 }
 
-/** `Promise.withResolvers`, which Node 20 lacks. */
+/** Polyfill for `Promise.withResolvers`, which Node 20 lacks. */
 export function deferred<Value = void>(): Deferred<Value> {
   let resolve!: (value: Value) => void
   let reject!: (reason: unknown) => void
@@ -20,7 +20,7 @@ export function deferred<Value = void>(): Deferred<Value> {
   return { promise, resolve, reject }
 }
 
-/** Repeats something that is safe to repeat, through outages of any length. */
+/** Retries an idempotent operation on transient errors until the signal aborts. */
 export async function persist<Result>(
   clock: Clock,
   action: () => Promise<Result>,
@@ -37,13 +37,13 @@ export async function persist<Result>(
   }
 }
 
-/** Resolves when the wall clock, which may be set meanwhile, has reached the date, or the signal aborts. */
+/** Sleeps until a wall-clock time or until the signal aborts. Tolerates clock adjustments. */
 export async function sleepUntil(clock: Clock, date: number, signal: AbortSignal): Promise<void> {
   while (clock.date() < date && !signal.aborted)
     await clock.sleep(Math.min(Math.ceil(date - clock.date()), LOOK_AT_CLOCK_MS), signal)
 }
 
-/** The promise, unless the signal aborts first. */
+/** Races a promise against an abort signal. */
 export function unlessAborted<Value>(
   promise: Promise<Value>,
   signal?: AbortSignal,
@@ -53,7 +53,7 @@ export function unlessAborted<Value>(
   return first.finally(onAbort(signal, () => reject(signal?.reason)))
 }
 
-/** As `Promise.all`, but after a failure it waits for the others too. */
+/** Like `Promise.all`, but waits for every promise to settle before rejecting. */
 export async function settleAll(work: readonly Promise<unknown>[]): Promise<void> {
   for (const each of await Promise.allSettled(work))
     if (each.status === 'rejected') throw each.reason
@@ -64,7 +64,10 @@ export function whenAborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort(signal, resolve))
 }
 
-/** Aborts with any of its sources, and when disposed. `AbortSignal.any` leaks memory on Node 20. */
+/**
+ * Aborts when any source signal aborts, or on disposal. Replaces `AbortSignal.any`, which leaks
+ * memory on Node 20.
+ */
 export class Scope extends AbortController implements Disposable {
   readonly #releases: readonly (() => void)[]
 
@@ -79,7 +82,10 @@ export class Scope extends AbortController implements Disposable {
   }
 }
 
-/** Work in the background, which `close` waits for. Whoever starts it handles its failure. */
+/**
+ * Tracks background tasks so that `close` can await them. Callers must handle task errors
+ * themselves.
+ */
 export class Tasks {
   readonly #running = new Set<Promise<unknown>>()
 

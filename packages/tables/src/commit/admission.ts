@@ -1,9 +1,9 @@
 /**
- * Admission control: whether a transaction can end in time. Without it, an overloaded process would spend
- * all its rounds on calls that are about to time out.
+ * Admission control. Rejects transactions that are unlikely to meet their deadline, so that an
+ * overloaded process does not waste work on calls that will time out.
  *
- * A round takes more calls the more there are, so only rounds that leave calls waiting show what the
- * process can do. Without such rounds, no call is refused.
+ * Batches grow with load, so capacity can be measured only while a backlog remains after each
+ * round. No call is rejected otherwise.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 
@@ -14,16 +14,24 @@ interface Sample {
 
 const MIN_SAMPLES = 4
 const MAX_SAMPLES = 24
-/** The share of its time that a call may be expected to need. The rest is for the errors of the estimate. */
+/**
+ * Fraction of the remaining timeout that the estimated wait may use. The rest is a safety margin.
+ */
 const USABLE_SHARE = 0.75
-/** A queued call is rejected only if it is this many times too late, since early estimates are pessimistic. */
+/**
+ * A queued call is evicted only if its estimated wait exceeds its remaining time by this factor,
+ * because early estimates are pessimistic.
+ */
 const EVICTION_FACTOR = 2
-/** The first rounds of a burst are slow, so a call trusts none that is shorter than this share of its timeout. */
+/**
+ * Saturation must last this fraction of a call's timeout before load shedding starts, because the
+ * first rounds of a burst are slow.
+ */
 const EVIDENCE_SHARE = 0.1
 
 export class Admission {
   readonly #clock: Clock
-  /** Null unless the rounds since then have all left calls waiting. */
+  /** Start of the current saturation period, or null if not saturated. */
   #saturatedSince: number | null = null
   #samples: Sample[] = []
   #sampledAt = 0
@@ -34,12 +42,14 @@ export class Admission {
     this.#clock = clock
   }
 
-  /** Whether a call with so much time left can expect to end, if that takes serving `calls`. */
+  /** Whether `calls` transactions are expected to complete within the time budget. */
   admits(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, USABLE_SHARE)
   }
 
-  /** Whether a queued call still has a chance. Keeping it costs nothing until a round takes it. */
+  /**
+   * Whether to keep a queued call. More lenient than `admits`, because queued calls cost nothing.
+   */
   keeps(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, EVICTION_FACTOR)
   }
@@ -48,7 +58,10 @@ export class Admission {
     this.#served++
   }
 
-  /** Calls are left waiting, so the time since the last such note was all spent on serving. */
+  /**
+   * Records a throughput sample. Call when a backlog remains, so that the interval contains no idle
+   * time.
+   */
   noteSaturated(): void {
     const now = this.#clock.now()
     if (this.#saturatedSince === null) this.#saturatedSince = now
@@ -58,7 +71,9 @@ export class Admission {
     this.#served = 0
   }
 
-  /** No call is waiting, or the cluster has failed. Neither says anything about the process. */
+  /**
+   * Resets the estimate. Called when idle or during an outage, when samples would be meaningless.
+   */
   forget(): void {
     this.#saturatedSince = null
     this.#samples = []
@@ -74,7 +89,7 @@ export class Admission {
   #add(sample: Sample): void {
     this.#samples = [...this.#samples.slice(1 - MAX_SAMPLES), sample]
     if (this.#samples.length < MIN_SAMPLES) return
-    // The longest may have met an election, or a pause of the process.
+    // Drop the slowest sample, which may include a leader election or a process pause.
     const usual = this.#samples.toSorted((a, b) => b.ms - a.ms).slice(1)
     const sum = (field: keyof Sample): number => usual.reduce((all, each) => all + each[field], 0)
     this.#msPerCall = sum('ms') / sum('served')
@@ -84,6 +99,6 @@ export class Admission {
 export interface Budget {
   readonly timeoutMs: number
   readonly remainingMs: number
-  /** It is not refused, however late. */
+  /** Whether the call is exempt from admission control. */
   readonly isAdmitted: boolean
 }

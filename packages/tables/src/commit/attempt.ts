@@ -1,10 +1,10 @@
-/** One run of a body: what it has read, what it wants to write, and how it ended. */
+/** A single execution of a callback, with its read set, write set and outcome. */
 import { TablesError } from '../base/errors.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import { type ScanOptions, Snapshot, type Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** New values by key; undefined deletes. */
+/** New values by key. Undefined represents a deletion. */
 export type Writes = ReadonlyMap<string, string | undefined>
 
 export type Found = [key: string, value: string]
@@ -12,26 +12,26 @@ export type Found = [key: string, value: string]
 export interface Scan {
   /** The part of the requested range on which the result depends. */
   readonly range: Range
-  /** What the snapshot has there, in ascending order. */
+  /** The snapshot's keys in that range, in ascending order. */
   readonly stored: readonly Stored[]
-  /** Of a count, which has not fetched the keys, so that `stored` is empty. */
+  /** Set for count queries, which fetch no keys and leave `stored` empty. */
   readonly count?: Count
 }
 
 interface Count {
-  /** The keys of the range that were written before the count. */
+  /** Keys in the range that had uncommitted writes when it was counted. */
   readonly written: readonly string[]
-  /** How many other keys the snapshot has there. */
+  /** Number of other keys in the range, according to the snapshot. */
   readonly others: number
 }
 
 export type Body = (attempt: Attempt) => unknown
 
-/** The attempt does not count, whatever its body made of that. */
+/** Outcomes that invalidate the attempt, regardless of the callback's result. */
 export type Void =
   /** A read failed. */
   | { readonly type: 'failed'; readonly error: unknown }
-  /** It needs something that is not there yet. */
+  /** The attempt must be retried once `until` resolves. */
   | { readonly type: 'postponed'; readonly until: Promise<unknown>; readonly cause?: unknown }
 
 export type Outcome =
@@ -39,7 +39,7 @@ export type Outcome =
   | { readonly type: 'threw'; readonly error: unknown }
   | Void
 
-/** A scan has met a key that is not UTF-8, which no commit could compare. */
+/** Thrown when a scan finds a non-UTF-8 key, which a commit could not validate. */
 export class BinaryKeyError extends TablesError {
   readonly stored: Stored
 
@@ -51,14 +51,14 @@ export class BinaryKeyError extends TablesError {
 
 const NO_WRITES: Writes = new Map()
 
-/** An attempt reads the writes of the transactions before it in its batch, over the snapshot. */
+/** Reads from the snapshot, overlaid with the writes of earlier transactions in the same batch. */
 export class Attempt {
   readonly store: Store
-  /** Its draft fills these. They are empty again if the body does not return. */
+  /** The write set. Cleared unless the callback returns normally. */
   readonly writes: Map<string, string | undefined> = new Map()
   /**
-   * The wall clock at its beginning, which is before its snapshot. By a later time, it might take a row for
-   * expired that was extended in time.
+   * Wall-clock time for expiry checks. It must precede the snapshot, or a row that was renewed in
+   * time could appear expired.
    */
   readonly date: number
   #validUntil = Infinity
@@ -89,7 +89,7 @@ export class Attempt {
     return this.#snapshot
   }
 
-  /** The value that each key had before this attempt's own writes. */
+  /** The read set, with the values seen before this attempt's own writes. */
   get reads(): Writes {
     return this.#reads
   }
@@ -98,12 +98,12 @@ export class Attempt {
     return this.#scans
   }
 
-  /** The time by the wall clock at which the first row expires that it has read. */
+  /** The earliest expiry time of any row that was read. */
   get validUntil(): number {
     return this.#validUntil
   }
 
-  /** Null while the body runs. */
+  /** Null while the callback is running. */
   get outcome(): Outcome | null {
     return this.#outcome
   }
@@ -112,22 +112,25 @@ export class Attempt {
     return this.#void !== null
   }
 
-  /** Resolves when the caller has its answer. */
+  /** Resolves when the user's call settles. */
   get callEnded(): Promise<unknown> {
     return Promise.allSettled([this.#call])
   }
 
-  /** Why a body that has returned must not commit. This can arise at any time after it has. */
+  /** An error that prevents the commit. It can be set at any time after the callback returns. */
   get refusal(): Error | null {
     return this.#outcome?.type === 'returned' ? this.#refusal : null
   }
 
-  /** An attempt that writes nothing, and has seen only the snapshot, took place at its revision. */
+  /**
+   * A read-only attempt that saw no uncommitted writes is serialised at its snapshot and needs no
+   * commit.
+   */
   get needsCommit(): boolean {
     return this.writes.size > 0 || this.#earlier.size > 0
   }
 
-  /** Never rejects. */
+  /** Runs the callback and records its outcome. Never rejects. */
   async run(body: Body): Promise<Outcome> {
     let outcome: Outcome
     try {
@@ -144,12 +147,15 @@ export class Attempt {
     this.#refusal ??= reason
   }
 
-  /** Makes the call run again when the promise has resolved, or reject as it does. A timeout tells the cause. */
+  /**
+   * Retries the call when `until` resolves, or fails it if `until` rejects. `cause` is reported if
+   * the call times out.
+   */
   postpone(until: Promise<unknown>, cause?: unknown): void {
     this.#void ??= { type: 'postponed', until, cause }
   }
 
-  /** Whether the time had come when the attempt began. If not, what it has read holds only until then. */
+  /** Whether `date` had passed when the attempt started. If not, caps `validUntil` at that time. */
   hasPassed(date: number): boolean {
     if (date > this.date) this.#validUntil = Math.min(this.#validUntil, date)
     return date <= this.date
@@ -165,7 +171,9 @@ export class Attempt {
     return await this.store.pacer.mapKeys(keys, (key) => this.#record(key))
   }
 
-  /** The revision at which a key outside the database was created; 0 if it is missing. */
+  /**
+   * Returns the create revision of a key outside the database prefix, or 0 if it does not exist.
+   */
   async getCreation(key: string): Promise<number> {
     await this.get(key)
     const { createRevision } = this.#snapshot.peek(key) as Stored
@@ -173,27 +181,27 @@ export class Attempt {
     return createRevision
   }
 
-  /** Resolves when `peek` knows the keys. The commit does not depend on them. */
+  /** Prefetches keys for `peek` without adding them to the read set. */
   async load(keys: readonly string[]): Promise<void> {
     const missing = keys.filter((key) => !this.#isAtHand(key))
     if (missing.length > 0 && !this.#snapshot.loadAtOnce(missing))
       await this.#read(this.#snapshot.loadAll(missing))
   }
 
-  /** The value, if it is at hand. This is not recorded as a read. */
+  /** Returns a cached value without adding the key to the read set. */
   peek(key: string): string | undefined {
     return this.#earlier.has(key) ? this.#earlier.get(key) : this.#snapshot.peek(key)?.value
   }
 
   /**
-   * The keys of a range with their values, as they are after the writes `own`. Rejects with a
-   * {@link BinaryKeyError} if it meets such a key.
+   * Scans a range, overlaid with the uncommitted writes in `own`. Rejects with a
+   * {@link BinaryKeyError} on a non-UTF-8 key.
    */
   async scan(range: Range, options: ScanOptions, own: Writes = NO_WRITES): Promise<Found[]> {
     const { limit, reverse } = options
     if (limit === 0 || compareKeys(range.from, range.to) >= 0) return []
     const written = this.#findWritten(range, own)
-    // Each write may hide a stored key.
+    // Fetch extra keys, because each uncommitted write may delete a stored key.
     const stored = await this.#read(
       this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
@@ -209,7 +217,7 @@ export class Attempt {
     return found
   }
 
-  /** The number of keys in a range, as it is after the writes `own`. */
+  /** Counts the keys in a range, taking the uncommitted writes in `own` into account. */
   async count(range: Range, own: Writes = NO_WRITES): Promise<number> {
     if (compareKeys(range.from, range.to) >= 0) return 0
     const writes = this.#findWritten(range, own)
@@ -219,7 +227,10 @@ export class Attempt {
     return others + written.filter((key) => writes.get(key) !== undefined).length
   }
 
-  /** Fetches up to `limit` keys of each range that was counted, for a commit that must compare them one by one. */
+  /**
+   * Fetches up to `limit` keys from each counted range, so that the commit can validate them
+   * individually.
+   */
   async listCounted(limit: number): Promise<void> {
     this.#scans = await Promise.all(
       this.#scans.map(async (scan) => {
@@ -239,8 +250,8 @@ export class Attempt {
   }
 
   /**
-   * Whether the body would have read the same from a later snapshot. If so, the attempt counts as one
-   * on that snapshot from now on, and the body need not run again.
+   * Revalidates the read set against a newer snapshot. If nothing changed, rebases the attempt onto
+   * that snapshot and returns true, so the callback need not run again.
    */
   async moveTo(snapshot: Snapshot): Promise<boolean> {
     if ([...this.#earlier.keys()].some((key) => this.hasScanned(key))) return false
@@ -260,7 +271,9 @@ export class Attempt {
     return true
   }
 
-  /** For an attempt that is kept for long: its snapshot also holds all that other calls have read there. */
+  /**
+   * Releases the snapshot, so that a long-lived attempt does not retain rows cached by other calls.
+   */
   leaveSnapshot(): void {
     this.#snapshot = new Snapshot(this.store)
   }
@@ -271,7 +284,7 @@ export class Attempt {
     { limit, reverse }: ScanOptions,
   ): Promise<Found[]> {
     const compare = (a: string, b: string): number => compareKeys(a, b) * (reverse ? -1 : 1)
-    // The next to come is at the end.
+    // Sort in reverse, so that `pop` returns the next key.
     const unmerged = [...written.keys()].sort((a, b) => compare(b, a))
     const found: Found[] = []
     const add = (key: string, value = written.get(key)): void => {
@@ -337,7 +350,10 @@ async function countOthers(
   return all - written.filter((key) => snapshot.peek(key)?.value !== undefined).length
 }
 
-/** A body goes by the catalog of its snapshot, as for the expiry of rows, without recording it as a read. */
+/**
+ * Compares catalogs explicitly, because expiry checks use the catalog without adding it to the read
+ * set.
+ */
 function haveOtherCatalogs({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {
   const [a, b] = snapshots.map((each) => each.peek(layout.catalog))
   return a !== undefined && b !== undefined && a.value !== b.value

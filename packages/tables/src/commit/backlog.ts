@@ -1,9 +1,9 @@
-/** The transactions of a process that wait for a round, and which of them come first. */
+/** The queue of transactions waiting for a commit round. */
 import type { Call } from './call.ts'
 
 export class Backlog {
   #fresh: Call[] = []
-  /** These have been in a round already. */
+  /** Calls requeued by an earlier round. */
   readonly #returned: Call[] = []
   #prefersNewest = false
 
@@ -20,14 +20,14 @@ export class Backlog {
   }
 
   /**
-   * A caller has given up. The deadline behind a signal is not known here, so under overload the oldest
-   * calls may all be about to do the same, and no round would ever commit. The next takes the newest.
+   * Switches to LIFO order for the next round. Deadlines set through abort signals are unknown, so
+   * under overload FIFO could keep picking calls that are about to abort.
    */
   noteAbort(): void {
     this.#prefersNewest = true
   }
 
-  /** Takes up to `count` calls that `isWanted` accepts. Those that it rejects are dropped. */
+  /** Dequeues up to `count` calls, dropping any that fail `isWanted`. */
   take(count: number, isWanted: (call: Call) => boolean): Call[] {
     const taken: Call[] = []
     const takeFrom = (calls: Call[], fromEnd: boolean): void => {
@@ -43,7 +43,7 @@ export class Backlog {
     return taken
   }
 
-  /** Drops the newest calls, until `isWanted` accepts one. */
+  /** Drops calls from the tail of the queue until a call passes `isWanted`. */
   trim(isWanted: (call: Call) => boolean): void {
     this.#fresh.length = this.#fresh.findLastIndex(isWanted) + 1
   }

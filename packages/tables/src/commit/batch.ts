@@ -1,4 +1,4 @@
-/** Attempts that commit together as one `txn`, and the comparisons that validate what they read. */
+/** Group commit: combines attempts into one `txn`, with comparisons that validate their reads. */
 import type { Condition } from '@coracle/etcd-client'
 import { assert } from '../base/assert.ts'
 import type { Attempt } from './attempt.ts'
@@ -6,30 +6,38 @@ import type { Sizes } from './limits.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** Up to this many keys of a range are compared one by one, so that deletions elsewhere do not conflict. */
+/**
+ * Ranges up to this size are validated key by key, which avoids false conflicts with unrelated
+ * deletions.
+ */
 const MAX_COMPARED_KEYS = 16
-/** The session has one comparison and one put in every commit. */
+/** The session adds one comparison and one put to every commit. */
 const SESSION_OPS = 1
-/** Upper bounds for what protobuf adds to an operation, and for the session and the request's header. */
+/**
+ * Upper bounds on protobuf overhead per operation, and on session and header overhead per request.
+ */
 const OPERATION_BYTES = 32
 const RESERVED_BYTES = 1_024
-/** Beyond this, sharing a commit saves nothing, and only makes all of its members wait. */
+/** Size limits for group commit. Larger batches add latency without improving throughput. */
 const SHARED: Sizes = { maxTxnOps: 2_000, maxRequestBytes: 2 << 20 }
 
 export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
-  /** By the key, or by both ends of the range. */
+  /** Comparisons, indexed by key or by range bounds. */
   readonly conditions: Map<string, Condition> = new Map()
   /** The deletion markers on which the conditions rely. */
   readonly markers: Set<string> = new Set()
-  /** The latest revision at which a row was written that the batch has read. */
+  /** The highest modification revision among the rows read. */
   latestRead = 0
   readonly #store: Store
   readonly #snapshot: Snapshot
   readonly #mayPut: boolean
   #bytes: number
 
-  /** A full database takes no put. There, a batch deletes the markers, and cannot rely on them. */
+  /**
+   * Pass `mayPut: false` when the database is full. Deletion markers are then deleted instead of
+   * updated, and are not used for validation.
+   */
   constructor(
     store: Store,
     snapshot: Snapshot,
@@ -41,7 +49,7 @@ export class Batch {
     this.#bytes = measureOverhead(store)
   }
 
-  /** Whether an attempt on the bare snapshot would have read the same after the writes of the batch. */
+  /** Whether the attempt's reads are unaffected by the writes already in the batch. */
   agreesWith(attempt: Attempt): boolean {
     for (const [key, value] of attempt.reads)
       if (this.writes.has(key) && this.writes.get(key) !== value) return false
@@ -50,7 +58,10 @@ export class Batch {
     )
   }
 
-  /** Adds the attempt and returns null, or says which limit it would exceed. */
+  /**
+   * Adds the attempt and returns null. If it does not fit, returns a description of the exceeded
+   * limit.
+   */
   async add(attempt: Attempt): Promise<string | null> {
     assert(attempt.snapshot === this.#snapshot, 'the attempts of a batch have one snapshot')
     const { layout, pacer } = this.#store
@@ -99,7 +110,7 @@ export class Batch {
     }
   }
 
-  /** The conditions that the batch lacks for this attempt. */
+  /** Returns the additional comparisons needed to validate the attempt. */
   #listConditions(attempt: Attempt, maxComparedKeys: number): Map<string, Condition> {
     const conditions = new Map<string, Condition>()
     const require = (id: string, condition: Condition): void => {
@@ -109,11 +120,11 @@ export class Batch {
       require(key, { key, modRevision: this.#snapshot.peek(key)?.modRevision ?? 0 })
     const unwritten = { is: '<', modRevision: this.#snapshot.revision + 1 } as const
 
-    // What the batch has written was not read from the snapshot.
+    // Keys written earlier in the batch were not read from the snapshot and need no comparison.
     for (const key of attempt.reads.keys()) if (!this.writes.has(key)) requireSame(key)
     for (const { range, stored, count } of attempt.scans) {
       require(`${range.from}\n${range.to}`, { key: range, ...unwritten })
-      // The comparison of a range looks at the keys that exist, so it misses deletions.
+      // Range comparisons check only existing keys, so deletions must be detected separately.
       const marker = this.#store.layout.deletionMarker(range.from)
       if (count !== undefined || stored.length > maxComparedKeys) {
         require(marker, { key: marker, ...unwritten })
@@ -124,7 +135,7 @@ export class Batch {
   }
 }
 
-/** The limits that a commit needs to delete one row with its index entries. */
+/** Computes the commit size needed to delete a row and its index entries. */
 export function measureDeletion(store: Store, row: string, entries: readonly string[]): Sizes {
   const { layout } = store
   const deleted = [row, ...entries]

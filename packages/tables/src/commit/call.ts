@@ -1,4 +1,4 @@
-/** A call of `transaction` or `read`, from its arrival until its promise settles. */
+/** The lifecycle of a `transaction` or `read` call. */
 import { captureContext, onAbort } from '@coracle/etcd-client/carrier'
 import { assert } from '../base/assert.ts'
 import type { CallSite } from '../base/call-site.ts'
@@ -8,20 +8,22 @@ import { Attempt, type Body, isVoid, type Outcome, type Writes } from './attempt
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** When the caller stops waiting. */
+/** A call's timeout and abort signal. */
 export interface Deadline {
   readonly signal: AbortSignal | undefined
   readonly timeoutMs: number
 }
 
 /**
- * - `new`: it has just arrived.
- * - `queued`: it waits in the backlog for a round.
- * - `running`: its body runs, or a round looks at its attempt.
- * - `held`: it waits for a reservation, for an index, or until a failure has passed.
- * - `batched`: its writes are in a batch that is not on its way.
- * - `sent`: its writes are in a commit whose outcome is not known yet.
- * - `settled`: the caller has its answer. This can follow any state, since a caller can give up at any time.
+ * The states of a call.
+ *
+ * - `new`: just created.
+ * - `queued`: waiting in the backlog.
+ * - `running`: the callback is running, or its attempt is being validated.
+ * - `held`: blocked on a reservation, an index or a retry delay.
+ * - `batched`: in a batch that is not in flight.
+ * - `sent`: in a commit whose outcome is not yet known.
+ * - `settled`: resolved or rejected. Reachable from any state, because the caller can abort.
  */
 export type CallState = 'new' | 'queued' | 'running' | 'held' | 'batched' | 'sent' | 'settled'
 
@@ -35,10 +37,12 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
   settled: [],
 }
 
-/** `served`: its body has decided the answer. `aborted`: its signal has. */
+/**
+ * `served` means the callback's result or error was delivered. `aborted` means the signal aborted.
+ */
 export type Ending = 'served' | 'aborted' | 'failed'
 
-/** A call whose time runs out during its commit waits this much longer, to learn the outcome. */
+/** Extra time to wait for the outcome if a call times out during its commit. */
 const GRACE_MS = 1_000
 
 export interface CallParts extends Deadline {
@@ -48,7 +52,7 @@ export interface CallParts extends Deadline {
   readonly onSettled: (call: Call, ending: Ending) => void
 }
 
-/** Only the call changes its state. Whichever part holds it asks for the next one. */
+/** The state machine for a call. Other components request transitions through `enter`. */
 export class Call {
   readonly promise: Promise<unknown>
   readonly timeoutMs: number
@@ -62,10 +66,10 @@ export class Call {
   #attempt: Attempt | null = null
   #lastFailure: unknown
 
-  /** The signal must not have aborted. */
+  /** The signal must not already be aborted. */
   constructor(body: Body, parts: CallParts) {
     const { store, signal, timeoutMs } = parts
-    // One loop runs the bodies of all callers.
+    // Preserve the caller's async context, because all callbacks run from a shared loop.
     const inContext = captureContext()
     this.promise = this.#result.promise
     this.timeoutMs = timeoutMs
@@ -97,12 +101,15 @@ export class Call {
     return this.timeoutMs - this.ageMs
   }
 
-  /** The latest attempt, if it has run to its end and counts. */
+  /** The latest attempt, or null if it is still running or was invalidated. */
   get attempt(): Attempt | null {
     return this.#attempt
   }
 
-  /** False if the call has settled, and so is nobody's business any more. `cause` is kept for a timeout. */
+  /**
+   * Transitions to `next`, or returns false if the call already settled. `cause` is saved for the
+   * timeout error.
+   */
   enter(next: Exclude<CallState, 'new' | 'settled'>, cause?: unknown): boolean {
     this.#lastFailure = cause ?? this.#lastFailure
     if (this.#state === 'batched' && next === 'queued' && this.remainingMs <= 0) this.#expire()
@@ -112,7 +119,7 @@ export class Call {
     return true
   }
 
-  /** Runs the body once. Never rejects. */
+  /** Runs the callback once. Never rejects. */
   async run(snapshot: Snapshot, earlier?: Writes): Promise<Outcome> {
     const attempt = new Attempt(this.#parts.store, snapshot, this.promise, earlier)
     this.#attempt = null
@@ -121,7 +128,7 @@ export class Call {
     return outcome
   }
 
-  /** Answers as the body has ended. */
+  /** Settles the call with the callback's result or error. */
   conclude(): void {
     if (this.#state === 'settled') return
     const outcome = this.#attempt?.outcome
@@ -136,7 +143,7 @@ export class Call {
     this.#settle('served')
   }
 
-  /** Ends the call with an error, which is `OUTCOME_UNKNOWN` for as long as its commit may be applied. */
+  /** Rejects the call. If its commit may still be applied, wraps the error in `OUTCOME_UNKNOWN`. */
   fail(error: unknown): void {
     if (this.#state === 'settled') return
     const told = this.#state === 'sent' ? unknownOutcome(error) : error

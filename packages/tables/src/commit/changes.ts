@@ -1,8 +1,9 @@
 /**
- * Tells when what an attempt has read has changed. All who wait share one watch for each space.
+ * Detects changes to an attempt's read set. Listeners share one watch per keyspace.
  *
- * Revisions say nothing across a restore of the cluster, which a client may notice only as a lost
- * connection. So a watch is never resumed, and an attempt that is older than its watch is compared by value.
+ * Revisions are not comparable across a cluster restore, which may look like an ordinary
+ * disconnect. Watches are therefore never resumed, and reads that predate a watch are revalidated
+ * by value.
  */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
@@ -15,16 +16,16 @@ import type { Store } from './store.ts'
 interface Feed {
   readonly scope: Scope
   readonly listeners: Set<Listener>
-  /** When the watch was known to exist; Infinity until then. */
+  /** The time the watch was established, or Infinity until then. */
   since: number
-  /** The listeners have been told of all changes up to here. */
+  /** The last revision delivered to listeners. */
   revision: number
 }
 
 interface Listener {
   readonly attempt: Attempt
   readonly feeds: readonly Feed[]
-  /** Changes up to this revision are known to the attempt. */
+  /** The attempt already reflects all changes up to this revision. */
   readonly revision: number
   /** Resolves with false if changes may have been missed. */
   readonly changed: Deferred<boolean>
@@ -32,14 +33,14 @@ interface Listener {
 
 type Moment = Pick<Snapshot, 'begunAt' | 'revision'>
 
-/** A watch outlives its last listener by this long, since a query that runs again will be back. */
+/** How long to keep an idle watch open, so that a re-running query can reuse it. */
 const LINGER_MS = 1_000
 
 export class Changes {
   readonly #store: Store
   readonly #takeSnapshot: () => Snapshot
   readonly #feeds = new Map<string, Feed>()
-  /** The listeners of all feeds, by what they have read. */
+  /** All listeners, indexed by the keys and ranges they read. */
   readonly #readers = new RangeIndex<Listener>()
 
   constructor(store: Store, takeSnapshot: () => Snapshot) {
@@ -47,7 +48,7 @@ export class Changes {
     this.#takeSnapshot = takeSnapshot
   }
 
-  /** Resolves when something that the attempt has read has been written since, or the signal aborts. */
+  /** Resolves when the attempt's read set is modified or the signal aborts. */
   async wait(attempt: Attempt, signal: AbortSignal): Promise<void> {
     const { begunAt, revision } = attempt.snapshot
     attempt.leaveSnapshot()
@@ -76,7 +77,7 @@ export class Changes {
     }
     for (const { listeners } of feeds) listeners.add(listener)
     const forget = this.#readers.add(listener, keys, ranges)
-    // A watch that is ahead of the snapshot will not repeat what lies between.
+    // If a watch is ahead of the snapshot, revalidate to cover the missed events.
     if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
     const release = onAbort(signal, () => listener.changed.resolve(true))
     try {
@@ -88,7 +89,7 @@ export class Changes {
     }
   }
 
-  /** Once all its watches exist, one look at the present covers what came before them. */
+  /** Revalidates the read set once all watches are established, to catch earlier changes. */
   #maybeCompare({ attempt, feeds, changed }: Listener): void {
     if (feeds.some(({ since }) => since === Infinity)) return
     attempt

@@ -1,4 +1,4 @@
-/** Takes the batch of a round to the cluster, one at a time. */
+/** Commits batches to the cluster, one at a time. */
 import { assert } from '../base/assert.ts'
 import { isFull, isTablesError } from '../base/errors.ts'
 import type { Batch } from './batch.ts'
@@ -12,7 +12,7 @@ export class Committer {
   readonly #store: Store
   readonly #session: Session
   readonly #turns: Turns
-  /** The commit under way, which is given up when none of its members waits any more. */
+  /** The in-flight commit. It is aborted when no caller is waiting for it. */
   #commit: { readonly stop: AbortController; readonly waiting: Set<Call> } | null = null
 
   constructor(store: Store, turns: Turns) {
@@ -22,8 +22,8 @@ export class Committer {
   }
 
   /**
-   * Settles the members if the batch is committed, or if that cannot be found out. Otherwise nothing is
-   * written, and they stay in the batch. Rejects if a failure or a refusal is the reason.
+   * Commits a batch. Settles its calls if the commit succeeds or the outcome is unknown. Otherwise
+   * nothing is written and the calls remain batched. Rejects if the request failed.
    */
   async commit(batch: Batch, members: readonly Call[]): Promise<void> {
     try {
@@ -38,19 +38,19 @@ export class Committer {
     } catch (error) {
       const alone = members.length === 1 ? members[0]?.attempt : null
       if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
-      // Its answer may rest on the snapshot alone, so it waits for a round with a linearizable one.
+      // The result may depend on the snapshot alone, so retry with a linearizable snapshot.
       if (alone.snapshot.isLocal) return
       await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
     }
   }
 
-  /** The call has settled. */
+  /** Stops tracking a settled call. */
   forget(call: Call): void {
     if (this.#commit?.waiting.delete(call) && this.#commit.waiting.size === 0)
       this.#commit.stop.abort()
   }
 
-  /** Call this when all calls have settled. */
+  /** Must be called only after all calls have settled. */
   close(): Promise<void> {
     return this.#session.close()
   }
@@ -61,7 +61,7 @@ export class Committer {
   ): Promise<void> {
     assert(this.#commit === null, 'a process has one commit under way')
     for (const call of members) if (call.attempt?.refusal) call.fail(call.attempt.refusal)
-    // A caller that has its answer was told that nothing is written.
+    // Abandon the batch if any call was rejected, because that call's writes must not commit.
     if (members.some(({ isSettled }) => isSettled)) return
     const stop = new AbortController()
     this.#commit = { stop, waiting: new Set(members) }

@@ -1,4 +1,7 @@
-/** The database as a body sees it: with its own writes. A nested call has a draft on top of its parent's. */
+/**
+ * A transaction's write buffer, with read-your-writes semantics. A nested transaction layers its
+ * buffer over its parent's.
+ */
 import { assert } from '../base/assert.ts'
 import { contains, type Range } from '../format/keys.ts'
 import type { Attempt, Found, Writes } from './attempt.ts'
@@ -8,10 +11,10 @@ import type { Store } from './store.ts'
 /** Whether a write would have changed the result of a read. */
 type Dependency = (key: string, value: string | undefined) => boolean
 
-/** What a nested draft has seen of its parent, which may be written meanwhile. */
+/** A nested transaction's read set, used to detect concurrent writes to its parent. */
 interface Nesting {
   readonly parent: Draft
-  /** The length of the parent's log at the beginning. */
+  /** Length of the parent's write log when the nested transaction began. */
   readonly since: number
   readonly keys: Set<string>
   readonly others: Dependency[]
@@ -21,10 +24,12 @@ export class Draft {
   readonly attempt: Attempt
   readonly store: Store
   readonly #own: Map<string, string | undefined>
-  /** The keys of `set`, in order. */
+  /** Written keys, in order. */
   readonly #log: string[] = []
   readonly #nesting: Nesting | null
-  /** The last position of each key in the log, kept once a nested draft exists. */
+  /**
+   * Each key's latest position in the write log. Maintained only once a nested transaction exists.
+   */
   #positions: Map<string, number> | null = null
 
   constructor(attempt: Attempt, parent?: Draft) {
@@ -37,17 +42,19 @@ export class Draft {
     if (parent) parent.#positions ??= new Map()
   }
 
-  /** Without those of its parent. */
+  /** This buffer's writes, excluding its parent's. */
   get ownWrites(): Writes {
     return this.#own
   }
 
-  /** How often it was written. Null for a nested draft, which also changes with its parent. */
+  /**
+   * Number of writes so far. Null for a nested buffer, whose contents also depend on its parent.
+   */
   get writeCount(): number | null {
     return this.#nesting === null ? this.#log.length : null
   }
 
-  /** Whether the parent has changed what this draft has seen of it. */
+  /** Whether the parent modified anything that this nested transaction read. */
   get isStale(): boolean {
     if (this.#nesting === null) return false
     const { parent, since, keys, others } = this.#nesting
@@ -58,19 +65,21 @@ export class Draft {
       .some((key) => others.some((isHit) => isHit(key, parent.#own.get(key))))
   }
 
-  /** A nested draft is stale if its parent gets a write that hits. */
+  /** Adds a read predicate. A matching write to the parent makes the nested buffer stale. */
   dependOn(isHit: Dependency): void {
     this.#nesting?.others.push(isHit)
     this.#nesting?.parent.dependOn(isHit)
   }
 
-  /** With those of its parent. Whoever uses them says by `dependOn` which ones count. */
+  /**
+   * Returns all writes, including the parent's. Callers must register their reads with `dependOn`.
+   */
   listWrites(): Writes {
     if (this.#nesting === null) return this.#own
     return new Map([...this.#nesting.parent.listWrites(), ...this.#own])
   }
 
-  /** The keys that were written since `writeCount` had this value, as they are now. */
+  /** Returns the current values of the keys written after the first `count` writes. */
   listWritesSince(count: number): Writes {
     return new Map(this.#log.slice(count).map((key) => [key, this.#own.get(key)]))
   }
@@ -95,7 +104,9 @@ export class Draft {
       : keys.map((key) => (written.has(key) ? written.get(key) : stored[next++]))
   }
 
-  /** The value that this attempt has written or read; undefined if it has done neither. */
+  /**
+   * Returns the value this attempt last wrote or read, or undefined if it has not accessed the key.
+   */
   recall(key: string): string | undefined {
     const writer = this.#findWriter(key)
     if (writer) return writer.get(key)
@@ -122,7 +133,7 @@ export class Draft {
     this.#log.push(key)
   }
 
-  /** Hands the writes of a nested draft to its parent. */
+  /** Merges a nested buffer's writes into its parent. */
   merge(): void {
     assert(this.#nesting !== null && !this.isStale, 'a draft is merged as its parent is now')
     for (const [key, value] of this.#own) this.#nesting.parent.set(key, value)

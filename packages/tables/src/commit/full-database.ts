@@ -1,6 +1,7 @@
 /**
- * A database at its quota refuses every `txn` with a put, and an ordinary commit has two kinds: that of
- * its session, and those of the deletion markers. Deletions are the way out, so they commit without both.
+ * Delete-only commits for a database that has reached its quota. The server then rejects any `txn`
+ * that contains a put, so these commits omit the usual puts to the session key and deletion
+ * markers.
  */
 import { ClientError } from '@coracle/etcd-client'
 import { tooLarge, unknownOutcome } from '../base/errors.ts'
@@ -14,8 +15,9 @@ export function onlyDeletes({ writes }: Attempt): boolean {
 }
 
 /**
- * Resolves and rejects as the commit of a session does, but a lost answer stays unknown. In place of the
- * session's key, one of the deleted keys keeps a request that a proxy repeats from being applied twice.
+ * Like `Session.commit`, but cannot recover the outcome if the response is lost. Compares one of
+ * the deleted keys instead of the session key, so that a request duplicated by a proxy applies only
+ * once.
  */
 export async function commitDeletions(
   store: Store,
@@ -31,7 +33,7 @@ export async function commitDeletions(
   const witness = [...writes.keys()]
     .map((key) => snapshot.peek(key))
     .find((stored) => stored?.value !== undefined)
-  // An attempt that changes nothing took place at the revision of its snapshot.
+  // The deletes are all no-ops, so the transaction is serialised at its snapshot.
   if (witness === undefined) return true
   const txn = {
     compare: [{ key: witness.key, modRevision: witness.modRevision }, ...batch.conditions.values()],
@@ -48,13 +50,16 @@ export async function commitDeletions(
     store.link.lastCommit = revision
     return true
   }
-  // If the witness was deleted since the snapshot, a copy of this request may have done it.
+  // If the key was deleted after the snapshot, a duplicate of this request may have been applied.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
   return false
 }
 
-/** A missing marker fails each commit that relies on it, since it may stand for such deletions. */
+/**
+ * Recreates missing deletion markers. Commits that depend on a missing marker fail, because rows
+ * may have been deleted while the database was full.
+ */
 export async function restoreMarkers({ link }: Store, { markers }: Batch): Promise<void> {
   for (const key of markers)
     await link.txn({ compare: [{ key, version: 0 }], success: [{ put: key, value: '' }] })

@@ -1,4 +1,7 @@
-/** The calls that wait for something. A promise keeps its listeners, so one that takes long has only one. */
+/**
+ * Tracks blocked calls. Attaches only one handler per promise, because handlers cannot be removed
+ * and would leak.
+ */
 import type { Call } from './call.ts'
 
 type Waiters = Map<Call, () => void>
@@ -12,7 +15,7 @@ export class Holds {
     this.#halt = halt
   }
 
-  /** Calls `resume` when the promise resolves. If it rejects, so does the call. */
+  /** Calls `resume` when the promise resolves, or fails the call if it rejects. */
   add(call: Call, until: Promise<unknown>, resume: () => void): void {
     const waiters = this.#byPromise.get(until) ?? this.#listen(until)
     if (call.isSettled) return
@@ -20,7 +23,7 @@ export class Holds {
     this.#byCall.set(call, waiters)
   }
 
-  /** The call has settled. */
+  /** Stops tracking a settled call. */
   delete(call: Call): void {
     this.#byCall.get(call)?.delete(call)
   }

@@ -1,4 +1,7 @@
-/** How large a commit may be. A cluster of Coracle tells it; for etcd, the options do, or its defaults. */
+/**
+ * Commit size limits. Coracle servers report their limits. For etcd, they come from the options or
+ * etcd's defaults.
+ */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
 import { hasCode, isOutage } from '../base/errors.ts'
@@ -21,7 +24,7 @@ export interface LimitsParts {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
-  /** An ordinary read, which waits for the cluster as calls do. */
+  /** Performs a read that waits until the cluster is available. */
   readonly probe: () => Promise<unknown>
 }
 
@@ -44,20 +47,23 @@ export class Limits {
     return this.#given[name] ?? Math.max(this.#learnt[name], LEAST_SIZES[name])
   }
 
-  /** Only the first answer is worth waiting for: a row that exceeds the limits is refused at once. */
+  /**
+   * Refreshes stale limits. Only the initial fetch must be awaited, so that rows are not rejected
+   * against the wrong limits.
+   */
   keepFresh(): Promise<void> | null {
     const asking = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
     return this.#askedAt === -Infinity ? asking : null
   }
 
-  /** Asks the cluster, unless it was asked within this time: then the result is null. Never rejects. */
+  /** Fetches the limits, or returns null if they were fetched within `maxAgeMs`. Never rejects. */
   refresh(maxAgeMs: number): Promise<void> | null {
     if (this.#asking === null && this.#parts.clock.now() - this.#askedAt > maxAgeMs)
       this.#asking = this.#learn().finally(() => (this.#asking = null))
     return this.#asking
   }
 
-  /** A process may start before its cluster. Its first calls must not be refused by the limits of etcd. */
+  /** At startup, waits for the cluster instead of falling back to etcd's lower limits. */
   async #learn(): Promise<void> {
     await this.#ask()
     if (this.#hasFailed && this.#askedAt === -Infinity) {
@@ -68,7 +74,10 @@ export class Limits {
     this.#askedAt = this.#parts.clock.now()
   }
 
-  /** Without an answer, the limits stay as they are. Whatever is wrong, the commit meets it too. */
+  /**
+   * Keeps the current limits on failure. The error can be ignored, because the commit will hit it
+   * too.
+   */
   async #ask(): Promise<void> {
     const { etcd, closed } = this.#parts
     this.#hasFailed = false

@@ -1,4 +1,4 @@
-/** Sends the requests of a database, and so knows whether the cluster answers. No outage stays silent. */
+/** Sends requests to the cluster, tracks its availability and reports outages. */
 import {
   type CallOptions,
   ClientError,
@@ -14,14 +14,14 @@ import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
 import { isOutage } from '../base/errors.ts'
 
 /**
- * For what follows the reads of a round. If the client repeated it through an outage, the calls would be in
- * doubt meanwhile, and it might reach a restored cluster, where the revisions that it compares mean nothing.
+ * Fail-fast options for requests that depend on earlier reads. Retrying through an outage would
+ * leave the outcome unknown, and could compare stale revisions against a restored cluster.
  */
 export const AT_ONCE: CallOptions = { retry: false, waitForReady: false }
-/** For a revocation that nobody needs to wait for, since the lease also expires. */
+/** Options for best-effort lease revocation. The lease expires anyway. */
 export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
 
-/** An election is shorter, and is not worth a report. */
+/** Minimum outage duration to report. Long enough to ignore leader elections. */
 const OUTAGE_MS = 3_000
 const CHECK_MS = 250
 
@@ -39,15 +39,18 @@ interface Outage {
 }
 
 export class Link {
-  /** The revision of the latest commit of this process. Whoever learns of one sets it. */
+  /** Revision of this process's latest commit. Updated by the commit paths. */
   lastCommit = 0
   readonly #parts: LinkParts
-  /** Null if the cluster has answered since the latest failure. */
+  /** The current outage. Cleared by any response. */
   #outage: Outage | null = null
   #answers = 0
   #failures = 0
   #unanswered = 0
-  /** For how long requests have been out without an answer. It counts checks, so a pause of the process adds nothing. */
+  /**
+   * Time spent waiting for any response. Counted in timer ticks, so that process pauses are
+   * excluded.
+   */
   #silentMs = 0
   #stopChecking = (): void => {}
 
@@ -55,14 +58,14 @@ export class Link {
     this.#parts = parts
   }
 
-  /** Why the cluster does not answer; undefined if nothing is known against it. */
+  /** The cause of the current outage, or undefined if the cluster appears healthy. */
   get failure(): unknown {
     return (
       this.#outage?.failure ?? (this.#silentMs > CHECK_MS ? this.#describeSilence() : undefined)
     )
   }
 
-  /** Makes a request, which ends when the database is closed unless it has a signal of its own. */
+  /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
   async ask<Answer>(
     request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
     options?: CallOptions,
@@ -81,7 +84,10 @@ export class Link {
     }
   }
 
-  /** Follows a wait of the member in this process for the others. It resolves with whether they have answered. */
+  /**
+   * Tracks an embedded member's quorum wait like a request. Resolves to true if its peers
+   * responded.
+   */
   async follow(wait: Promise<boolean>): Promise<boolean> {
     if (this.#unanswered++ === 0) this.#checkSilence()
     const isAnswered = await wait
@@ -107,7 +113,7 @@ export class Link {
     }
   }
 
-  /** Resolves when requests have gone without any answer for the time of an outage, or the signal aborts. */
+  /** Resolves when the cluster has been unresponsive for `OUTAGE_MS`, or the signal aborts. */
   async untilSilent(signal: AbortSignal): Promise<void> {
     for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
       const [answers, failures] = [this.#answers, this.#failures]
@@ -119,7 +125,7 @@ export class Link {
 
   #checkSilence(): void {
     this.#stopChecking = this.#parts.clock.after(CHECK_MS, () => {
-      // A wait of the member goes on after the database is closed.
+      // An embedded member's quorum wait can outlive the database.
       if (this.#parts.closed.aborted) return
       this.#silentMs += CHECK_MS
       if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
@@ -150,7 +156,7 @@ export class Link {
     outage.failure = failure
     this.#failures++
     const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
-    // A cluster that has never answered probably has another address.
+    // Report immediately if the cluster has never responded, because the address is probably wrong.
     if (outage.isReported || (this.#answers > 0 && isShort)) return
     outage.isReported = true
     this.#parts.report('the cluster does not answer, and calls wait for it', failure)

@@ -1,4 +1,7 @@
-/** Reservations as other processes see them: a key under a lease, with the ranges that a slow body has read. */
+/**
+ * Publishes reservations to other processes. A reservation is a leased key that lists a slow
+ * transaction's read ranges.
+ */
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope, whenAborted } from '../base/waiting.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
@@ -6,11 +9,11 @@ import type { Attempt } from './attempt.ts'
 import type { Snapshot, Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** In seconds: for so long, the reservation of a dead process stays. */
+/** Lease TTL in seconds. Limits how long a crashed process holds a reservation. */
 const TTL = 3
 
 export class Publication {
-  /** Resolves when the others can see it, or that has failed. */
+  /** Resolves when the reservation is published or publishing fails. */
   readonly isVisible: Promise<void>
   readonly #scope: Scope
   #revision = Infinity
@@ -26,7 +29,10 @@ export class Publication {
     store.tasks.add(this.#keep(store, ranges, resolve).finally(resolve))
   }
 
-  /** Of its key. Only an earlier reservation holds up a later one, so none deadlocks. */
+  /**
+   * The reservation key's revision. Transactions wait only for older reservations, which prevents
+   * deadlock.
+   */
   get revision(): number {
     return this.#revision
   }
@@ -54,7 +60,7 @@ export class Publication {
 export class PublishedReservations {
   readonly #parsed = new WeakMap<Stored, readonly Range[]>()
 
-  /** Whether one that was published before the revision has one of the keys. */
+  /** Whether a reservation created before the given revision covers any of the keys. */
   cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
     const earlier = reservations.filter(({ createRevision }) => createRevision < before)
     const sorted = earlier.length === 0 ? [] : keys.toSorted(compareKeys)
@@ -68,7 +74,7 @@ export class PublishedReservations {
   }
 }
 
-/** By bisection, since both a reservation and a transaction may have many thousand keys. */
+/** Uses binary search, because reservations and transactions can both contain thousands of keys. */
 function containsAny(range: Range, sorted: readonly string[]): boolean {
   let first = 0
   for (let end = sorted.length; first < end;) {
@@ -79,7 +85,10 @@ function containsAny(range: Range, sorted: readonly string[]): boolean {
   return first < sorted.length && contains(range, sorted[first] as string)
 }
 
-/** A key that another tool has written or copied reserves nothing. Without a lease it would never end. */
+/**
+ * Ignores malformed or unleased reservations left by external tools. An unleased reservation would
+ * never expire.
+ */
 function parseRanges({ value = '', hasLease }: Stored): readonly Range[] {
   if (!hasLease) return []
   try {

@@ -1,14 +1,14 @@
-/** Finds those who are interested in a key, in a time that hardly grows with the number of the others. */
+/** An interval tree for finding the subscribers whose keys or ranges contain a given key. */
 import { compareKeys, type Range } from '../format/keys.ts'
 
-/** A node of a treap: ordered by `from` and `serial`, with the greatest `priority` on top. */
+/** A treap node, sorted by `from` and `serial`, and max-heap ordered by `priority`. */
 interface Node<Member> extends Range {
   readonly member: Member
   readonly serial: number
   readonly priority: number
   left: Tree<Member>
   right: Tree<Member>
-  /** The greatest `to` of the subtree. */
+  /** The maximum `to` in this subtree. */
   furthest: string
 }
 
@@ -19,7 +19,10 @@ export class RangeIndex<Member> {
   #root: Tree<Member> = null
   #serial = 0
 
-  /** Adds a member, which must not be in the index. Call the result once to take it out. */
+  /**
+   * Adds a member that is not already present. Returns a removal function, to be called at most
+   * once.
+   */
   add(member: Member, keys: readonly string[], ranges: readonly Range[]): () => void {
     for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(member))
     const nodes = ranges.map(({ from, to }) => {
@@ -39,7 +42,7 @@ export class RangeIndex<Member> {
     }
   }
 
-  /** The members that have the key, or a range around it. */
+  /** Returns the members whose keys or ranges contain `key`. */
   find(key: string): Set<Member> {
     const found = new Set(this.#byKey.get(key))
     const visit = (node: Tree<Member>): void => {
@@ -54,7 +57,7 @@ export class RangeIndex<Member> {
   }
 }
 
-/** The nodes before the pivot, and those after it. */
+/** Splits a tree into the nodes before and after the pivot. */
 function split<Member>(node: Tree<Member>, pivot: Node<Member>): [Tree<Member>, Tree<Member>] {
   if (node === null) return [null, null]
   if (node === pivot) return [node.left, node.right]
@@ -80,7 +83,10 @@ function link<Member>(node: Node<Member>, left: Tree<Member>, right: Tree<Member
   return node
 }
 
-/** Priorities that look random keep the tree shallow, and those that repeat keep runs reproducible. */
+/**
+ * Derives a deterministic pseudo-random priority, which keeps the tree balanced and runs
+ * reproducible.
+ */
 function scramble(serial: number): number {
   const mixed = Math.imul(serial, 0x9e3779b1)
   return Math.imul(mixed ^ (mixed >>> 15), 0x9e3779b1)

@@ -1,10 +1,10 @@
 /**
- * Fairness for slow bodies, which would lose to quick ones for ever. One that has lost reserves what it has
- * read, and transactions that write there wait until it has ended. Commits are validated all the same:
- * safety never rests on a reservation.
+ * Prevents fast transactions from starving slow transactions. After a conflict, a slow transaction
+ * reserves its read set, and conflicting writers wait for it to finish. Reservations are advisory:
+ * every commit is still validated.
  *
- * A reservation first holds in this process, where it costs no request. If the body loses again, the
- * winner was probably another process, and the reservation is published.
+ * A reservation starts out local to the process, which needs no request. A second conflict probably
+ * involves another process, so the reservation is then published.
  */
 import { busy } from '../base/errors.ts'
 import { type Deferred, deferred } from '../base/waiting.ts'
@@ -15,16 +15,19 @@ import { Publication, PublishedReservations } from './publication.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** How often a call looks whether a published reservation has ended, and how long the others get to see one. */
+/**
+ * Polling interval for published reservations, and the delay that lets other processes notice a new
+ * reservation.
+ */
 const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
 
 interface Reservation {
   readonly place: number
   readonly ended: Deferred<void>
-  /** The attempt that has lost. */
+  /** The attempt that conflicted. */
   lost: Attempt
-  /** Whether the body has run since its reads were reserved. */
+  /** Whether the callback has run since its read set was reserved. */
   hasRun: boolean
   publication: Publication | null
 }
@@ -35,11 +38,14 @@ export class Reservations {
   readonly #slow = new WeakSet<Attempt>()
   readonly #own = new Map<Call, Reservation>()
   /**
-   * A call waits only for reservations with an earlier place, so none deadlocks. It gets its place when it
-   * first reserves or waits, or a series of slow bodies would keep a quick one waiting for ever.
+   * Queue positions. Calls wait only for earlier reservations, which prevents deadlock. Blocked
+   * writers also get a position, so that a stream of slow transactions cannot starve them.
    */
   readonly #places = new WeakMap<Call, number>()
-  /** Slow bodies on one row go one at a time, so their line can be overloaded while the backlog is empty. */
+  /**
+   * Separate admission control, because slow transactions can pile up on one row while the main
+   * backlog is empty.
+   */
   readonly #admission: Admission
   #nextPlace = 0
 
@@ -56,24 +62,26 @@ export class Reservations {
     return this.#slow.has(attempt)
   }
 
-  /** What the call must wait for before its latest attempt may commit; null if nothing. */
+  /** Returns a promise to await before committing, or null if no reservation blocks the call. */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
     const publication = this.#own.get(call)?.publication
-    // A published reservation has its place among those of all processes, and no other.
+    // Published reservations are ordered globally by revision, so skip the local queue.
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))
       this.#lineUp(call)
-      // It waits for the last, so that the end of each wakes only its successor.
+      // Wait only for the immediate predecessor, to avoid a thundering herd.
       return ahead.reduce((a, b) => (a.place > b.place ? a : b)).ended.promise
     }
     const before = publication?.revision ?? Infinity
     return this.#published.cover(snapshot, keys, before) ? this.#pause() : null
   }
 
-  /** What the call has read has changed. Returns what it must wait for before it runs again; null if nothing. */
+  /**
+   * Records a conflict. Returns a promise to await before retrying, or null to retry immediately.
+   */
   noteLoss(call: Call, snapshot: Snapshot): Promise<void> | null {
     const lost = call.attempt
     if (lost === null || !this.#slow.has(lost)) return null
@@ -88,7 +96,7 @@ export class Reservations {
     return own.publication.isVisible.then(() => this.#pause())
   }
 
-  /** Ends the reservation of the call, if it has one. */
+  /** Releases the call's reservation, if any. */
   release(call: Call, { isServed }: { readonly isServed: boolean }): void {
     const own = this.#own.get(call)
     if (own === undefined) return
@@ -112,7 +120,7 @@ export class Reservations {
     return own
   }
 
-  /** The earlier reservations that have one of the keys. */
+  /** Lists the earlier reservations that cover any of the keys. */
   #listAhead(call: Call, keys: readonly string[]): Reservation[] {
     const place = this.#places.get(call) ?? Infinity
     return [...this.#own.values()].filter(

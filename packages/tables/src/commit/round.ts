@@ -1,4 +1,4 @@
-/** Runs waiting transactions on one snapshot, and gathers those that can commit together. */
+/** A commit round: runs queued transactions on a shared snapshot and builds a batch from them. */
 import { assert } from '../base/assert.ts'
 import { tooLarge } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
@@ -9,39 +9,40 @@ import type { Reservations } from './reservations.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** Where a round sends the calls that do not join its batch. */
+/** Scheduler callbacks for calls that do not join the batch. */
 export interface Host {
-  /** A linearizable snapshot. */
+  /** Returns a linearizable snapshot. */
   takeSnapshot(): Snapshot
-  /** The call needs another round. */
+  /** Queues the call for a later round. */
   requeue(call: Call): void
-  /** The same, once the promise has resolved. */
+  /** Requeues the call once the promise resolves. */
   hold(call: Call, until: Promise<unknown>): void
-  /** The attempt of the call does not count. */
+  /** Handles a failed or postponed attempt. */
   recover(call: Call, outcome: Void): void
 }
 
 /**
- * A round waits for bodies that keep reading, and never for one that does not. It counts ticks and not
- * milliseconds, or a busy event loop would make every body slow. A tick lasts a round trip at least.
+ * A round waits for callbacks only while they keep reading. The wait is counted in timer ticks, so
+ * that event-loop lag does not make every callback look slow. A tick lasts at least one round trip.
  */
 const MIN_TICK_MS = 5
-/** If all other calls are kept waiting meanwhile, and if none is. */
+/** Bounds on the wait, in ticks. The more calls are ready to commit, the shorter the wait. */
 const MIN_TICKS = 4
 const MAX_TICKS = 24
 /**
- * A round runs bodies again that conflict with its batch, for twice as long as their first runs took. With
- * a fixed time, a long backlog for one row would spend nearly all of each round on runs that do not count.
+ * Time budget for re-running callbacks that conflict within the batch, as a multiple of the first
+ * pass. With a fixed budget, a hot row would waste most of each round on discarded first runs.
  */
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
 const LIMITS_AGE_MS = 1_000
 
 /**
- * All bodies first run at the same time, so that their reads share requests. Then they join the batch
- * one by one. One that has read what an earlier one writes runs again, on top of those writes.
+ * Runs all callbacks concurrently so that their reads are batched, then adds them to the commit
+ * batch in order. A callback that conflicts with an earlier write in the batch is re-run on top of
+ * that write.
  *
- * A body is slow if the round has stopped waiting for it. When it ends, its call needs another round.
+ * A callback that outlasts the round's wait is marked as slow and commits in a later round.
  */
 export class Round {
   readonly snapshot: Snapshot
@@ -51,11 +52,11 @@ export class Round {
   readonly #store: Store
   readonly #host: Host
   readonly #reservations: Reservations
-  /** The calls whose bodies the round is waiting for. */
+  /** Calls whose callbacks the round is waiting for. */
   readonly #running = new Set<Call>()
-  /** The calls whose attempts are complete, and on this snapshot. */
+  /** Calls with a completed attempt that is valid for this snapshot. */
   readonly #ready = new Set<Call>()
-  /** A linearizable snapshot, against which attempts on a local snapshot are validated if they write nothing. */
+  /** A linearizable snapshot for validating read-only attempts that ran on a local snapshot. */
   #confirmation: Snapshot | null = null
   #isFull = false
   #tickMs = MIN_TICK_MS
@@ -69,12 +70,15 @@ export class Round {
     this.batch = new Batch(store, this.snapshot)
   }
 
-  /** Whether a call was left out for lack of room. */
+  /** Whether a call was deferred because the batch was full. */
   get isFull(): boolean {
     return this.#isFull
   }
 
-  /** Afterwards each call is settled, a member, back with the host, or will be when its body ends. */
+  /**
+   * Builds the batch. Each call is settled, batched or returned to the scheduler, at the latest
+   * when its callback finishes.
+   */
   async gather(calls: readonly Call[]): Promise<void> {
     const { clock } = this.#store
     const began = clock.now()
@@ -94,7 +98,7 @@ export class Round {
       }
     }
     assert(this.#ready.size + this.#running.size === 0, 'a round leaves no call behind')
-    // Code that a body has not awaited gets its chance to spoil the attempt before the commit.
+    // Yield once, so that unawaited use of the transaction is detected before the commit.
     if (this.members.length > 0) await clock.nextTurn()
   }
 
@@ -112,7 +116,9 @@ export class Round {
     await this.#awaitBodies()
   }
 
-  /** Takes over the attempt of an earlier round, or else runs the body again. */
+  /**
+   * Reuses an earlier round's attempt if its reads are still valid. Otherwise re-runs the callback.
+   */
   async #move(call: Call, attempt: Attempt): Promise<void> {
     let isCurrent: boolean
     try {
@@ -154,7 +160,10 @@ export class Round {
     else this.#store.clock.nextTurn().then(conclude).catch(this.#store.halt)
   }
 
-  /** No commit validates an attempt that writes nothing, and the member may have been behind. */
+  /**
+   * Validates a read-only attempt, because its local snapshot may be stale and no commit will check
+   * it.
+   */
   async #confirm(call: Call, attempt: Attempt): Promise<void> {
     try {
       if (!(await attempt.moveTo(this.#takeConfirmation()))) return this.#host.requeue(call)
@@ -168,7 +177,10 @@ export class Round {
     return (this.#confirmation ??= this.#host.takeSnapshot())
   }
 
-  /** Whether the call has an attempt that may join the batch. If it must wait, the host gets it back. */
+  /**
+   * Returns true if the call can join the batch. A call blocked by a reservation is returned to the
+   * scheduler.
+   */
   #takeReady(call: Call): boolean {
     if (!this.#ready.delete(call) || call.isSettled) return false
     const wait = this.#reservations.findWait(call, this.snapshot)
@@ -188,14 +200,17 @@ export class Round {
     else if (!this.#maybeAwaitLimits(call)) call.fail(tooLarge(`it needs ${excess}`))
   }
 
-  /** Before a call is refused for its size, it tries again with the limits that the cluster has now. */
+  /** Refreshes the server limits and retries before rejecting a call as too large. */
   #maybeAwaitLimits(call: Call): boolean {
     const refreshed = this.#store.limits.refresh(call.ageMs + LIMITS_AGE_MS)
     if (refreshed !== null) this.#host.hold(call, refreshed)
     return refreshed !== null
   }
 
-  /** Waits until the bodies have ended, wait for something else than reads, or have had their ticks. */
+  /**
+   * Waits until the callbacks finish, block on something other than a read, or exhaust the tick
+   * budget.
+   */
   async #awaitBodies(): Promise<void> {
     if (this.#running.size === 0) return
     const { clock, pacer } = this.#store
@@ -211,13 +226,14 @@ export class Round {
     stopTicking()
     const hasSlowBodies = this.#running.size > 0
     this.#running.clear()
-    // A slow callback may be waiting for an independent transaction that writes a row which it has read. If the
-    // validation saw that commit, the callback would run again and repeat it.
+    // Pin the validation snapshot now. A slow callback may be awaiting an independent transaction
+    // that modifies its read set. If validation saw that commit, the retry would run that
+    // transaction again.
     if (hasSlowBodies && this.snapshot.isLocal)
       await Promise.allSettled([this.#takeConfirmation().open()])
   }
 
-  /** Calls `onLast` when the bodies have had their ticks, unless the result is called first. */
+  /** Calls `onLast` when the tick budget is exhausted. Returns a cancel function. */
   #countTicks(onLast: () => void): () => void {
     let used = 0
     const tick = (): void => {

@@ -1,4 +1,4 @@
-/** Takes the calls of a process. Transactions go through one round and one commit at a time. */
+/** Schedules transactions and reads. At most one commit round is active at a time. */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
@@ -21,13 +21,13 @@ const MAX_WIDTH = 1_024
 const TOO_LATE = 'more transactions are waiting than this process can commit within timeoutMs'
 
 export interface CallOptions extends Deadline {
-  /** The body runs once this has resolved. The time counts from now. */
+  /** Delays the callback until this promise resolves. The delay counts towards the timeout. */
   readonly after?: Promise<unknown> | null
-  /** It ends work that has begun, so overload is no reason to refuse it. */
+  /** Bypasses admission control. Used for calls that complete work already in progress. */
   readonly isAdmitted?: boolean
-  /** Where the user has made the call. Default: here. */
+  /** The user's call site. Defaults to the current stack. */
   readonly site?: CallSite | undefined
-  /** A query reads a local snapshot. */
+  /** Whether a query reads from a local, possibly stale snapshot. */
   readonly isLocal?: boolean
 }
 
@@ -39,17 +39,19 @@ export class Scheduler implements Host {
   readonly #reservations: Reservations
   readonly #turns: Turns
   readonly #committer: Committer
-  /** The calls that have not settled. */
+  /** Pending calls. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
-  /** How many calls a round takes. It follows what fits into a commit. */
+  /** Maximum calls per round. Adapts to the number that fit in a commit. */
   #width: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
-  /** The latest linearizable and local one. Weak, since they have all the rows that their queries have read. */
+  /**
+   * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
+   */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
-  /** The snapshot for the queries that arrive now, before the member has begun to catch up. */
+  /** The snapshot shared by queries that arrive before the member starts catching up. */
   #catchingUp: Promise<Snapshot> | null = null
 
   constructor(store: Store) {
@@ -65,7 +67,7 @@ export class Scheduler implements Host {
     })
   }
 
-  /** Throws BUSY if the transaction could not end in time. */
+  /** Queues a transaction. Throws BUSY if it is unlikely to finish before its timeout. */
   transact(body: Body, options: CallOptions): Promise<unknown> {
     const { timeoutMs, after, isAdmitted = false } = options
     const budget = { timeoutMs, remainingMs: timeoutMs, isAdmitted }
@@ -80,7 +82,7 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Runs a body that writes nothing, beside the rounds. */
+  /** Runs a read-only callback, independently of commit rounds. */
   read(body: Body, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
     const query = (): void => this.#query(call, options.isLocal ?? false)
@@ -89,7 +91,10 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Unless it is local, a snapshot includes all that is committed now. Calls that arrive together share it. */
+  /**
+   * Returns a snapshot, which is linearizable unless `isLocal` is set. Concurrent callers share it
+   * until its first read.
+   */
   takeSnapshot(isLocal = false): Snapshot {
     const shared = this.#snapshots.get(isLocal)?.deref()
     if (shared?.hasBegun === false) return shared
@@ -98,7 +103,7 @@ export class Scheduler implements Host {
     return snapshot
   }
 
-  /** Call this when all calls have settled. */
+  /** Must be called only after all calls have settled. */
   close(): Promise<void> {
     return this.#committer.close()
   }
@@ -114,7 +119,7 @@ export class Scheduler implements Host {
 
   recover(call: Call, outcome: Void): void {
     if (outcome.type === 'postponed') {
-      // What it waits for may have to write where it has read.
+      // Release the reservation, because the awaited operation may need to write the reserved keys.
       this.#reservations.release(call, { isServed: false })
       this.#holdThen(call, outcome.until, () => this.requeue(call), outcome.cause)
     } else if (isTransient(outcome.error)) {
@@ -176,13 +181,16 @@ export class Scheduler implements Host {
     run().catch(halt)
   }
 
-  /** A member in the process catches up before the query begins, which then reads all at once. */
+  /**
+   * Returns a snapshot for a query. An embedded member catches up first, so that the query's reads
+   * are synchronous.
+   */
   #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
     const store = this.#store
     const { shortcut, link } = store
     if (!shortcut.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
     if (isLocal || shortcut.findRevision(Infinity) !== null) return new Snapshot(store, { isLocal })
-    // Calls that arrive together share the wait, and the snapshot.
+    // Concurrent queries share one catch-up and one snapshot.
     return (this.#catchingUp ??= Promise.resolve().then(async () => {
       this.#catchingUp = null
       const latest = await shortcut.catchUp()
@@ -199,7 +207,7 @@ export class Scheduler implements Host {
   async #runRounds(): Promise<void> {
     const { clock, closed } = this.#store
     for (;;) {
-      // The callers that were just answered may send their next transactions.
+      // Yield so that callers from the previous round can submit their next transactions.
       await clock.nextTurn()
       const { isEmpty } = this.#backlog
       if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
@@ -216,7 +224,10 @@ export class Scheduler implements Host {
     this.#isRunning = false
   }
 
-  /** The calls for a round. Those that could not end in time are refused, at both ends of the backlog. */
+  /**
+   * Dequeues calls for a round. Sheds calls at both ends of the backlog that would miss their
+   * deadlines.
+   */
   #takeCalls(): Call[] {
     const keep = (call: Call, isInTime: boolean): boolean => {
       if (!isInTime) call.fail(busy(TOO_LATE))
@@ -252,8 +263,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * A commit validates what was read, so a round need not ask the other members first. It does once a call
-   * comes again, or in an outage, where a commit would only leave its calls in doubt.
+   * A round can use a local snapshot, because the commit validates its reads. Retries use a
+   * linearizable snapshot, as do rounds during an outage, when a commit's outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { shortcut, link } = this.#store
@@ -264,7 +275,7 @@ export class Scheduler implements Host {
   #handleFailure(members: readonly Call[], error: unknown): void {
     if (error instanceof InvariantError) throw error
     if (isTransient(error)) this.#hasFailed = true
-    // A refusal may be the fault of one member. Narrower rounds single it out.
+    // A single call may have caused the error. Halve the batch size to isolate it.
     else if (members.length > 1) this.#width = Math.ceil(members.length / 2)
     else members[0]?.fail(isTooLarge(error) ? tooLarge(formatError(error), error) : error)
     for (const call of members) this.requeue(call, error)

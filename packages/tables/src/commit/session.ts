@@ -1,4 +1,4 @@
-/** Sends commits, and finds out what became of one whose answer was lost. */
+/** Sends commits, and recovers the outcome when a response is lost. */
 import {
   ClientError,
   Code,
@@ -13,9 +13,15 @@ import type { Batch } from './batch.ts'
 import { AT_ONCE, CLEAN_UP } from './link.ts'
 import type { Store } from './store.ts'
 
-/** In seconds. A key is used for the first half of its life, and is evidence for the second. */
+/**
+ * Session TTL in seconds. A session accepts commits for the first half, leaving the second half for
+ * outcome recovery.
+ */
 const SESSION_TTL = 600
-/** Results share a lease for this long, and up to this number, which the server deletes at once. */
+/**
+ * Idempotency records share a lease, up to these age and count limits. The server deletes them
+ * together on expiry.
+ */
 const RESULT_LEASE_SECONDS = 60
 const RESULTS_PER_LEASE = 1_000
 const FENCED = 'fenced'
@@ -29,8 +35,9 @@ interface SessionKey {
 }
 
 /**
- * Each commit compares a key of this process, and writes its own number there. So the key tells whether
- * a commit was applied, and any other write to the key makes sure that it never will be.
+ * Each commit does a compare-and-swap on a per-process session key, writing its sequence number.
+ * Reading the key shows whether a commit was applied, and overwriting it fences off an in-flight
+ * commit.
  */
 export class Session {
   readonly #store: Store
@@ -41,7 +48,7 @@ export class Session {
     this.#store = store
   }
 
-  /** Gets the leases that a commit of the batch needs. */
+  /** Acquires the leases needed to commit the batch. */
   async prepare(batch: Batch): Promise<void> {
     const { layout, idempotencyTtl, clock } = this.#store
     const now = clock.now()
@@ -58,9 +65,9 @@ export class Session {
   }
 
   /**
-   * Resolves with whether the prepared batch was committed; if not, it never will be. Rejects with
-   * OUTCOME_UNKNOWN if that is still open when the signal aborts, or with the client's error if the
-   * batch was not applied.
+   * Commits a prepared batch. Returns false if it did not and will not commit. Rejects with
+   * OUTCOME_UNKNOWN if the signal aborts before the outcome is known, or with the client's error if
+   * the request was not applied.
    */
   async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
     const own = this.#own
@@ -95,7 +102,7 @@ export class Session {
     }
   }
 
-  /** Removes the key. If that fails, it expires. A later commit takes a new one. */
+  /** Revokes the session lease on a best-effort basis. A later commit opens a new session. */
   async close(): Promise<void> {
     const own = this.#own
     this.#own = null
@@ -110,7 +117,8 @@ export class Session {
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
     const { link, clock } = this.#store
     const { key, lease, modRevision } = own
-    // A full database takes no fence. It needs none, since it has answered.
+    // A full database would reject the fencing write. None is needed, because the server already
+    // responded.
     const wasFull = isFull(failure)
     const get = { get: key }
     const fence = {
@@ -136,7 +144,7 @@ export class Session {
     return isCommitted
   }
 
-  /** Continues from the key as it is stored, and tells whether the latest commit wrote it. */
+  /** Syncs with the stored session key. Returns true if the latest commit was applied. */
   #adopt(own: SessionKey, pair: Pair | undefined): boolean {
     own.modRevision = pair?.modRevision ?? 0
     if (pair?.text !== String(own.commits)) return false

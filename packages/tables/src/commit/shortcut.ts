@@ -1,4 +1,7 @@
-/** Reads from a member in this process, without a request. Where the result is null, the caller makes one. */
+/**
+ * Fast path that reads directly from an embedded member. A null result means the caller must fall
+ * back to an RPC.
+ */
 import type { EtcdClient } from '@coracle/etcd-client'
 import {
   type Clock,
@@ -10,7 +13,9 @@ import {
 import type { Link } from './link.ts'
 import { type Stored, toMissing } from './stored.ts'
 
-/** In pairs: some 20 ms, with all that their callers do with them. */
+/**
+ * Key-value pairs to read before yielding. This takes about 20 ms, including processing by callers.
+ */
 const BUDGET = 4_000
 const PAIRS_PER_READ = 8
 const BYTES_PER_PAIR = 1_024
@@ -32,25 +37,28 @@ export class Shortcut {
   }
 
   /**
-   * A read by the shortcut waits for nothing, so a loop of them would keep the member from its heartbeats.
-   * Once this is true, a reader first waits for the next turn of the event loop.
+   * Whether readers must yield to the event loop. Direct reads are synchronous, so a read loop
+   * could otherwise block heartbeats.
    */
   get isSpent(): boolean {
     return this.#spent >= BUDGET
   }
 
-  /** The revision of the member, if it has reached `atLeast`, or knows that it is the latest. */
+  /** Returns the member's revision if it is at least `atLeast` or is known to be current. */
   findRevision(atLeast: number): number | null {
     const member = findLocalMember(this.#etcd)
     const revision = member?.revision ?? null
     return revision !== null && (revision >= atLeast || member?.isCurrent) ? revision : null
   }
 
-  /** The revision of the member, once it has every write that was acknowledged before. Never rejects. */
+  /**
+   * Waits for the member to apply all acknowledged writes, then returns its revision. Never
+   * rejects.
+   */
   async catchUp(): Promise<number | null> {
     const member = this.isOpen ? findLocalMember(this.#etcd) : null
     if (member === null || !(await this.#link.follow(member.catchUp()))) return null
-    // That has taken a turn of the event loop.
+    // Reset the budget, because catching up yielded to the event loop.
     this.#spent = 0
     return member.revision
   }

@@ -1,4 +1,4 @@
-/** The database at one revision, read on demand. */
+/** A lazily loaded view of the database at a single revision. */
 import { detached } from '@coracle/etcd-client/carrier'
 import { TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
@@ -21,24 +21,27 @@ interface Request extends Deferred<void> {
   bytes: number
 }
 
-/** The first request also asks for the catalog, the reservations and the queue of the turn. */
+/** The first request also reads the catalog, the reservations and the contention lock queue. */
 const OWN_GETS = 3
-/** A longer key may have to be refused, and is so wherever the member is. */
+/**
+ * Longer keys skip the fast path, so that the size check is the same for embedded and remote
+ * members.
+ */
 const SHORT_KEY = 2_000
 const LOADED = Promise.resolve()
 
 /**
- * The first read fixes the revision. Unless the snapshot is local, that read is linearizable. So it includes
- * every commit that was acknowledged before it began, and a transaction that only reads needs no validation.
+ * The first read pins the revision. Unless the snapshot is local, that read is linearizable, so
+ * read-only transactions need no validation.
  *
- * The keys that are asked for together are fetched together, and equal scans are made once.
+ * Concurrent key reads are batched, and identical scans are deduplicated.
  */
 export class Snapshot {
-  /** 0 until the first read is answered. */
+  /** The snapshot revision, or 0 until the first read completes. */
   revision = 0
-  /** When the first read began. */
+  /** Start time of the first read. */
   begunAt: number = Infinity
-  /** Whether a process held the turn, or waited for it. */
+  /** Whether any process holds or is waiting for the contention lock. */
   hasTurnQueue = false
   reservations: readonly Stored[] = []
   readonly isLocal: boolean
@@ -49,7 +52,7 @@ export class Snapshot {
   readonly #requested = new Map<string, Promise<void>>()
   readonly #scans = new Map<string, Promise<readonly Stored[]>>()
   readonly #counts = new Map<string, Promise<number>>()
-  /** The requests that are not sent yet. The last still collects keys. */
+  /** Unsent requests. New keys are appended to the last request. */
   readonly #unsent: Request[] = []
   #first: Promise<void> | null = null
 
@@ -59,12 +62,12 @@ export class Snapshot {
     this.isLocal = options.isLocal ?? false
   }
 
-  /** A call that arrives from now on may have seen a later revision, and needs another snapshot. */
+  /** Whether the first read has started. Later calls need a new snapshot to remain linearizable. */
   get hasBegun(): boolean {
     return this.#first !== null
   }
 
-  /** Resolves when the revision is fixed and the catalog is known. */
+  /** Pins the revision and loads the catalog. */
   open(): Promise<void> {
     return this.#first ?? this.load(this.#store.layout.catalog)
   }
@@ -73,12 +76,12 @@ export class Snapshot {
     return this.#known.get(key)
   }
 
-  /** Resolves when `peek` knows the key. */
+  /** Loads a key into the cache. */
   load(key: string): Promise<void> {
     return this.loadAtOnce([key]) ? LOADED : this.#request(key)
   }
 
-  /** Makes `peek` know the keys, if that takes no waiting, and tells whether it has. */
+  /** Tries to load the keys synchronously. Returns true on success. */
   loadAtOnce(keys: readonly string[]): boolean {
     if (keys.length > FIRST_PAGE_ROWS || keys.some(({ length }) => length > SHORT_KEY)) return false
     if (this.#first === null && this.#unsent.length === 0) {
@@ -94,7 +97,7 @@ export class Snapshot {
     return stored !== null
   }
 
-  /** Resolves when `peek` knows the keys, which may be many. */
+  /** Loads any number of keys into the cache. */
   async loadAll(keys: Iterable<string>): Promise<void> {
     const requests = new Set<Promise<void>>()
     await this.#store.pacer.each(keys, (key) => {
@@ -135,13 +138,14 @@ export class Snapshot {
   #request(key: string): Promise<void> {
     const requested = this.#requested.get(key)
     if (requested !== undefined) return requested
-    // A request that the server refuses would fail all calls that share it.
+    // Reject an oversized key here, because a server error would fail every call in the request.
     const [bytes, maxBytes] = [Buffer.byteLength(key), Math.floor(this.#store.maxRequestBytes / 2)]
     if (bytes > maxBytes) {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // Higher limits were learnt at some time, and the member that answers now may not have them.
+    // Stay within etcd's default limit, because the responding member may not have the higher
+    // cached limit.
     const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
     let request = this.#unsent.at(-1)
     if (
@@ -160,7 +164,10 @@ export class Snapshot {
     return request.promise
   }
 
-  /** One request in each turn of the event loop, since a member in this process answers in that turn. */
+  /**
+   * Sends one request per event-loop iteration, because an embedded member processes it
+   * synchronously.
+   */
   async #sendRequests(): Promise<void> {
     do {
       await Promise.allSettled([this.#first])

@@ -1,4 +1,4 @@
-/** Where a snapshot gets its keys: by the shortcut if there is one, and otherwise by requests. */
+/** Fetches snapshot data, directly from an embedded member if possible and by RPC otherwise. */
 import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
 import { hasMessage } from '../base/errors.ts'
 import { prefixRange, type Range, successor } from '../format/keys.ts'
@@ -12,27 +12,33 @@ export interface ScanOptions {
 }
 
 export interface SnapshotOptions {
-  /** It asks no other member, and so may lack the latest commits of other processes. */
+  /** Reads from a single member, and may miss recent commits by other processes. */
   readonly isLocal?: boolean
-  /** A revision that was the latest after its call began. A member that has it need not ask the others. */
+  /**
+   * A revision confirmed as current after the call began. A member that has reached it needs no
+   * quorum check.
+   */
   readonly latest?: number
-  /** It also looks at what other processes ask of commits: their reservations, and their wait for the turn. */
+  /** Also loads the reservations and the contention lock queue. */
   readonly isForCommit?: boolean
 }
 
 export interface Beginning {
   readonly revision: number
-  /** One for each key. */
+  /** One result per requested key. */
   readonly stored: readonly Stored[]
   readonly reservations: readonly Stored[]
   readonly hasTurnQueue: boolean
 }
 
-/** A key that is not UTF-8 can become an end of what is left of a range. */
+/** The unread part of a range. Bounds may be binary, because a page can end on a non-UTF-8 key. */
 type Rest = { readonly from: string | Uint8Array; readonly to: string | Uint8Array }
 type At = { readonly revision: number; readonly serializable: boolean }
 
-/** An answer is decoded in one go, so a page must be short. The first tells how large the rows are. */
+/**
+ * Pages are kept small because decoding is synchronous. The first page is used to estimate the row
+ * size.
+ */
 export const FIRST_PAGE_ROWS = 250
 const MAX_PAGE_ROWS = 1_000
 const PAGE_BYTES = 1 << 20
@@ -49,7 +55,7 @@ export class Source {
     this.#options = options
   }
 
-  /** As `begin`, if the shortcut can do it now. Otherwise null. */
+  /** Synchronous version of `begin`. Returns null if the fast path is unavailable. */
   beginAtOnce(keys: readonly string[]): Beginning | null {
     const { shortcut } = this.#store
     const mustWait = this.#options.isForCommit || shortcut.isSpent
@@ -58,7 +64,7 @@ export class Source {
     return stored && { revision: revision as number, stored, ...NO_RIVALS }
   }
 
-  /** As `get`, if the shortcut can do it now. Otherwise null. */
+  /** Synchronous version of `get`. Returns null if the fast path is unavailable. */
   getAtOnce(keys: readonly string[], revision: number): Stored[] | null {
     const { shortcut } = this.#store
     return shortcut.isSpent ? null : shortcut.get(keys, revision)
@@ -85,7 +91,7 @@ export class Source {
   }
 
   async scan(range: Range, { limit, reverse }: ScanOptions, revision: number): Promise<Stored[]> {
-    // etcd reads the whole range for every page in descending order, so those are kept few.
+    // Use large pages for descending scans, because etcd reads the entire range for each page.
     const isDescending = reverse && limit !== Infinity
     const found: Stored[] = []
     let rest: Rest = range
@@ -112,7 +118,7 @@ export class Source {
     return count
   }
 
-  /** The least revision that will do. */
+  /** Returns the minimum acceptable revision. */
   #findLeast(): number {
     const { isLocal, latest = Infinity } = this.#options
     return isLocal ? this.#store.link.lastCommit : latest
@@ -147,7 +153,7 @@ export class Source {
     }
   }
 
-  /** The reservations, and the queue of the turn. */
+  /** Returns the key ranges of the reservations and the contention lock queue. */
   #listRivals(): { readonly range: Range; readonly limit: number }[] {
     const { reservations, locks } = this.#store.layout
     return [
@@ -173,7 +179,10 @@ export class Source {
     return { page: await pacer.map(pairs, toFound), more }
   }
 
-  /** Any member that has the revision can answer. After a failover, one may have to catch up first. */
+  /**
+   * Reads at a fixed revision from any member. Falls back to a linearizable read if the member
+   * lags, as after a failover.
+   */
   async #requestAt<Answer>(
     revision: number,
     read: (etcd: EtcdClient, at: At, options: CallOptions) => Promise<Answer>,
@@ -190,7 +199,7 @@ export class Source {
     }
   }
 
-  /** A member without a leader answers a local read, so that says nothing about the cluster. */
+  /** Local reads bypass outage tracking, because they succeed even without a leader. */
   #request<Answer>(
     serializable: boolean,
     send: (etcd: EtcdClient, options: CallOptions) => Promise<Answer>,

@@ -1,4 +1,4 @@
-/** What all parts of one database share. */
+/** Dependencies shared by all components of a database. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, Clock } from '@coracle/etcd-client/carrier'
 import { formatError, isTablesError } from '../base/errors.ts'
@@ -9,7 +9,7 @@ import { type GivenSizes, Limits, type Sizes } from './limits.ts'
 import { Link } from './link.ts'
 import { Shortcut } from './shortcut.ts'
 
-/** The options of a database, checked and with their defaults. */
+/** Validated database options with defaults applied. */
 export interface Settings {
   readonly prefix: string
   readonly strict: boolean
@@ -20,9 +20,11 @@ export interface Settings {
 }
 
 export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
-  /** Where `maxTxnOps` and `maxRequestBytes` come from. They change when it has asked the cluster. */
+  /** The source of `maxTxnOps` and `maxRequestBytes`, which can change on refresh. */
   readonly limits: Limits
-  /** For locks, and for cleaning up. Whatever a call waits for goes through `link`. */
+  /**
+   * The raw client, for locks and cleanup. Requests that a call waits on must go through `link`.
+   */
   readonly etcd: EtcdClient
   readonly link: Link
   readonly shortcut: Shortcut
@@ -30,17 +32,17 @@ export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
   readonly pacer: Pacer
   readonly layout: Layout
   readonly tasks: Tasks
-  /** Aborts when the database makes no more requests. Calls that are left end with its reason. */
+  /** Aborts when the database stops. Pending calls reject with the abort reason. */
   readonly closed: AbortSignal
-  /** Aborts `closed`. Any other reason than the code CLOSED is a bug, and is reported. */
+  /** Aborts `closed`. Any reason other than a CLOSED error indicates a bug and is reported. */
   readonly halt: (reason: unknown) => void
-  /** Tells `onError` what has happened, and the failure that has led to it. */
+  /** Reports an event and its cause to `onError`. */
   readonly report: (what: string, cause?: unknown) => void
-  /** The same for a mistake in the program, which is reported the first time only. */
+  /** Reports a programming error to `onError`, once per distinct message. */
   readonly warn: (what: string) => void
   /**
-   * For input that is probably a mistake, but that a correct program could use. Throws a TypeError in strict
-   * mode, and warns otherwise. Warnings are remembered, so the message must not contain keys or values.
+   * Handles suspicious but possibly valid input. Throws a TypeError in strict mode, and warns
+   * otherwise. Messages are retained for deduplication, so they must not contain keys or values.
    */
   readonly rejectOrWarn: (message: string) => void
 }
@@ -53,7 +55,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
   const report: Store['report'] = (what, ...causes) => {
     const message = [settings.prefix, what, ...causes.map(formatError)].join(': ')
     const error = new Error(message, causes.length === 0 ? {} : { cause: causes[0] })
-    // In a task of its own, so that a listener which throws cannot leave work half done.
+    // Use a microtask, so that an exception in the listener cannot interrupt the caller.
     inContext(() => queueMicrotask(() => onError(error)))
   }
   const warn: Store['warn'] = (what) => {

@@ -1,18 +1,18 @@
-/** A key as a snapshot has it. */
+/** A key-value pair in a snapshot. */
 import { isUtf8 } from 'node:buffer'
 import type { Pair } from '@coracle/etcd-client'
 import { toKeyText, toText } from '../format/bytes.ts'
 
 export interface Stored {
   readonly key: string
-  /** Undefined if the key is missing; its revisions and its `version` are then 0. */
+  /** Undefined if the key does not exist, in which case the revisions and `version` are 0. */
   readonly value: string | undefined
   readonly createRevision: number
   readonly modRevision: number
-  /** How often the key was put since it was created. */
+  /** Number of writes since the key was created. */
   readonly version: number
   readonly hasLease: boolean
-  /** Only of a key that is not UTF-8. Its `key` is for messages: the server knows it by these bytes. */
+  /** The raw key, set only if it is not valid UTF-8. `key` is then for display only. */
   readonly keyBytes?: Uint8Array
 }
 
@@ -20,7 +20,7 @@ export function toMissing(key: string): Stored {
   return { key, value: undefined, createRevision: 0, modRevision: 0, version: 0, hasLease: false }
 }
 
-/** The answer to a `get` of the key. */
+/** Converts the result of a single-key read. */
 export function toStored(key: string, pair: Pair | undefined): Stored {
   if (pair === undefined) return toMissing(key)
   const { createRevision, modRevision, version } = pair
@@ -28,7 +28,7 @@ export function toStored(key: string, pair: Pair | undefined): Stored {
   return { key, value, createRevision, modRevision, version, hasLease: pair.lease !== 0n }
 }
 
-/** A pair of a range, whose key may be anything. */
+/** Converts a range result, whose key may be binary. */
 export function toFound(pair: Pair): Stored {
   if (isUtf8(pair.key)) return toStored(toKeyText(pair.key), pair)
   return { ...toStored(toText(pair.key), pair), keyBytes: pair.key }

@@ -1,11 +1,14 @@
-/** Stored bytes as text. This package writes only UTF-8, but another program may write anything. */
+/**
+ * Decodes stored bytes. This package writes only UTF-8, but external tools may write arbitrary
+ * data.
+ */
 import { isUtf8 } from 'node:buffer'
 
 const decoder = new TextDecoder()
 
 /**
- * What is not UTF-8 comes out with escapes such as `\x80`. That loses no byte, and is never JSON, so a
- * damaged value is refused instead of being read with other characters.
+ * Decodes UTF-8, falling back to lossless escapes such as `\x80`. The escapes are invalid JSON, so
+ * corrupt values fail to parse instead of being silently altered.
  */
 export function toText(bytes: Uint8Array): string {
   if (isUtf8(bytes)) return decoder.decode(bytes)
@@ -14,7 +17,7 @@ export function toText(bytes: Uint8Array): string {
     .replace(/[\\\x80-\xff]/g, (char) => `\\x${char.charCodeAt(0).toString(16)}`)
 }
 
-/** For a key that is UTF-8. Unlike a value, it keeps a byte order mark, by which the server knows it. */
+/** Decodes a UTF-8 key. Preserves a byte order mark, because it is part of the key. */
 export function toKeyText(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
 }

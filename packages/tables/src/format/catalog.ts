@@ -1,9 +1,9 @@
 /**
- * The catalog lists the indexes, so that code which does not declare one maintains it too.
+ * The catalog stores index definitions, so that every process maintains them even without a
+ * declaration.
  *
- * It also has the version of the whole layout, which every call reads, so that a later one shuts earlier code
- * out. The version follows from the contents. It is 1, which release 0.3 reads, unless the database has
- * something that release 0.3 would damage.
+ * It also stores the format version, which every call checks to lock out incompatible releases. The
+ * version stays at 1 until the database uses a feature that release 0.3 would corrupt.
  */
 import { busy, TablesError } from '../base/errors.ts'
 import { formatField, type StoredField } from './fields.ts'
@@ -17,21 +17,27 @@ export interface DeclaredIndex {
 }
 
 export interface StoredIndex extends DeclaredIndex {
-  /** Whether the rows that were there before the index are in it. */
+  /** Whether the backfill is complete. */
   readonly ready: boolean
 }
 
 export interface Catalog {
   readonly indexes: readonly StoredIndex[]
-  /** The names of what else is in use that format 1 does not have. */
+  /** Other features in use that require format 2. */
   readonly features: readonly string[]
 }
 
-/** The rows of a table expire if it has an index of this name, which is on their times. No user's begins so. */
+/**
+ * Name of the internal index that enables row expiry. User index names cannot start with an
+ * underscore.
+ */
 export const EXPIRY = '_expiry'
 
 const LATEST_FORMAT = 2
-/** `@coracle/backup` writes this in place of the catalog while rows and indexes do not agree. */
+/**
+ * `@coracle/backup` replaces the catalog with this marker during an in-place restore, while indexes
+ * are inconsistent.
+ */
 export const PUT_BACK = '{"format":"put-back"}'
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
@@ -56,7 +62,7 @@ export function formatCatalog({ indexes, features }: Catalog): string {
   )
 }
 
-/** As `table.index`. */
+/** Returns the qualified name, `table.index`. */
 export function formatIndexName({ table, name }: Pick<StoredIndex, 'table' | 'name'>): string {
   return `${table}.${name}`
 }
@@ -69,7 +75,7 @@ export function findIndexesOf({ indexes }: Catalog, table: string): StoredIndex[
   return indexes.filter((index) => index.table === table)
 }
 
-/** The field that says when a row of the table expires; undefined if none does. */
+/** Returns the table's expiry field, or undefined if its rows do not expire. */
 export function findExpiryField(
   indexes: readonly DeclaredIndex[],
   table: string,

@@ -1,11 +1,12 @@
 /**
- * Recognizes expiry times in the wrong unit. A row with such a time never expires, since deletion is final.
+ * Detects expiry times in the wrong unit. Affected rows never expire, because deletion is
+ * irreversible.
  *
- * The rules apply to the parsed time, because `new Date(seconds).toISOString()` is the same mistake.
+ * The rules apply to the parsed time, so they also catch `new Date(seconds).toISOString()`.
  */
 import { encodeParts, narrow, prefixRange, type Range, tupleRange } from './keys.ts'
 
-/** In milliseconds since 1970; `to` is exclusive. */
+/** A time range in milliseconds since the Unix epoch. `to` is exclusive. */
 type Period = readonly [from: number, to: number]
 
 export interface ExpiryRules {
@@ -14,13 +15,21 @@ export interface ExpiryRules {
   readonly strict: boolean
 }
 
-/** In 1979. Every timestamp in seconds up to the year 9999 is smaller. */
+/**
+ * The earliest plausible time, in 1979. It exceeds any timestamp in seconds up to the year 9999.
+ */
 const EARLIEST = 3e11
-/** Timestamps in seconds, from the year 2001. */
+/** Values that look like timestamps in seconds, from 2001 onwards. */
 const SECONDS: Period = [1e9, EARLIEST]
-/** Also durations, which a program could mean as "long ago". 0, 1 and negative times always mean that. */
+/**
+ * Also covers values that look like durations. 0, 1 and negative values always mean "already
+ * expired".
+ */
 const SECONDS_OR_DURATIONS: Period = [2, EARLIEST]
-/** After the year 9999: microseconds or nanoseconds, which a program could mean as "never". */
+/**
+ * Times after the year 9999. These are probably microseconds or nanoseconds, but could mean
+ * "never".
+ */
 const FAR_FUTURE: Period = [3e14, Infinity]
 
 export function isPlausible(time: number, rules: ExpiryRules): boolean {
@@ -35,7 +44,10 @@ export function listImplausibleRanges(space: string, rules: ExpiryRules): Range[
   }))
 }
 
-/** The ranges of an expiry index that hold expired rows: first real times, then sentinels such as 0. */
+/**
+ * Returns the expiry index ranges that contain expired rows: real timestamps first, then sentinels
+ * such as 0.
+ */
 export function listDueRanges(space: string, rules: ExpiryRules): [Range, ...Range[]] {
   const past = { from: space, to: tupleRange(space + encodeParts([rules.date])).to }
   if (rules.date < EARLIEST) return [past]
@@ -44,7 +56,7 @@ export function listDueRanges(space: string, rules: ExpiryRules): [Range, ...Ran
 }
 
 function listImplausible({ date, strict }: ExpiryRules): Period[] {
-  // Small times are correct under the fake clock of a test, which usually starts at 0.
+  // Allow small timestamps under fake timers, which usually start at 0.
   if (date < EARLIEST) return strict ? [FAR_FUTURE] : []
   return strict ? [SECONDS_OR_DURATIONS, FAR_FUTURE] : [SECONDS]
 }

@@ -1,26 +1,29 @@
 /**
- * What an index takes from a row. This is a stored format: a field is data in the catalog, and never a
- * function, so that code which does not declare an index can maintain it.
+ * Extracts indexed values from rows. Field definitions are persisted in the catalog as data, so
+ * that any process can maintain an index without declaring it.
  */
 import { isPlainObject } from './json.ts'
 import type { Scalar } from './keys.ts'
 
-/** A string names a field of the row itself. Format 1 has no other kind. */
+/** A string names a top-level field, the only kind that format 1 supports. */
 export type StoredField = string | StoredPath
 
 export interface StoredPath {
   readonly path: readonly string[]
-  /** Every array along the path stands for its items. An index has at most one such field. */
+  /** Indexes every element of the arrays along the path. Allowed on at most one field per index. */
   readonly each?: true
   readonly lowerCase?: true
-  /** The value is a time, and counts in milliseconds since 1970. */
+  /** Indexes the value as a timestamp, in milliseconds since the Unix epoch. */
   readonly time?: true
 }
 
-/** With an offset, or its meaning would depend on the time zone of the process. */
+/** Requires a UTC offset, so that parsing does not depend on the local time zone. */
 const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/
 
-/** Undefined if the row has no value that an index can hold. With `each`, an array of the distinct values. */
+/**
+ * Returns the field's indexable value, or undefined if there is none. With `each`, returns an array
+ * of distinct values.
+ */
 export function readField(
   row: Record<string, unknown>,
   field: StoredField,
@@ -39,13 +42,13 @@ export function readField(
   return field.each ? [...new Set(indexed)] : indexed[0]
 }
 
-/** The value as the index has it. Whoever looks for a value converts it as the rows do. */
+/** Normalises a value for the index. Applied to both row values and lookup values. */
 export function toIndexed(field: StoredField | undefined, value: Scalar): Scalar {
   const isFolded = typeof field === 'object' && field.lowerCase && typeof value === 'string'
   return isFolded ? value.toLowerCase() : value
 }
 
-/** In milliseconds since 1970; undefined if the value is no time. */
+/** Converts to milliseconds since the Unix epoch. Returns undefined for an invalid timestamp. */
 export function toTime(value: unknown): number | undefined {
   // oxlint-disable-next-line no-restricted-globals -- this reads no clock
   const time = typeof value === 'string' && ISO_TIME.test(value) ? Date.parse(value) : value
@@ -60,7 +63,7 @@ export function isSameField(a: StoredField, b: StoredField | undefined): boolean
   return typeof a === 'string' ? a === b : JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** For messages. */
+/** Formats a field path for error messages. */
 export function formatField(field: StoredField): string {
   return typeof field === 'string' ? field : field.path.join('.')
 }

@@ -1,11 +1,11 @@
-/** Values as JSON, without the changes that `JSON.stringify` makes silently. */
+/** Strict JSON serialisation that rejects values `JSON.stringify` would silently alter. */
 import { TablesError } from '../base/errors.ts'
 
 const MAX_DEPTH = 100
 
 /**
- * Throws a TypeError with the path of what would not be read back as it is. A property that is
- * undefined is left out, since it reads the same, and -0 becomes 0.
+ * Throws a TypeError with the path of any value that would not round-trip. As exceptions, undefined
+ * properties are omitted and -0 becomes 0.
  */
 export function formatJson(subject: string, value: unknown): string {
   const flaw = findFlaw(value, 0)
@@ -25,7 +25,7 @@ export function formatPath(path: readonly PropertyKey[]): string {
   return path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${String(step)}`)).join('')
 }
 
-/** Not by comparing with `Object.prototype`: under Jest, objects come from several realms. */
+/** Avoids comparing with `Object.prototype`, because Jest creates objects in multiple realms. */
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null) return false
   const prototype: unknown = Object.getPrototypeOf(value)

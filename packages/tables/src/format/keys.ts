@@ -1,31 +1,31 @@
 /**
- * Keys as readable text whose bytes sort as the keys do. This is a stored format.
+ * A human-readable, order-preserving key encoding. This is part of the storage format.
  *
- * The parts of a tuple are joined by a space, which sorts below all that a part contains. A string has
- * the characters up to `%` percent-encoded, which frees `!` to mark booleans and `#` to mark numbers.
+ * Tuple components are joined with a space, which sorts before every encoded character. In strings,
+ * characters up to `%` are percent-encoded, which reserves `!` for booleans and `#` for numbers.
  */
 
 /**
- * What identifies a row: a string, a finite number, or a tuple of two or more of these. Numbers sort
- * before strings, strings by code point, and tuples part by part.
+ * A primary key: a string, a finite number, or a tuple of two or more of these. Numbers sort before
+ * strings, strings sort by code point, and tuples sort lexicographically.
  */
 export type Key = string | number | readonly (string | number)[]
 
-/** What an index can hold of a field. */
+/** A value that can be indexed. */
 export type Scalar = string | number | boolean
 
-/** From `from`, up to but without `to`. */
+/** The half-open key range [from, to). */
 export interface Range {
   readonly from: string
   readonly to: string
 }
 
 export const SEPARATOR = ' '
-/** No key contains this noncharacter, so it sorts after all that can follow a prefix. */
+/** Upper bound for prefix ranges. This is the highest code point, and keys cannot contain it. */
 const LAST = '\u{10ffff}'
 const EMPTY = '%'
 const ESCAPED = /[^&-\uffff]/g
-/** Without these, a string is its own text. */
+/** Characters that need escaping or validation. */
 const UNUSUAL = /[^&-\ud7ff]/
 const UNENCODABLE = /[\p{Surrogate}\u{10ffff}]/u
 
@@ -42,7 +42,7 @@ export function encodeParts(parts: readonly Scalar[]): string {
   return text
 }
 
-/** Undefined if no key has this text. */
+/** Returns undefined if the string is not a valid encoded key. */
 export function decodeKey(text: string): Key | undefined {
   const parts = text.split(SEPARATOR).map(decodePart)
   if (parts.some((part) => typeof part === 'number' && !Number.isFinite(part))) return undefined
@@ -54,7 +54,7 @@ export function isEncodable(text: string): boolean {
   return !UNENCODABLE.test(text)
 }
 
-/** What the texts of all strings with this beginning begin with. */
+/** Encodes a string for prefix matching. */
 export function encodeBeginning(text: string): string {
   if (!UNUSUAL.test(text)) return text
   if (!isEncodable(text))
@@ -79,7 +79,10 @@ function decodePart(text: string): string | number {
   return text.replace(/%([\da-f]{2})/g, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)))
 }
 
-/** Decimal, after a letter that counts the digits before the point: `a7`, `b42.5`. A `z` adds 25. */
+/**
+ * Encodes a decimal with a letter prefix for its number of integer digits: `a7`, `b42.5`. Each
+ * leading `z` adds 25.
+ */
 function encodeMagnitude(number: number): string {
   if (Number.isSafeInteger(number)) {
     const digits = String(number)
@@ -97,21 +100,24 @@ function decodeMagnitude(text: string): number {
   return Number(text.replace(/^[a-z]+/, ''))
 }
 
-/** Reverses the order of digits and of letters, for negative numbers. It is its own inverse. */
+/**
+ * Complements digits and letters so that negative numbers sort correctly. The function is its own
+ * inverse.
+ */
 function mirror(text: string): string {
   return text.replace(/[\da-z]/g, (char) =>
     String.fromCharCode((char <= '9' ? 48 + 57 : 97 + 122) - char.charCodeAt(0)),
   )
 }
 
-/** The order of UTF-8, which is the server's. JavaScript's `<` differs beyond U+FFFF. */
+/** Compares in UTF-8 byte order, like the server. JavaScript's `<` differs above U+FFFF. */
 export function compareKeys(a: string, b: string): number {
   let at = 0
   while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at++
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1)
 }
 
-/** Whether the order of two encoded keys is decided by the types of a part, and not by its values. */
+/** Whether the first differing components of two encoded keys have different types. */
 export function differInType(a: string, b: string): boolean {
   const [ours, theirs] = [a.split(SEPARATOR), b.split(SEPARATOR)]
   const at = ours.findIndex((part, position) => part !== theirs[position])
@@ -127,17 +133,17 @@ export function prefixRange(prefix: string): Range {
   return { from: prefix, to: prefix + LAST }
 }
 
-/** A key, and the tuples that continue it. */
+/** Returns the range containing a key and all tuples that have it as a prefix. */
 export function tupleRange(key: string): Range {
   return { from: key, to: key + SEPARATOR + LAST }
 }
 
-/** The first text after the key. */
+/** Returns the smallest string greater than the key. */
 export function successor(key: string): string {
   return `${key}\0`
 }
 
-/** The part of the range that lies within the bounds. */
+/** Intersects a range with the given bounds. */
 export function narrow(range: Range, { from = range.from, to = range.to }: Partial<Range>): Range {
   return {
     from: compareKeys(from, range.from) > 0 ? from : range.from,

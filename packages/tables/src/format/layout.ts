@@ -1,19 +1,19 @@
 /**
- * Where everything is under the prefix of a database. This is a stored format.
+ * The key layout under a database prefix. This is part of the storage format.
  *
- * A space is the keys of one table, index or list of a queue: all that share the text up to the first
- * `/` after the prefix. What belongs to the database itself begins with a dot, which no name does.
+ * A keyspace (`space`) holds one table, index or queue list, and is identified by the first path
+ * segment after the prefix. System keys start with a dot, so they cannot collide with user names.
  */
 export class Layout {
   readonly prefix: string
-  /** The indexes that every writer must maintain. */
+  /** Key of the catalog, which lists the indexes that every writer must maintain. */
   readonly catalog: string
-  /** The results of transactions, by idempotency key. */
+  /** Prefix for transaction results, stored by idempotency key. */
   readonly results: string
-  /** The number of the latest commit of each process. */
+  /** Prefix for session keys, which hold each process's latest commit number. */
   readonly sessions: string
   readonly locks: string
-  /** What slow transactions have read, and ask other processes not to write. */
+  /** Prefix for the read-set reservations of slow transactions. */
   readonly reservations: string
   readonly deletionMarkers: string
 
@@ -27,37 +27,40 @@ export class Layout {
     this.deletionMarkers = `${prefix}.deleted/`
   }
 
-  /** The name is that of a table or queue, `table.index`, `queue.claims` or `queue.dead`. */
+  /** Returns the key prefix for a table, a queue, `table.index`, `queue.claims` or `queue.dead`. */
   space(name: string): string {
     return `${this.prefix}${name}/`
   }
 
-  /** The space of a key. The catalog is a space of its own. */
+  /** Returns the keyspace that contains a key. The catalog is its own keyspace. */
   findSpace(key: string): string {
     const end = key.indexOf('/', this.prefix.length)
     return end < 0 ? key : key.slice(0, end + 1)
   }
 
-  /** Every commit that deletes from the space of this key also rewrites the marker, or deletes it. */
+  /**
+   * Returns the keyspace's deletion marker. Every commit that deletes from the keyspace updates or
+   * deletes this key.
+   */
   deletionMarker(key: string): string {
     return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)
   }
 
-  /** The key of the last row that was put into an index that is being filled. */
+  /** Returns the key that stores an index's backfill position. */
   fillCursor(index: string): string {
     return `${this.prefix}.filled/${index}`
   }
 
-  /** Exists once all rows under an expiry index were checked for invalid times. */
+  /** Returns the key that marks a table's expiry times as validated. */
   checkMarker(index: string): string {
     return `${this.fillCursor(index)}.checked`
   }
 
-  /** How far a named call of `each` has come. The name is encoded as a key. */
+  /** Returns the checkpoint key for a named `each` scan. The name must already be encoded. */
   walk(name: string): string {
     return `${this.prefix}.walks/${name}`
   }
 }
 
-/** The lock through which processes with conflicts take turns. */
+/** Name of the contention lock, which serialises conflicting processes. */
 export const TURN_LOCK = 'turn'

@@ -1,8 +1,8 @@
 /**
- * Which tables and queues a database has.
+ * Discovers a database's tables and queues.
  *
- * The catalog lists only indexes. So the names are taken from the keys, and a queue is told from a table by
- * the lists beside it, or else by its first key and value.
+ * The catalog lists only indexes, so names are derived from keys. Queues are recognised by their
+ * auxiliary keyspaces, or by the format of their first entry.
  */
 import { toKeyText, toText } from '../format/bytes.ts'
 import {
@@ -25,20 +25,20 @@ import { type ByteRange, maybeParse, type Reader, toRest } from './reader.ts'
 export interface Contents {
   readonly tables: readonly TableSummary[]
   readonly queues: readonly QueueSummary[]
-  /** False if the database has more than is listed. */
+  /** False if the listing was truncated. */
   readonly isComplete: boolean
-  /** Why nothing in it can be changed safely; null if it can. */
+  /** The reason the database cannot be edited safely, or null if it is editable. */
   readonly obstacle: string | null
 }
 
 export interface TableSummary {
   readonly name: string
-  /** With those that have expired and are not deleted yet. */
+  /** Row count, including expired rows that have not been deleted yet. */
   readonly rows: number
-  /** Of the first row's key. */
+  /** Number of components in the first row's key. */
   readonly keyParts: number
   readonly indexes: readonly IndexSummary[]
-  /** Why its rows cannot be changed safely; null if they can. */
+  /** The reason the table cannot be edited safely, or null if it is editable. */
   readonly obstacle: string | null
 }
 
@@ -48,19 +48,19 @@ export interface IndexSummary {
   readonly isUnique: boolean
   readonly isExpiry: boolean
   readonly entries: number
-  /** How many rows its filling has passed; null once it is ready. */
+  /** Number of rows backfilled so far, or null once the index is ready. */
   readonly filledRows: number | null
 }
 
 export interface QueueSummary {
   readonly name: string
-  /** With those that are due later. */
+  /** Number of waiting jobs, including delayed jobs. */
   readonly waiting: number
   readonly running: number
   readonly dead: number
 }
 
-/** By the name of a table, an index, a queue or one of its lists. */
+/** Keyspace summaries by table, index, queue or queue list name. */
 type Spaces = ReadonlyMap<string, { readonly firstKey: string; readonly count: number }>
 
 const MAX_SPACES = 500
@@ -71,7 +71,10 @@ const FIELD_OPTIONS = ['path', 'each', 'lowerCase', 'time']
 const UNMARKED =
   'nothing shows that a database begins at this prefix, and one that begins elsewhere may have indexes'
 
-/** A database without indexes or deletions leaves no such sign once its processes have been idle for minutes. */
+/**
+ * Detects a database by its system keys. May return false for a database that has no indexes or
+ * deletions and has been idle for several minutes.
+ */
 export async function isDatabase(reader: Reader): Promise<boolean> {
   const { catalog, sessions, deletionMarkers } = reader.layout
   for (const keys of [catalog, prefixRange(sessions), prefixRange(deletionMarkers)])
@@ -79,7 +82,10 @@ export async function isDatabase(reader: Reader): Promise<boolean> {
   return false
 }
 
-/** With `only`, of the table or queue with that name. Rejects as `parseCatalog` throws. */
+/**
+ * Lists all tables and queues, or just the one named by `only`. Propagates errors from
+ * `parseCatalog`.
+ */
 export async function fetchContents(reader: Reader, only?: string): Promise<Contents> {
   const { prefix } = reader.layout
   const catalog = await fetchCatalog(reader)
@@ -112,7 +118,9 @@ export async function fetchCatalog(reader: Reader): Promise<Catalog> {
   return parseCatalog(catalog, (await reader.get(catalog))?.text)
 }
 
-/** What a later release has put into the catalog, and this one could not maintain; null if there is nothing. */
+/**
+ * Describes a catalog feature that this release does not support, or returns null if there is none.
+ */
 export function findUnknown({ features, indexes }: Catalog): string | null {
   const options = indexes.flatMap((index) => [
     ...listOthers(index, INDEX_OPTIONS),
@@ -123,7 +131,7 @@ export function findUnknown({ features, indexes }: Catalog): string | null {
   return `the catalog uses "${unknown}", which only a later release can maintain`
 }
 
-/** A skip scan: each space is found, counted and passed. */
+/** Enumerates and counts keyspaces with a skip scan. */
 async function fetchSpaces(
   reader: Reader,
   whole: ByteRange,
@@ -205,12 +213,12 @@ async function countFilled(reader: Reader, index: StoredIndex): Promise<number> 
   return reader.count({ from: layout.space(index.table), to: successor(layout.prefix + last.text) })
 }
 
-/** The indexes of a table, or the lists of a queue. */
+/** Lists a table's index keyspaces or a queue's auxiliary keyspaces. */
 function listBeside(spaces: Spaces, name: string): string[] {
   return [...spaces.keys()].filter((space) => space.startsWith(`${name}.`))
 }
 
-/** The first key after a space, whatever bytes it holds: `0` follows the slash. */
+/** Returns a keyspace's exclusive upper bound. `0` is the byte after `/`. */
 function toEnd({ prefix }: Layout, space: string): string {
   return `${prefix}${space}0`
 }

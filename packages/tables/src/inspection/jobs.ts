@@ -1,4 +1,7 @@
-/** The jobs of a queue by their state. A job that runs stays among those that wait, and only its claim tells. */
+/**
+ * Lists a queue's jobs by state. Running and waiting jobs share a keyspace, and are distinguished
+ * by their claims.
+ */
 import type { Pair } from '@coracle/etcd-client'
 import { toKeyText, toText } from '../format/bytes.ts'
 import { decodeKey, prefixRange, SEPARATOR } from '../format/keys.ts'
@@ -14,12 +17,14 @@ export interface JobQuery extends Pick<Paging, 'after'> {
 export interface FoundJob {
   readonly stored: Uint8Array
   readonly text: string
-  /** Null if the text is no job. */
+  /** Null if the stored value is malformed. */
   readonly job: Job | null
 }
 
 const MAX_CLAIMS = 10_000
-/** Workers take the first jobs, so few free ones lie among those that run. */
+/**
+ * Maximum unclaimed jobs to skip when listing running jobs, which cluster at the head of the queue.
+ */
 const MAX_PASSED_JOBS = 1_000
 const MAX_GROUPS = 100
 const DEAD_PER_STEP = 200
@@ -35,7 +40,10 @@ export async function fetchJobs(
   return { jobs: pairs.map((pair) => toFoundJob(layout, pair)), next }
 }
 
-/** By the numbers of keys. They are not counted at one revision, so there may be more claims than jobs. */
+/**
+ * Derives job counts from key counts. The counts are not read atomically, so claims may outnumber
+ * jobs.
+ */
 export function countByState(
   jobs: number,
   claims: number,
@@ -45,7 +53,10 @@ export function countByState(
   return { waiting: jobs - running, running, dead }
 }
 
-/** The earliest time at which a waiting job is due. It is not exact if there are too many groups to look at. */
+/**
+ * Returns the earliest due time of any waiting job. The result is approximate if there are too many
+ * groups.
+ */
 export async function fetchOldest(
   reader: Reader,
   queue: string,
@@ -68,7 +79,7 @@ export async function fetchOldest(
   return dueAt === Infinity ? null : { dueAt, isExact: key === undefined }
 }
 
-/** The next dead jobs, without those that have died after `revision`. */
+/** Returns the next page of dead-letter job ids, excluding jobs added after `revision`. */
 export async function fetchDeadIds(
   reader: Reader,
   { queue, after, revision }: Omit<JobQuery, 'state'> & { readonly revision: number },
@@ -83,7 +94,7 @@ export async function fetchDeadIds(
   return { ids, next: pairs.length < count ? (pairs.at(-1) as Pair).key : null }
 }
 
-/** More than a page of them, if there are more. */
+/** Returns job keys for one page, plus at least one extra key if more pages follow. */
 async function findKeys(
   reader: Reader,
   layout: QueueLayout,
@@ -110,7 +121,7 @@ async function fetchClaims(
 ): Promise<{ count: number; isClaimed: (job: Uint8Array) => boolean }> {
   const keys = await listKeys(reader, prefixRange(claims), MAX_CLAIMS)
   const ids = new Set(keys.map((key) => toKeyText(key).slice(claims.length)))
-  // The key of a job ends with its id.
+  // A job key ends with the job id.
   return {
     count: ids.size,
     isClaimed: (job) => ids.has(toKeyText(job).split(SEPARATOR).at(-1) ?? ''),

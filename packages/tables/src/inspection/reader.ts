@@ -1,35 +1,38 @@
-/** Reads the keys of a database as they are stored, damaged ones too, without a quorum. A page is read at one revision. */
+/**
+ * Reads raw database keys, including corrupt entries, without a quorum. Each page is read at a
+ * single revision.
+ */
 import type { CallOptions, EtcdClient, Pair, RangeOptions } from '@coracle/etcd-client'
 import { Clock } from '@coracle/etcd-client/carrier'
 import { Layout } from '../format/layout.ts'
 
-/** A key that is not UTF-8 can become an end of what is left of a range. */
+/** Bounds may be binary, because a page can end on a non-UTF-8 key. */
 export interface ByteRange {
   readonly from: string | Uint8Array
   readonly to: string | Uint8Array
 }
 
 export interface Paging {
-  /** The `next` of the page before. */
+  /** The `next` cursor from the previous page. */
   readonly after?: Uint8Array | undefined
   readonly reverse?: boolean | undefined
 }
 
 export const PAGE_ROWS = 50
-/** A page ends early once its values have this size. */
+/** Soft limit on the total value size per page. */
 const PAGE_BYTES = 1 << 20
 const VALUES_PER_REQUEST = 10
 
 export class Reader {
   readonly layout: Layout
-  /** The wall clock at the beginning, in milliseconds since 1970. */
+  /** The time the reader was created, in milliseconds since the Unix epoch. */
   readonly date: number
-  /** 0 until the first read is answered. */
+  /** The read revision, or 0 until the first read completes. */
   revision = 0
   readonly #etcd: EtcdClient
   readonly #options: CallOptions
 
-  /** Every request is made with the options. */
+  /** `options` applies to every request. */
   constructor(etcd: EtcdClient, prefix: string, options: CallOptions = {}) {
     this.layout = new Layout(prefix)
     this.date = new Clock(etcd).date()
@@ -37,7 +40,7 @@ export class Reader {
     this.#options = options
   }
 
-  /** The first pairs of the range, and the number of all. */
+  /** Returns the first pairs in the range and the total key count. */
   async range(
     keys: ByteRange | string,
     how: Pick<RangeOptions, 'limit' | 'keysOnly' | 'countOnly' | 'order'> = {},
@@ -48,7 +51,10 @@ export class Reader {
     return result
   }
 
-  /** The first key and the number of all, at the latest revision: only there is a count cheap in any range. */
+  /**
+   * Returns the first key and the total count. Reads at the latest revision, where counting is
+   * cheap.
+   */
   async peek(keys: ByteRange | string): Promise<{ key: Uint8Array | undefined; count: number }> {
     const how = { limit: 1, keysOnly: true, serializable: true }
     const { pairs, count } = await this.#etcd.range(keys, { ...this.#options, ...how })
@@ -63,7 +69,7 @@ export class Reader {
     return (await this.range(key)).pairs[0]
   }
 
-  /** A result for each of the first keys: for as many as fit into a page. */
+  /** Fetches keys in order until the page size limit is reached. */
   async getSome(keys: readonly (string | Uint8Array)[]): Promise<(Pair | undefined)[]> {
     const at = { revision: this.revision, serializable: true }
     const pairs: (Pair | undefined)[] = []
@@ -79,7 +85,7 @@ export class Reader {
   }
 }
 
-/** What is left of the range for a page. A cursor from elsewhere cannot lead out of it. */
+/** Returns the part of the range after the cursor, clamped to the original bounds. */
 export function toRest(range: ByteRange, { after, reverse }: Paging): ByteRange {
   if (after === undefined) return range
   if (reverse) return Buffer.from(range.to).compare(after) > 0 ? { ...range, to: after } : range
@@ -87,7 +93,7 @@ export function toRest(range: ByteRange, { after, reverse }: Paging): ByteRange 
   return Buffer.from(range.from).compare(from) < 0 ? { ...range, from } : range
 }
 
-/** Undefined if the text is not JSON. */
+/** Returns undefined for invalid JSON. */
 export function maybeParse(text: string): unknown {
   try {
     return JSON.parse(text)

@@ -1,4 +1,4 @@
-/** A page of a table, in the order of its keys or of an index. */
+/** Reads a page of rows in primary key or index order. */
 import type { Pair } from '@coracle/etcd-client'
 import { toKeyText, toText } from '../format/bytes.ts'
 import { findExpiryField, findIndex, type StoredIndex } from '../format/catalog.ts'
@@ -24,26 +24,29 @@ import { maybeParse, PAGE_ROWS, type Paging, type Reader, toRest } from './reade
 export interface RowQuery extends Paging {
   readonly table: string
   readonly index?: string | undefined
-  /** The first parts of a key or the first fields of the index, as a person has typed them. */
+  /** Leading key components or index values, as entered by the user. */
   readonly values: readonly string[]
 }
 
 export interface RowPage {
   readonly rows: readonly StoredRow[]
-  /** Of all pages. */
+  /** Total count across all pages. */
   readonly count: number
-  /** Nothing has the last value, so it was taken as the beginning of a string. */
+  /** True if the last value had no exact match and was used as a string prefix. */
   readonly isByBeginning: boolean
   readonly next: Uint8Array | null
 }
 
 export interface StoredRow {
   readonly stored: Uint8Array
-  /** Undefined if the stored key is not that of a row. */
+  /** Undefined if the stored key is malformed. */
   readonly key: Key | undefined
   readonly text: string
   readonly isJson: boolean
-  /** Why the service does not get it. A stale one is not the row that the entry of the index was made for. */
+  /**
+   * The reason the application cannot read this row. `stale` means that the row no longer matches
+   * its index entry.
+   */
   readonly flaw: 'damaged' | 'expired' | 'stale' | null
 }
 
@@ -79,7 +82,10 @@ export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPag
   return { rows, count, isByBeginning, next }
 }
 
-/** No schema tells whether `42` means a number or a string, so each value is read in the way that finds something. */
+/**
+ * Resolves user input to a key range. Without a schema, `42` could be a number or a string, so both
+ * are tried.
+ */
 async function select(
   reader: Reader,
   space: string,
@@ -110,7 +116,7 @@ function listReadings(typed: string, field: StoredField | undefined): Scalar[] {
   return isScalar ? [value as Scalar, typed] : [typed]
 }
 
-/** A damaged entry stands for itself. */
+/** Returns the row key that an index entry points to, or the entry's own key if it is corrupt. */
 function locateOwner(space: string, entry: Pair): Uint8Array {
   try {
     return Buffer.from(space + encodeKey(parseOwner('', entry.text)))

@@ -1,4 +1,4 @@
-/** Counts the transactions and reads of a database, and shows them to tracers. */
+/** Metrics and tracing for transactions and reads. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { LockLostError } from '@coracle/coordination'
 import { ClientError } from '@coracle/etcd-client'
@@ -10,25 +10,28 @@ import { type Run, runOutermost } from '../tables/nesting.ts'
 import { Durations, type Family, type Labels, type Sample, toSamples } from './exposition.ts'
 
 /**
- * The message of the tracing channel `coracle.tables` of `node:diagnostics_channel`. All events of a call
- * get the same object: `start` in the async context of the caller, and `asyncEnd` when all fields are final.
- * A nested call is a part of its parent, and has no events.
+ * The context object published on the `coracle.tables` tracing channel
+ * (`node:diagnostics_channel`). All events for a call share one object. `start` fires in the
+ * caller's async context, and all fields are final at `asyncEnd`. Nested calls emit no events.
  */
 export interface TracedCall {
   readonly call: 'transaction' | 'read'
-  /** The prefix of the database. */
+  /** The database's key prefix. */
   readonly database: string
-  /** The tables that the last run of its body has used. */
+  /** The tables accessed by the last attempt. */
   readonly tables: ReadonlySet<string>
-  /** How often its body has run again because another transaction had written what it read. */
+  /** Number of retries caused by conflicts with other transactions. */
   readonly conflicts: number
-  /** As in the metric `coracle_tables_calls_total`. Undefined until the call has ended. */
+  /** The outcome label used in `coracle_tables_calls_total`. Undefined until the call settles. */
   readonly outcome: CallOutcome | undefined
-  /** What the call has rejected with. */
+  /** The rejection reason, if the call failed. */
   readonly error?: unknown
 }
 
-/** How a call has ended. `refused` stands for the errors of this package and of the cluster that have no other name. */
+/**
+ * The outcome of a call. `refused` covers library and cluster errors that have no more specific
+ * outcome.
+ */
 export type CallOutcome = 'ok' | 'threw' | 'refused' | 'busy' | 'timeout' | 'unknown' | 'aborted'
 
 const BY_CODE: Partial<Record<TablesErrorCode, CallOutcome>> = {
@@ -42,7 +45,7 @@ type Trace = { -readonly [Field in keyof TracedCall]: TracedCall[Field] }
 const NO_TABLES: ReadonlySet<string> = /* @__PURE__ */ new Set()
 const channel = /* @__PURE__ */ tracingChannel<unknown, Trace>('coracle.tables')
 
-/** The calls of one kind. */
+/** Collects metrics for either transactions or reads. */
 export class CallMeter {
   readonly #store: Store
   readonly #kind: Kind
@@ -58,7 +61,7 @@ export class CallMeter {
     this.#name = kind === 'query' ? 'read' : kind
   }
 
-  /** Runs an outermost call. `schedule` may refuse it by throwing. */
+  /** Runs and instruments a top-level call. `schedule` may throw synchronously. */
   follow(
     run: Run,
     signal: AbortSignal | undefined,
@@ -73,12 +76,12 @@ export class CallMeter {
       outcome: undefined,
     }
     if (!channel.hasSubscribers) return this.#measure(trace, run, signal, schedule)
-    // After a synchronous throw there would be no `asyncEnd`.
+    // Convert synchronous exceptions to rejections, so that `asyncEnd` always fires.
     const measure = async (): Promise<unknown> => await this.#measure(trace, run, signal, schedule)
     return Promise.resolve(channel.tracePromise(measure, trace))
   }
 
-  /** The metrics of all these meters. */
+  /** Builds the metric families for the given collectors. */
   static describe(meters: readonly CallMeter[]): Family[] {
     const each = (read: (meter: CallMeter, labels: Labels) => Sample | Sample[]): Sample[] =>
       meters.flatMap((meter) => read(meter, { call: meter.#name }))
@@ -143,7 +146,7 @@ export class CallMeter {
       return run(context)
     }
     return (attempt) => {
-      // A void attempt has met an outage, or has had to wait for an index.
+      // Retries caused by an outage or an index backfill are not conflicts.
       if (previous?.isVoid === false) {
         trace.conflicts++
         this.#conflicts++

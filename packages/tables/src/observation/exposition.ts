@@ -1,23 +1,23 @@
-/** Metrics in the text format of Prometheus. */
+/** Prometheus text exposition format. */
 
 export type Labels = Readonly<Record<string, string>>
 
 export interface Sample {
   readonly labels: Labels
   readonly value: number
-  /** Of a histogram: `_bucket`, `_sum` or `_count`. */
+  /** Histogram series suffix: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string
 }
 
 export interface Family {
-  /** Without the prefix of this package. */
+  /** The metric name, without the `coracle_tables_` prefix. */
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram'
   readonly help: string
   readonly samples: readonly Sample[]
 }
 
-/** A sample for each of the values, which has its name as one more label. */
+/** Creates one sample per entry, using the entry's name as the value of `label`. */
 export function toSamples(
   labels: Labels,
   label: string,
@@ -29,7 +29,7 @@ export function toSamples(
   }))
 }
 
-/** Every sample also gets the `shared` labels. */
+/** Formats metric families, adding the `shared` labels to every sample. */
 export function formatFamilies(families: readonly Family[], shared: Labels): string {
   const lines = families.flatMap(({ name, type, help, samples }) => [
     `# HELP coracle_tables_${name} ${help}\n`,
@@ -49,12 +49,12 @@ function formatLabels(labels: Labels): string {
     .join(',')
 }
 
-/** From a read in the process to the default timeout. */
+/** Histogram buckets, ranging from embedded read latency to the default timeout. */
 const BOUNDS_MS = [0.1, 0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000]
 
-/** A histogram. */
+/** A latency histogram. */
 export class Durations {
-  /** The last one is for what exceeds all bounds. */
+  /** Per-bucket counts. The last bucket is `+Inf`. */
   readonly #counts = new Float64Array(BOUNDS_MS.length + 1)
   #sumMs = 0
 
@@ -65,7 +65,7 @@ export class Durations {
     this.#sumMs += ms
   }
 
-  /** In seconds. */
+  /** Returns the histogram's samples in seconds. */
   toSamples(labels: Labels): Sample[] {
     let count = 0
     const buckets = Array.from(this.#counts, (own, at) => {

@@ -1,4 +1,4 @@
-/** All that one database counts. */
+/** The metrics registry for a database. */
 import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 import { Reader } from '../inspection/reader.ts'
@@ -16,7 +16,7 @@ const TIMEOUT_MS = 2_000
 export class Meters {
   readonly calls: Readonly<Record<Kind, CallMeter>>
   readonly #store: Store
-  /** Every series exists from the start, or Prometheus would miss its first increase. */
+  /** Counters are initialised to zero so that Prometheus observes their first increment. */
   readonly #attempts = new Map<string, AttemptCounts>()
   readonly #expiringTables: string[] = []
 
@@ -31,7 +31,7 @@ export class Meters {
       else if (definition.expiresAt !== undefined) this.#expiringTables.push(name)
   }
 
-  /** The queue must be one of the database. */
+  /** The queue must be declared in this database. */
   findAttempts(queue: string): AttemptCounts {
     return this.#attempts.get(queue) as AttemptCounts
   }
@@ -40,7 +40,7 @@ export class Meters {
     const store = this.#store
     using scope = new Scope(store.closed)
     const stopTimer = store.clock.after(TIMEOUT_MS, () => scope.abort())
-    // Reads the copy of one member, which needs no quorum.
+    // Read from a single member, so that metrics work without a quorum.
     const options = { signal: scope.signal, metadata: { hasleader: 'false' } }
     const openReader = (): Reader => new Reader(store.etcd, store.prefix, options)
     const [queues, expiry] = await Promise.all([

@@ -1,4 +1,4 @@
-/** The metrics of queues: what the workers of this process have done, and what the cluster holds. */
+/** Queue metrics: per-process worker counters and cluster-wide job counts. */
 import { prefixRange } from '../format/keys.ts'
 import { countByState, fetchOldest } from '../inspection/jobs.ts'
 import type { Reader } from '../inspection/reader.ts'
@@ -11,7 +11,7 @@ interface QueueState {
   readonly overdueMs: number
 }
 
-/** Never rejects: the counts of a process matter most when its cluster does not answer. */
+/** Never rejects, so that local counters remain available during an outage. */
 export async function describeQueues(
   openReader: () => Reader,
   attempts: ReadonlyMap<string, AttemptCounts>,

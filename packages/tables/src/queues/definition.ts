@@ -1,74 +1,83 @@
-/** How a queue is declared, and what transactions and workers can do with it. */
+/** Queue definitions and the public queue API. */
 import { checkOptions } from '../base/checks.ts'
 import type { Key } from '../format/keys.ts'
 import type { PageOptions } from '../tables/definition.ts'
 import type { NestingOptions } from '../tables/parent.ts'
 import { checkSchema, type Schema } from '../tables/schema.ts'
 
-/** What {@link queue} returns. */
+/** A queue definition, created by {@link queue}. */
 export interface QueueDefinition<Payload = unknown, Input = Payload> {
   readonly kind: 'queue'
   readonly schema: Schema<Input, Payload> | undefined
 }
 
-/** A job that is not finished. */
+/** A waiting, running or dead-lettered job. */
 export interface Job<Payload = unknown> {
   readonly id: string
   readonly payload: Payload
-  /** How often a handler has been started for it. */
+  /** Number of attempts started so far. */
   readonly attempts: number
-  /** The message of the latest failure. */
+  /** The error message from the most recent failure. */
   readonly error?: string
-  /** The messages of that error's causes, if it has any: `fetch failed` alone does not say why. */
+  /**
+   * Messages from the error's `cause` chain, if any. These explain generic errors such as
+   * `fetch failed`.
+   */
   readonly cause?: string
-  /** The time of that failure, in milliseconds since 1970. */
+  /** Time of the most recent failure, in milliseconds since the Unix epoch. */
   readonly failedAt?: number
-  /** When it is due, or was, in milliseconds since 1970. A dead job has no such time. */
+  /**
+   * The scheduled run time, in milliseconds since the Unix epoch. Absent for dead-lettered jobs.
+   */
   readonly dueAt?: number
-  /** As it was given to `add`. */
+  /** The deduplication key passed to `add`. */
   readonly key?: Key
-  /** As it was given to `add`. */
+  /** The group passed to `add`. */
   readonly group?: string
 }
 
-/** A queue in a query. */
+/** Read-only access to a queue. */
 export interface ReadonlyQueue<Payload = unknown> {
   /**
-   * The jobs that wait or run, in the order in which they are due. Those that have a group come first, group
-   * by group. Default: all.
+   * Lists waiting and running jobs by due time. Grouped jobs come first, ordered by group. There is
+   * no limit by default.
    */
   list(options?: { readonly limit?: number }): Promise<Job<Payload>[]>
   /**
-   * The jobs that have used up their attempts, by id. They stay until they are retried or discarded. One
-   * with 0 attempts could not be read by a worker, and its payload is the text that was stored.
+   * Lists the dead-letter queue in id order. Jobs that exhaust their attempts stay there until
+   * retried or discarded. Malformed entries appear with 0 attempts and the raw stored value as
+   * their payload.
    */
   listDead(options?: { readonly limit?: number; readonly after?: string }): Promise<Job<Payload>[]>
 }
 
-/** A queue in a transaction. */
+/** Read-write access to a queue within a transaction. */
 export interface Queue<Payload = unknown, Input = Payload> extends ReadonlyQueue<Payload> {
   /**
-   * Adds a job when the transaction commits, and returns its id. It is due `delayMs` from now, by the
-   * clock of this process. Throws as the `put` of a table does.
+   * Enqueues a job on commit and returns its id. The job becomes due after `delayMs`, measured on
+   * the local clock. Throws the same errors as a table's `put`.
    */
   add(payload: Input, options?: { readonly delayMs?: number }): string
-  /** Makes a dead job due now, with its id and all its attempts. False if no dead job has the id. */
+  /**
+   * Requeues a dead-lettered job immediately, keeping its id and resetting its attempt count.
+   * Returns false if the job is not found.
+   */
   retry(id: string): Promise<boolean>
-  /** Deletes a dead job. False if no dead job has the id. */
+  /** Deletes a dead-lettered job. Returns false if the job is not found. */
   discard(id: string): Promise<boolean>
 }
 
-/** What a query can do with a queue. */
+/** Queue operations available in a query. */
 export interface QueueInQuery<Payload> extends ReadonlyQueue<Payload> {
-  /** How many jobs wait or run. With `group`, how many wait in that group. */
+  /** Counts waiting and running jobs. With `group`, counts only that group's waiting jobs. */
   count(options?: { readonly group?: string | undefined }): Promise<number>
-  /** How many jobs are dead. */
+  /** Counts the jobs in the dead-letter queue. */
   countDead(): Promise<number>
-  /** A part of `list`. With `group`, of the jobs that wait in that group. */
+  /** Paginated version of `list`. With `group`, returns only that group's waiting jobs. */
   page(
     options?: JobPageOptions & { readonly group?: string | undefined },
   ): Promise<JobPage<Payload>>
-  /** A part of `listDead`. */
+  /** Paginated version of `listDead`. */
   pageDead(options?: JobPageOptions): Promise<JobPage<Payload>>
 }
 
@@ -76,49 +85,58 @@ export type JobPageOptions = Pick<PageOptions<never>, 'cursor' | 'limit' | 'reve
 
 export interface JobPage<Payload = unknown> {
   readonly rows: Job<Payload>[]
-  /** The cursor for the next page, which can go into a URL; undefined if no job follows. */
+  /** URL-safe cursor for the next page, or undefined on the last page. */
   readonly next: string | undefined
 }
 
 export interface AddOptions {
-  /** The job is due so many milliseconds from now, by the clock of this process. Default 0. */
+  /** Delay before the job becomes due, in milliseconds, measured on the local clock. Default 0. */
   readonly delayMs?: number | undefined
   /**
-   * Groups, such as tenants, take turns at the workers, and `concurrencyPerGroup` limits each. After the first
-   * job with a group or a key, processes of release 0.3 can no longer use the database.
+   * The job's group, such as a tenant id. Groups are served round-robin and limited by
+   * `concurrencyPerGroup`. Once any job has a group or key, release 0.3 can no longer use the
+   * database.
    */
   readonly group?: string | undefined
 }
 
-/** What a transaction can do with a queue. */
+/** Queue operations available in a transaction. */
 export interface QueueInTransaction<Payload, Input>
   extends QueueInQuery<Payload>, Queue<Payload, Input> {
   /**
-   * Adds a job, unless one with this key waits, whose attempt count is then reset. Resolves with the id of the
-   * waiting job. A job that runs keeps no other out, since it may have read its rows already. This reads the
-   * queue, so await it.
+   * Enqueues a job with a deduplication key and returns its id. If a job with this key is already
+   * waiting, resets that job's attempt count and returns its id instead. Running jobs are not
+   * deduplicated, because they may have read stale data. This overload reads the queue and must be
+   * awaited.
    */
   add(payload: Input, options: AddOptions & { readonly key: Key }): Promise<string>
-  /** Adds a job when the transaction commits, and returns its id. Throws as the `put` of a table does. */
+  /** Enqueues a job on commit and returns its id. Throws the same errors as a table's `put`. */
   add(payload: Input, options?: AddOptions & { readonly key?: undefined }): string
   /**
-   * Deletes a waiting job from a list or page, or all waiting jobs with a key. False if nothing was deleted, or
-   * if a job with the key is still running. A job that was rescheduled since it was listed must be listed again.
+   * Cancels a waiting job returned by `list` or `page`, or all waiting jobs with a given key.
+   * Returns false if nothing was cancelled or a job with the key is still running. If a job was
+   * rescheduled after it was listed, list it again first.
    */
   cancel(job: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean>
 }
 
-/** What a handler is told besides the payload. */
+/** The second argument of a job handler. */
 export interface Delivery<Tables> {
-  /** The same in every attempt. Pass it to the other system, so that it can drop repetitions. */
+  /**
+   * The job id, which is stable across attempts. Use it as an idempotency key for external systems.
+   */
   readonly id: string
-  /** 1 for the first. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number
-  /** Aborts after `timeoutMs`, when the worker stops, or when it has lost its claim, so that another may get the job. */
+  /**
+   * Aborts when `timeoutMs` elapses, the worker stops, or the worker loses its claim and the job
+   * may be redelivered.
+   */
   readonly signal: AbortSignal
   /**
-   * Runs a transaction that also finishes the job, so its writes happen once however often the job is
-   * delivered. Rejects with `JOB_LOST` if the job is finished, or another worker has taken it.
+   * Runs a transaction and completes the job atomically, so the writes commit exactly once even if
+   * the job is redelivered. Rejects with `JOB_LOST` if the job is already complete or another
+   * worker claimed it.
    */
   readonly finish: <Result>(
     body: (tables: Tables) => Result | PromiseLike<Result>,
@@ -127,30 +145,40 @@ export interface Delivery<Tables> {
 }
 
 export interface WorkOptions {
-  /** How many handlers run at a time in this worker. Default 1. */
+  /** Maximum concurrent jobs in this worker. Default 1. */
   readonly concurrency?: number
   /**
-   * How many jobs of one group run at a time, in all processes together. Give all workers of a queue the same.
-   * Default: no limit.
+   * Maximum concurrent jobs per group, across all processes. Use the same value for all of a
+   * queue's workers. Default: no limit.
    */
   readonly concurrencyPerGroup?: number
   /**
-   * After so many milliseconds, an attempt has failed: its signal aborts, its `finish` rejects, and its place
-   * goes to another job, even if the handler goes on. Default: no limit.
+   * Timeout per attempt, in milliseconds. On timeout the attempt fails, its signal aborts and
+   * `finish` rejects. The concurrency slot is freed even if the handler keeps running. Default: no
+   * limit.
    */
   readonly timeoutMs?: number
-  /** After this many attempts, a job is dead. One whose worker died or lost its claim counts too. Default 10. */
+  /**
+   * Maximum attempts before a job moves to the dead-letter queue. Worker crashes and lost claims
+   * count as attempts. Default 10.
+   */
   readonly maxAttempts?: number
-  /** The pause after the first failure, in milliseconds. It doubles each time, up to an hour. Default 1,000. */
+  /**
+   * Initial retry delay in milliseconds. Doubles after each failure, up to one hour. Default 1,000.
+   */
   readonly backoffMs?: number
-  /** For how many seconds a worker that is dead or cut off keeps its jobs. Default 10. */
+  /**
+   * Lease TTL in seconds. Jobs held by a crashed or partitioned worker are released after this
+   * time. Default 10.
+   */
   readonly ttl?: number
   /** Stops the worker, and aborts the signals of its handlers. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * Declares a queue of jobs. `schema` checks each payload that is added, and its output is stored.
+ * Defines a job queue. If `schema` is given, each payload is validated and the schema's output is
+ * stored.
  *
  * @example
  * queue({ schema: z.object({ to: z.email() }) })

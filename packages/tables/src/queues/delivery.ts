@@ -1,4 +1,4 @@
-/** One attempt at a job: its handler runs, and how that ends decides what becomes of the job. */
+/** Runs one job attempt and records its outcome. */
 import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isTablesError, TablesError } from '../base/errors.ts'
@@ -14,14 +14,17 @@ import type { StoredJob } from './jobs.ts'
 
 export type Handler<Tables> = (payload: unknown, delivery: Delivery<Tables>) => unknown
 
-/** Runs the user's body in a transaction that also removes the job. A nested one has not committed yet. */
+/**
+ * Runs a callback in a transaction that also removes the job. If nested, it commits only with its
+ * parent.
+ */
 export type Finisher<Tables> = (
   removeJob: (draft: Draft) => Promise<void>,
   body: (tables: Tables) => unknown,
   parent: Context | null,
 ) => Promise<unknown>
 
-/** How the attempts at the jobs of a queue have ended. After `failed`, the job runs again. */
+/** Job attempts by outcome. `failed` attempts are retried. */
 export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
 
 export interface DeliveryParts<Tables> extends RetryPolicy {
@@ -31,14 +34,17 @@ export interface DeliveryParts<Tables> extends RetryPolicy {
   readonly finisher: Finisher<Tables>
   readonly counts: AttemptCounts
   readonly timeoutMs: number
-  /** Repeats a write to the queue through outages. */
+  /** Retries a queue write during outages. */
   readonly persist: (write: () => Promise<void>) => Promise<void>
 }
 
-/** The signal of a handler has two causes, which differ in whether the attempt counts. */
+/**
+ * Distinguishes a worker shutdown, which does not consume an attempt, from a lost claim, which
+ * does.
+ */
 export interface Interruption {
   readonly signal: AbortSignal
-  /** Whether the signal has aborted because the worker stops, and not because its claim is lost. */
+  /** Whether the signal was aborted by a worker shutdown. */
   readonly isStop: () => boolean
 }
 
@@ -46,7 +52,7 @@ type Ending =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
 
-/** Resolves with true when the outcome is stored, and with false if the job is no longer as it was claimed. */
+/** Returns true once the outcome is stored, or false if the worker no longer owns the job. */
 export async function deliver<Tables>(
   parts: DeliveryParts<Tables>,
   claimed: StoredJob,
@@ -58,7 +64,7 @@ export async function deliver<Tables>(
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
     return await fail(parts, claimed, uncounted, new Error('its worker stopped or lost its claim'))
-  // An attempt that a deployment cuts short does not count, so deployments kill no jobs.
+  // Do not count attempts interrupted by shutdown, so that deployments cannot dead-letter jobs.
   const giveBack = (): Promise<boolean> =>
     unlessLost(persist(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
@@ -105,11 +111,12 @@ async function runHandler<Tables>(
     return finished
   }
   const run = async (): Promise<void> => {
-    // In a context of its own, or an `enterWith` would reach the jobs that start after it.
+    // Isolate the async context, so that `enterWith` in a handler cannot leak into later jobs.
     await captureContext()(() =>
       handler(structuredClone(payload), { id, attempt: attempts, signal, finish }),
     )
-    // If the handler has not awaited `finish`, the job must not end without those writes.
+    // Wait for any unawaited `finish` calls, so that the job does not complete without their
+    // writes.
     await Promise.all(finishing)
   }
   try {

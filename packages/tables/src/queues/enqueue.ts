@@ -1,11 +1,13 @@
-/** What a transaction writes for a job that is to wait, whether it is new, has failed or is revived. */
+/** Builds the writes that enqueue a new, failed or requeued job. */
 import type { Draft } from '../commit/draft.ts'
 import type { Key } from '../format/keys.ts'
 import type { QueueLayout, StoredJob } from './jobs.ts'
 
 export type JobEntry = Omit<StoredJob, 'isSuspect'>
 
-/** The writes that make the job wait under `key`. If it has a key of the user's, call `loadHolder` first. */
+/**
+ * Returns the writes that enqueue a job. If it has a deduplication key, call `loadHolder` first.
+ */
 export function listWrites(
   draft: Draft,
   layout: QueueLayout,
@@ -19,15 +21,15 @@ export function listWrites(
   return [...writes, [pointer, layout.toPointer(key)]]
 }
 
-/** Reads what `recallHolder` needs. */
+/** Prefetches the keys for `recallHolder`. */
 export async function loadHolder(draft: Draft, layout: QueueLayout, key: Key): Promise<void> {
   const pointer = await draft.get(layout.holder(key))
   if (pointer !== undefined) await draft.get(layout.jobs + pointer)
 }
 
 /**
- * The job that waits with the key. This does not wait, so of two calls that run side by side in one
- * transaction, the second sees what the first has written.
+ * Returns the waiting job with this deduplication key. Synchronous, so that concurrent `add` calls
+ * in a transaction see each other's writes.
  */
 export function recallHolder(
   draft: Draft,

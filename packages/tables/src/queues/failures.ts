@@ -1,14 +1,15 @@
-/** What a failure means for a job, and what is kept of it. */
+/** Retry policy and error recording for failed jobs. */
 import { recognizeCopies } from '@coracle/etcd-client'
 import { checkOptions, checkType } from '../base/checks.ts'
 import { formatError } from '../base/errors.ts'
 import type { Job } from './definition.ts'
 
 /**
- * A handler throws this to say what should become of its job. The attempt counts towards `maxAttempts`.
+ * Throw this from a job handler to control whether and when the job is retried. The attempt counts
+ * towards `maxAttempts`.
  *
  * @example
- * throw new JobError('the endpoint is gone', { retry: false })
+ * throw new JobError('endpoint deleted', { retry: false })
  * throw new JobError('too many requests', { retryAfterMs: 30_000 })
  */
 export class JobError extends Error {
@@ -17,12 +18,12 @@ export class JobError extends Error {
   }
 
   override readonly name = 'JobError'
-  /** With false, the job is dead at once. Default true. */
+  /** If false, the job moves straight to the dead-letter queue. Default true. */
   readonly retry: boolean
-  /** The pause before the next attempt, in milliseconds. Default: the worker's backoff. */
+  /** Delay before the next attempt, in milliseconds. Defaults to the worker's backoff. */
   readonly retryAfterMs: number | undefined
 
-  /** Throws a TypeError or a RangeError that names a wrong option. */
+  /** Throws a TypeError or RangeError for an invalid option. */
   constructor(
     message: string,
     options: {
@@ -49,16 +50,16 @@ export interface RetryPolicy {
 const MAX_BACKOFF_MS = 3_600_000
 const MAX_ERROR_LENGTH = 500
 const MAX_CAUSE_LENGTH = 200
-/** A chain of causes may be a cycle. */
+/** Depth limit for `cause` chains, which may be circular. */
 const MAX_CAUSES = 4
 
-/** A delay may be negative, as when it was computed from a time that has passed. */
+/** Negative delays are allowed, because a delay may be computed from a time in the past. */
 export function checkDelay(name: string, delayMs: number): void {
   checkType(name, delayMs, 'number')
   if (!Number.isFinite(delayMs)) throw new RangeError(`${name} must be finite, not ${delayMs}`)
 }
 
-/** The pause after so many attempts, in milliseconds; null if the job is dead. */
+/** Returns the retry delay in milliseconds, or null if the job should be dead-lettered. */
 export function findDelay(policy: RetryPolicy, attempts: number, error: unknown): number | null {
   const { maxAttempts, backoffMs } = policy
   const wish = error instanceof JobError ? error : null
@@ -84,7 +85,10 @@ function formatCauses(error: unknown): string {
   return messages.filter((message) => message !== '').join(': ')
 }
 
-/** A host with several addresses fails with an AggregateError, whose own message is empty. */
+/**
+ * Also unwraps AggregateError, which has an empty message when connecting to a multi-address host
+ * fails.
+ */
 function findCause(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0]
   return error instanceof Error ? error.cause : undefined

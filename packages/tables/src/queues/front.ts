@@ -1,18 +1,21 @@
 /**
- * Finds the due jobs that have no group, and those that a worker has left behind, without reading all that run.
+ * Finds due ungrouped jobs and abandoned jobs without scanning every running job.
  *
- * Jobs stay at the beginning of the queue while they run, so a worker begins after the *front*, the job that
- * was claimed last. If there are more jobs up to the front than there are claims, some of them are free: their
- * commit was late, or their worker has died.
+ * Running jobs stay at the head of the queue, so the scan starts after `front`, a cursor to the
+ * last claimed job. If jobs behind the cursor outnumber claims, some are unclaimed because they
+ * committed late or their worker crashed.
  */
 import { narrow, prefixRange, type Range, successor } from '../format/keys.ts'
 import { skipPast } from '../tables/listing.ts'
 import type { Candidate, Survey } from './survey.ts'
 
-/** A few free jobs are probably just behind the front. If there are more, the oldest must come first. */
+/**
+ * Search backwards from the cursor for up to this many missed jobs. For more, scan from the head so
+ * the oldest run first.
+ */
 const MAX_STRAGGLERS = 16
 
-/** Begins at the front, which the snapshot must have loaded. */
+/** Scans from the `front` cursor, which must already be loaded in the snapshot. */
 export async function searchFromFront(survey: Survey): Promise<void> {
   const { attempt, layout } = survey
   const front = layout.jobs + (attempt.peek(layout.front) ?? '')
@@ -30,7 +33,9 @@ export async function searchFromFront(survey: Survey): Promise<void> {
   for (const each of next.due) survey.offer(each)
 }
 
-/** Relies on no count, and so also finds the claims that the worker does not know of. */
+/**
+ * Scans from the head without relying on counts, which also finds this worker's untracked claims.
+ */
 export async function sweep(survey: Survey): Promise<void> {
   const all = { limit: Infinity, reverse: false }
   survey.claims = (await survey.attempt.scan(prefixRange(survey.layout.claims), all)).length
@@ -41,7 +46,7 @@ async function offerFromBeginning(survey: Survey): Promise<void> {
   for (const each of (await findDue(survey, survey.layout.claimable)).due) survey.offer(each)
 }
 
-/** The first jobs of the range that the survey can take, and how many with a claim lie among them. */
+/** Returns the first claimable jobs in the range, and the number of claimed jobs skipped. */
 async function findDue(
   survey: Survey,
   range: Range,
@@ -58,7 +63,9 @@ async function findDue(
   return found
 }
 
-/** Those that are due of the last `count` free jobs of the range, in ascending order. */
+/**
+ * Finds the last `count` unclaimed jobs in the range, and returns the due jobs in ascending order.
+ */
 async function findStragglers(survey: Survey, range: Range, count: number): Promise<Candidate[]> {
   const free: Candidate[] = []
   for await (const each of readJobs(survey, range, { limit: count, reverse: true }))
@@ -66,7 +73,9 @@ async function findStragglers(survey: Survey, range: Range, count: number): Prom
   return free.filter(({ isOwn, dueAt }) => isOwn || survey.isDue(dueAt))
 }
 
-/** Null for a job that a handler has. `limit` is for the first page, and each further one is twice as long. */
+/**
+ * Yields each job, or null if it is already running. The page size starts at `limit` and doubles.
+ */
 async function* readJobs(
   survey: Survey,
   whole: Range,
@@ -79,9 +88,10 @@ async function* readJobs(
     for (const each of page) {
       const claim = attempt.snapshot.peek(layout.claim(each.job.id))
       const isOwn = claim?.value === survey.worker && !survey.isRunning(each.job.id)
-      // A claim puts a job again, or moves it if it has a group, and every outcome removes its key.
+      // Derive the claim count from the key version. Claiming rewrites the key (or moves a grouped
+      // job), and recording an outcome deletes it.
       const claims = each.stored.version - (each.job.group === undefined ? 1 : 0)
-      // A claim that another tool has copied without its lease would never end.
+      // Ignore claims that were copied without their lease, because they would never expire.
       if (claim?.hasLease && !isOwn) yield null
       else yield { ...each, isOwn, isSuspect: claims > (isOwn ? 1 : 0) }
     }

@@ -1,9 +1,9 @@
 /**
- * Finds jobs in the groups, which take turns.
+ * Round-robin scheduling of job groups.
  *
- * Whoever adds a job to a group, or ends one, sets the *flag* of the group, without reading anything. Workers go
- * round the flags. They take the flag from a group in which nothing can start, and leave an *alarm* if its next
- * job is due later. So a worker reads neither the backlog of a full group, nor the groups that only wait.
+ * Adding or finishing a job sets its group's ready flag with a blind write. Workers cycle through
+ * the flags. If a group has no runnable job, a worker clears its flag and sets a wake-up timer
+ * (`alarm`) for any delayed job. Workers therefore never scan saturated or idle groups.
  */
 import type { Operation, Txn } from '@coracle/etcd-client'
 import type { Stored } from '../commit/snapshot.ts'
@@ -13,13 +13,13 @@ import type { DatedJob, Survey } from './survey.ts'
 interface Group {
   readonly name: string
   readonly flag: Stored
-  /** The first jobs that wait, as far as the group has room for them. */
+  /** The next waiting jobs, up to the group's available concurrency. */
   readonly next: readonly DatedJob[]
 }
 
 export class GroupRound {
   readonly #concurrency: number
-  /** The flag that had the latest turn. */
+  /** Round-robin cursor: the last flag key served. */
   #latest = ''
 
   constructor(concurrencyPerGroup: number) {
@@ -43,7 +43,7 @@ export class GroupRound {
     }
   }
 
-  /** The flags whose turn it is. */
+  /** Reads the next ready flags in round-robin order. */
   async #readFlags(survey: Survey): Promise<Omit<Group, 'next'>[]> {
     const { layout, room } = survey
     const parse = (flag: Stored): Omit<Group, 'next'> => ({
@@ -69,7 +69,7 @@ export class GroupRound {
 function serve(survey: Survey, { name, flag, next }: Group): void {
   const { layout, revision } = survey
   const due = next.filter(({ dueAt }) => survey.isDue(dueAt))
-  // The limit holds if no other worker has started a job of the group since the count.
+  // Enforce the group limit by requiring that no other job in the group started since the count.
   const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
   for (const each of due) survey.offer({ ...each, isSuspect: false, condition })
   if (due.length > 0) return
@@ -90,7 +90,7 @@ async function ringAlarms(survey: Survey): Promise<void> {
       survey.chores.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
 }
 
-/** A flag that was set again since the survey stands for a change that the survey has not seen. */
+/** Replaces a key only if it is unchanged since the scan, to avoid a lost wake-up. */
 function replace({ key, modRevision }: Stored, puts: readonly Operation[]): Txn {
   return { compare: [{ key, modRevision }], success: [{ delete: key }, ...puts] }
 }

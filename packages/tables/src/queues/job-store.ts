@@ -1,8 +1,8 @@
 /**
- * The outcomes of the attempts at the jobs of one queue.
+ * Persists the outcomes of job attempts.
  *
- * A claim only keeps other workers away. What protects a job is its count of attempts, which every claim
- * raises: a worker finishes or postpones a job only if that is still as its own claim left it.
+ * Claims are advisory. The attempt count acts as a fencing token: each claim increments it, and a
+ * worker can complete or reschedule a job only if the count is unchanged.
  */
 import { TablesError } from '../base/errors.ts'
 import type { Body } from '../commit/attempt.ts'
@@ -27,7 +27,7 @@ export class JobStore {
     this.#scheduler = scheduler
   }
 
-  /** Deletes a claimed job as a part of a transaction. Throws JOB_LOST. */
+  /** Deletes a claimed job within a transaction. Throws JOB_LOST if the job changed. */
   async remove(draft: Draft, { key, text, job }: StoredJob): Promise<void> {
     if ((await draft.get(key)) !== text)
       throw new TablesError(
@@ -37,7 +37,7 @@ export class JobStore {
     draft.set(key, undefined)
     if (job.key !== undefined) draft.set(this.layout.sibling(job.key, job.id), undefined)
     draft.set(this.layout.claim(job.id), undefined)
-    // The group has room again.
+    // Mark the group as ready, because a concurrency slot is now free.
     if (job.group !== undefined) draft.set(this.layout.flag(job.group), '')
   }
 
@@ -45,11 +45,11 @@ export class JobStore {
     return this.#replace(claimed, () => {})
   }
 
-  /** Makes a claimed job due again after the delay, as `job`. */
+  /** Replaces a claimed job with `job`, scheduled after the delay. */
   reschedule(claimed: StoredJob, job: Job, delayMs: number): Promise<void> {
     const { layout } = this
     const dueAt = Math.ceil(this.#store.clock.date() + delayMs)
-    // Only a new key tells that the attempt has had an outcome.
+    // The key must change, or workers would treat the attempt as a crash.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (draft) => {

@@ -1,4 +1,4 @@
-/** Where the jobs of a queue are. This is a stored format. */
+/** The key layout for queues. This is part of the storage format. */
 import { randomBytes } from 'node:crypto'
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
@@ -14,46 +14,55 @@ import {
 import type { Layout } from '../format/layout.ts'
 import type { Job } from './definition.ts'
 
-/** A job as it is stored. */
+/** A job with its storage key and serialised value. */
 export interface StoredJob {
   readonly key: string
   readonly text: string
   readonly job: Job
-  /** Whether its latest attempt has left no outcome, as when it kills its process. */
+  /**
+   * Whether the last attempt recorded no outcome, which suggests that the job crashed its worker.
+   */
   readonly isSuspect: boolean
 }
 
-/** What the key of a job is made of. */
+/** The components of a job's storage key. */
 export interface Place {
   readonly id: string
-  /** In milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly dueAt: number
   readonly group?: string | undefined
 }
 
-/** The catalog lists this once a job has had a key or a group, which release 0.3 would mishandle. */
+/**
+ * Catalog feature flag, set on first use of a job key or group. Release 0.3 does not support these.
+ */
 export const KEYS_AND_GROUPS = 'job-keys-and-groups'
 
-/** These sort in this order, and before the `#` with which a time begins. */
+/** Key prefixes in sort order. All sort before `#`, which starts an encoded due time. */
 const PENDING = '!pending '
 const RUNNING = '!running '
 const PLAIN = '"'
-/** Sorts before every tuple that continues a key, since no part of a key begins with `!`. */
+/**
+ * Sorts before any longer tuple with the same prefix, because key components never start with `!`.
+ */
 const SIBLING = ' !'
 
 export class QueueLayout {
   readonly name: string
-  /** The jobs that wait in groups, then those of groups that run, and then all others. These stay while they run. */
+  /**
+   * Prefix for jobs. Waiting grouped jobs sort first, then running grouped jobs, then ungrouped
+   * jobs in either state.
+   */
   readonly jobs: string
-  /** By id: a key with the lease of the worker that runs the job. */
+  /** Prefix for claims, by job id. Each claim is attached to its worker's lease. */
   readonly claims: string
-  /** Jobs by id. */
+  /** Prefix for dead-lettered jobs, by id. */
   readonly dead: string
-  /** The alarms of groups by time, and then the flags of groups by name. */
+  /** Prefix for group wake-up timers (by time) and ready flags (by name). */
   readonly groups: string
-  /** The key of the job that was claimed last, without `jobs`. Workers begin to look after it. */
+  /** Key of the cursor that points to the last claimed job. Workers scan from there. */
   readonly front: string
-  /** The workers that wait for jobs. */
+  /** Prefix for the idle worker queue. */
   readonly line: string
   readonly #keys: string
 
@@ -68,12 +77,12 @@ export class QueueLayout {
     this.#keys = layout.space(`${name}.keys`)
   }
 
-  /** All jobs that can have a claim. */
+  /** The key range of all jobs that can be claimed. */
   get claimable(): Range {
     return { ...prefixRange(this.jobs), from: this.jobs + RUNNING }
   }
 
-  /** The jobs without a group. */
+  /** The key range of ungrouped jobs. */
   get plain(): Range {
     return { ...prefixRange(this.jobs), from: this.jobs + PLAIN }
   }
@@ -86,13 +95,13 @@ export class QueueLayout {
     return { ...prefixRange(this.groups), from: this.alarms.to }
   }
 
-  /** The key of a job that waits. */
+  /** Returns the storage key for a waiting job. */
   job({ id, dueAt, group }: Place): string {
     if (group === undefined) return this.jobs + encodeKey([dueAt, id])
     return this.pendingIn(group).from + encodeKey([dueAt, id])
   }
 
-  /** The key that a job gets with its claim. */
+  /** Returns a job's storage key after it is claimed. */
   started(key: string): string {
     const pending = this.jobs + PENDING
     return key.startsWith(pending) ? this.jobs + RUNNING + key.slice(pending.length) : key
@@ -114,37 +123,40 @@ export class QueueLayout {
     return this.dead + encodeKey(id)
   }
 
-  /** Points to the job that waits with this key of the user's. */
+  /** Returns the key of the primary pointer from a deduplication key to its waiting job. */
   holder(key: Key): string {
     return this.#keys + encodeKey(key)
   }
 
-  /** Points to a job that has the key but is not its holder: it is running, or waits alongside the holder. */
+  /**
+   * Returns the key of a secondary pointer, for a running job or an extra waiting job with the same
+   * deduplication key.
+   */
   sibling(key: Key, id: string): string {
     return this.holder(key) + SIBLING + encodeKey(id)
   }
 
-  /** The holder and all siblings of a key. */
+  /** Returns the range of all job pointers for a deduplication key. */
   pointers(key: Key): Range {
     return { from: this.holder(key), to: prefixRange(this.holder(key) + SIBLING).to }
   }
 
-  /** How `holder` and `front` name the key of a job. */
+  /** Converts a job's storage key to the relative form stored in pointers. */
   toPointer(key: string): string {
     return key.slice(this.jobs.length)
   }
 
-  /** Says that a job of the group may be ready to start. */
+  /** Returns the key of the flag that marks a group as possibly having a runnable job. */
   flag(group: string): string {
     return this.groups + encodeKey(group)
   }
 
-  /** Says when the group should get its flag. */
+  /** Returns the key of a timer that sets the group's ready flag at `dueAt`. */
   alarm(dueAt: number, group: string): string {
     return this.groups + encodeKey([dueAt, group])
   }
 
-  /** Null if no job has this key. */
+  /** Parses a job's storage key. Returns null if it is malformed. */
   findPlace(key: string): Omit<Place, 'id'> | null {
     const pointer = this.toPointer(this.started(key))
     const hasGroup = pointer.startsWith(RUNNING)
@@ -171,7 +183,10 @@ export class QueueLayout {
 let origin: string | undefined
 let count = 0
 
-/** The ids of a process ascend, so that jobs which it adds in one millisecond keep their order. */
+/**
+ * Ids increase monotonically within a process, which preserves the order of jobs added in the same
+ * millisecond.
+ */
 export function nextJobId(): string {
   origin ??= randomBytes(10).toString('hex')
   return `${origin}-${(count++).toString(16).padStart(11, '0')}`

@@ -1,6 +1,6 @@
 /**
- * If all idle workers followed the queue, each job would make them all read it, and race for it. So they wait in a
- * line, and only the first follows the queue. Claims are compared all the same: safety never rests on the line.
+ * Queues idle workers so that only the first watches for new jobs, which avoids a thundering herd.
+ * This is only an optimisation: claims are still validated.
  */
 import type { CallOptions, Lease } from '@coracle/etcd-client'
 import { Scope } from '../base/waiting.ts'
@@ -8,18 +8,18 @@ import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 
 /**
- * The first may be dead, or unable to take what is due. So the second looks at the queue this often, the third
- * half as often, and so on.
+ * Fallback polling interval, multiplied by the number of workers ahead. Needed because the first
+ * worker may be down or unable to run the due jobs.
  */
 const PATROL_MS = 1_000
-/** A worker that has been first for so long lets the next have jobs too. */
+/** How long a worker stays first before yielding to the next worker. */
 const SHIFT_MS = 1_000
 
 export class Line {
   readonly #store: Store
   readonly #space: string
   readonly #lease: Lease
-  /** Its key, for as long as that may exist. */
+  /** This worker's queue key. Non-null whenever the key might exist. */
   #place: string | null = null
   #hasJoined = false
   #firstSince: number | null = null
@@ -39,8 +39,8 @@ export class Line {
   }
 
   /**
-   * Resolves when this worker is first, when it should look at the queue anyway, or when the signal aborts. If it is
-   * not in the line, it joins, behind those who have done so at an earlier revision.
+   * Joins the queue if necessary, ordered by `revision`. Resolves when this worker is first, a
+   * fallback poll is due or the signal aborts.
    */
   async wait(revision: number, signal: AbortSignal): Promise<void> {
     const { link } = this.#store
@@ -64,8 +64,8 @@ export class Line {
   }
 
   /**
-   * How many workers are ahead once the line has moved; null if it has not by the time of a patrol. It follows
-   * the two places before its own, and so knows when it is second.
+   * Waits for the queue to advance and returns the number of workers ahead, or null on timeout.
+   * Watches two predecessors, so that it notices becoming second.
    */
   async #awaitMove(place: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
@@ -76,7 +76,7 @@ export class Line {
     )
     const furthest = pairs.at(-1)
     if (furthest === undefined) return 0
-    // Nobody waits in a place that another tool has copied without its lease, or that a late request has left.
+    // Remove orphaned entries that were copied without a lease or created by a delayed request.
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })

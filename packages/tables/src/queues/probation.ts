@@ -1,11 +1,12 @@
 /**
- * A job that kills its process takes those beside it along, and nobody knows which one it was. If they all
- * ran together again, they would all use up their attempts. So a process runs one such suspect at a time.
+ * Isolates poison jobs. A process crash interrupts all running jobs without identifying the cause,
+ * and retrying them together would exhaust everyone's attempts. Each process therefore retries one
+ * suspect job at a time.
  */
 import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
-/** A suspect that has run for so long holds up no other. */
+/** Maximum time that a suspect job blocks other suspect jobs. */
 const PROBATION_MS = 60_000
 
 export class Probation {
@@ -16,12 +17,12 @@ export class Probation {
     this.#store = store
   }
 
-  /** Null if a suspect may run now. Otherwise resolves when that is worth asking again. */
+  /** Null if a suspect job may start now. Otherwise resolves when the gate is released. */
   get ended(): Promise<void> | null {
     return this.#ended
   }
 
-  /** Takes the place, which must be free. The result gives it back. */
+  /** Acquires the gate, which must be free, and returns a release function. */
   begin(): () => void {
     const scope = new Scope(this.#store.closed)
     const end = (): void => scope[Symbol.dispose]()

@@ -1,4 +1,4 @@
-/** A queue, as one attempt sees it. */
+/** The queue handle passed to a callback. */
 import { checkOptions, checkType } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -20,9 +20,9 @@ import { type JobEntry, listWrites, loadHolder, recallHolder } from './enqueue.t
 import { checkDelay } from './failures.ts'
 import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
-/** A job that fails is written again with its error, which must fit too. */
+/** Space reserved for the error details that are added to a failed job. */
 const SPARE_BYTES = 8_192
-/** Its key and its group are parts of several keys, which such a request compares and writes. */
+/** Maximum occurrences of a job's key and group in one request, used to reserve space. */
 const NAMES_PER_REQUEST = 10
 
 interface Contents {
@@ -133,7 +133,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return { key: place, text: formatValue(store, this.#name, job, spareBytes), job }
   }
 
-  /** Returns the id. */
+  /** Returns the job id. */
   #enqueue(entry: JobEntry): string {
     const { current, shared } = this.#context
     const { id, key, group } = entry.job
@@ -143,13 +143,16 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return id
   }
 
-  /** The waiting job now also stands for a new request, which is entitled to all attempts. Returns the id. */
+  /**
+   * Resets a deduplicated job's attempt count, so that the new request gets a full retry budget.
+   * Returns the job id.
+   */
   #resetAttempts({ key, text }: Omit<JobEntry, 'job'>): string {
     const before = parseJob(key, text)
     const place = this.#layout.findPlace(key)
     if (before.attempts === 0 || place === null) return before.id
     const job = { ...before, attempts: 0 }
-    // Workers treat a job that was rewritten in place as one that crashed its process.
+    // Move the job to a new key, because workers interpret an in-place update as a crashed attempt.
     const moved = this.#layout.job({ ...job, dueAt: place.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
@@ -161,7 +164,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const outcomes = await Promise.all(
       pointers.map(async ([stored, pointer]) => {
         const outcome = await this.#cancelAt(draft, layout.jobs + pointer)
-        // A worker of release 0.4 leaves the sibling pointer of a finished job behind.
+        // Clean up dangling pointers, which release 0.4 workers leave after finishing a job.
         if (outcome === 'missing' && draft.recall(stored) === pointer)
           this.#context.write(stored, undefined)
         return outcome
@@ -175,13 +178,14 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const text = await draft.get(key)
     if (text === undefined) return 'missing'
     const job = parseJob(key, text)
-    // The job of a dead worker keeps its slot in the group.
+    // A grouped job keeps its concurrency slot even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
-    // A claim changes the job, so one without attempts needs no comparison of its claim.
+    // Skip the claim lookup for unattempted jobs. Claiming modifies the job, which already causes a
+    // conflict.
     if (job.attempts > 0 && (await draft.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
       const holder = layout.holder(job.key)
-      // Recording a second read of a scanned key would cost a comparison.
+      // Reuse the scanned value, because another read would add a comparison to the commit.
       const pointer = draft.recall(holder) ?? (await draft.get(holder))
       const isHolder = pointer === layout.toPointer(key)
       this.#context.write(isHolder ? holder : layout.sibling(job.key, job.id), undefined)

@@ -1,7 +1,8 @@
 /**
- * Finds and claims jobs for a worker, under one lease.
+ * Finds and claims jobs under a worker's lease.
  *
- * Its writes are no transactions: workers race for the same jobs, and a lost race must not fail a batch.
+ * Claims bypass the transaction scheduler, so that losing a race for a job does not fail an entire
+ * batch.
  */
 import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
 import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
@@ -25,9 +26,14 @@ export interface ScoutParts {
   readonly changes: Changes
 }
 
-/** A sweep reads all claims, and all jobs that run. Without it, a claim that another tool has left could hide a job. */
+/**
+ * Interval between full scans of claims and running jobs. Without them, an orphaned claim could
+ * hide a job.
+ */
 const SWEEP_MS = 60_000
-/** For so long after a request has failed, every survey is a sweep, since the request may yet leave a claim. */
+/**
+ * How long to use full scans after a request fails, because the request may still create a claim.
+ */
 const DOUBT_MS = 3_000
 
 export class Scout {
@@ -35,10 +41,10 @@ export class Scout {
   readonly #store: Store
   readonly #layout: QueueLayout
   readonly #lease: Lease
-  /** The value of its claims. */
+  /** The worker id stored in claims. */
   readonly #name: string
   readonly #groups: GroupRound
-  /** The groups and the other jobs take turns at being first. */
+  /** Alternates priority between grouped and ungrouped jobs. */
   #areGroupsNext = false
   #sweepAt = 0
   #doubtUntil = 0
@@ -52,11 +58,12 @@ export class Scout {
     this.#groups = new GroupRound(settings.concurrencyPerGroup)
   }
 
-  /** The next jobs. What is no job goes to the dead on the way. */
+  /** Scans for claimable jobs. Malformed entries are moved to the dead-letter queue. */
   async survey(wanted: Wanted): Promise<Survey> {
     for (;;) {
       try {
-        // A handler that ends during the reads may still have its claim in the snapshot.
+        // Copy the running set, because a job that finishes mid-scan may still be claimed in the
+        // snapshot.
         return await this.#survey({ ...wanted, running: new Set(wanted.running) })
       } catch (error) {
         if (error instanceof BinaryKeyError) await this.#moveUnreadable(error.stored, error)
@@ -67,12 +74,12 @@ export class Scout {
     }
   }
 
-  /** Resolves when the survey is out of date, or the signal aborts. */
+  /** Resolves when the scanned keys change or the signal aborts. */
   waitForChange({ attempt }: Survey, signal: AbortSignal): Promise<void> {
     return this.#parts.changes.wait(attempt, signal)
   }
 
-  /** The jobs of the survey that are now this worker's. */
+  /** Tries to claim the scanned jobs, and returns the jobs that this worker now owns. */
   async claim({ found }: Survey): Promise<StoredJob[]> {
     const wanted = found.filter(({ isOwn }) => !isOwn)
     const own = found.filter(({ isOwn }) => isOwn)
@@ -80,7 +87,8 @@ export class Scout {
     const front = wanted.findLast(({ isFront }) => isFront)
     const claims = wanted.map((each) => this.#planClaim(each, each === front))
     const success = claims.map(({ operation }) => operation)
-    // The claim of a job in a group deletes a key, which a transaction may have listed.
+    // Claiming a grouped job deletes its old key, so update the deletion marker for range
+    // validation.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
     const { answers } = await this.#orDoubt(this.#store.link.txn({ success }, AT_ONCE))
@@ -88,18 +96,18 @@ export class Scout {
     return [...own, ...won.map(({ claimed }) => claimed)]
   }
 
-  /** Whether any was still to be done. */
+  /** Applies pending updates to group flags and timers. Returns true if any succeeded. */
   async doChores({ chores }: Survey): Promise<boolean> {
     const outcomes = await Promise.all(chores.map((txn) => this.#store.link.txn(txn, AT_ONCE)))
     return outcomes.some(({ succeeded }) => succeeded)
   }
 
-  /** Lets any worker take the job, as the end of the lease would. */
+  /** Releases a claim so that any worker can take the job. */
   async dropClaim({ job }: StoredJob): Promise<void> {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
     await this.#orDoubt(this.#store.link.txn({ compare, success: [{ delete: key }] }))
-    // If another tool has deleted the job, nobody has told its group that it has room again.
+    // Mark the group as ready, in case an external tool deleted the job without doing so.
     if (job.group !== undefined)
       await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }
@@ -151,7 +159,7 @@ export class Scout {
 
   #hasWon(answer: OperationAnswer | undefined): boolean {
     if (answer?.type !== 'txn') return false
-    // A proxy has sent the request twice, or an earlier one has arrived late.
+    // This worker already holds the claim, due to a duplicated or delayed request.
     if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#doubt()
     return answer.succeeded
   }
@@ -170,11 +178,11 @@ export class Scout {
     this.#doubtUntil = this.#store.clock.now() + DOUBT_MS
   }
 
-  /** Moves what another program has written into the queue to the dead, with its text as the payload. */
+  /** Moves a malformed entry to the dead-letter queue, with its raw value as the payload. */
   async #moveUnreadable(stored: Stored, cause: unknown): Promise<void> {
     const { key, keyBytes, value = '', modRevision } = stored
     const { link, layout, clock, maxRequestBytes, report } = this.#store
-    // JSON needs up to six bytes for a character.
+    // JSON escaping can expand a character to six bytes.
     const payload = value.slice(0, maxRequestBytes / 8)
     const job = withFailure({ id: nextJobId(), payload, attempts: 0 }, cause, clock.date())
     const compare = [{ key: keyBytes ?? key, modRevision }]
@@ -183,7 +191,7 @@ export class Scout {
       { put: layout.deletionMarker(this.#layout.jobs), value: '' },
       { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
     ]
-    // Another worker may be faster.
+    // Another worker may have moved the entry first.
     if ((await link.txn({ compare, success })).succeeded)
       report(`the job ${job.id} of ${this.#layout.name} is dead, since it cannot be read`, cause)
   }

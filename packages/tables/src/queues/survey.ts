@@ -1,4 +1,4 @@
-/** What a worker has found at one revision: the jobs that it will try to claim in one request. */
+/** Collects jobs from one snapshot for a worker to claim in a single request. */
 import type { Condition, Txn } from '@coracle/etcd-client'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -8,7 +8,7 @@ import { parseJob, type QueueLayout, type StoredJob } from './jobs.ts'
 
 export interface Wanted {
   readonly count: number
-  /** The ids of the jobs that the worker is handling. */
+  /** Ids of the jobs currently running in this worker. */
   readonly running: ReadonlySet<string>
   readonly maySuspectRun: boolean
 }
@@ -19,15 +19,15 @@ export interface DatedJob extends Omit<StoredJob, 'isSuspect'> {
 }
 
 export interface Candidate extends DatedJob, StoredJob {
-  /** The worker has claimed it without learning of it, since the answer was lost. */
+  /** Whether this worker already claimed the job but never received the response. */
   readonly isOwn?: boolean
-  /** Its claim becomes the front of the queue. */
+  /** Whether claiming the job advances the `front` cursor. */
   readonly isFront?: boolean
-  /** What the claim requires, besides that the job is unchanged. */
+  /** An additional precondition for the claim. */
   readonly condition?: Condition
 }
 
-/** Another program has written something into the queue that is not in its format. */
+/** Thrown when a queue contains a malformed entry written by an external tool. */
 export class ForeignKeyError extends Error {
   readonly stored: Stored
 
@@ -37,31 +37,31 @@ export class ForeignKeyError extends Error {
   }
 }
 
-/** A server counts the operations of a request together with those of a `txn` in it, which need the other half. */
+/** Use only half of `maxTxnOps`, because nested `txn` operations count towards the same limit. */
 const SHARE_OF_OPERATIONS = 0.5
 const MAX_JOBS = 64
-/** A claim names the key of its job, or one as long, this often at most. */
+/** Maximum number of job-key-sized strings in a claim, for estimating request size. */
 const KEYS_PER_CLAIM = 10
 
 export class Survey {
   readonly attempt: Attempt
   readonly layout: QueueLayout
   readonly found: Candidate[] = []
-  /** Requests that keep the flags of the groups up to date. */
+  /** Pending updates to group flags and timers. */
   readonly chores: Txn[] = []
-  /** The revision at which it has read. */
+  /** The snapshot revision. */
   readonly revision: number
-  /** When the next job is due, in milliseconds since 1970. */
+  /** The next job's due time, in milliseconds since the Unix epoch. */
   nextAt: number = Infinity
-  /** How many jobs run in all workers; 0 if it was full before it had to ask. */
+  /** Number of running jobs across all workers, or 0 if the scan filled up before counting them. */
   claims = 0
-  /** The value of the worker's claims. */
+  /** The worker id stored in claims. */
   readonly worker: string
   readonly #wanted: Wanted
   #room: number
   #bytes = 0
 
-  /** The snapshot must be open, and `wanted` must be from before that. */
+  /** The snapshot must be open, and `wanted` must have been captured before it was opened. */
   constructor(attempt: Attempt, layout: QueueLayout, wanted: Wanted, worker: string) {
     this.attempt = attempt
     this.layout = layout
@@ -75,32 +75,36 @@ export class Survey {
     )
   }
 
-  /** How many more jobs it takes. */
+  /** Number of additional jobs that the scan can accept. */
   get room(): number {
     return this.#room
   }
 
-  /** Whether the time has come. If not, the worker will wake up for it. */
+  /** Whether `dueAt` has passed. If not, records it as a wake-up time. */
   isDue(dueAt: number): boolean {
     if (dueAt <= this.attempt.store.clock.date()) return true
     this.nextAt = Math.min(this.nextAt, dueAt)
     return false
   }
 
-  /** Whether the worker was handling the job when the survey began. */
+  /** Whether the job was running in this worker when the scan began. */
   isRunning(id: string): boolean {
     return this.#wanted.running.has(id)
   }
 
-  /** Whether it would take the job after those `others`, if it had room. It takes one suspect at most. */
+  /**
+   * Whether the job can be claimed together with `others`, ignoring capacity. At most one suspected
+   * poison job is allowed.
+   */
   accepts({ job, isSuspect }: Candidate, others: readonly Candidate[] = []): boolean {
     const before = [...this.found, ...others]
-    // Another tool may have copied the job, and one request cannot write its claim twice.
+    // Skip duplicate ids created by external tools, because a request cannot write the same claim
+    // twice.
     if (this.isRunning(job.id) || before.some((each) => each.job.id === job.id)) return false
     return !isSuspect || (this.#wanted.maySuspectRun && !before.some((each) => each.isSuspect))
   }
 
-  /** Takes the job if it can. */
+  /** Adds the job if it is eligible and fits in the request. */
   offer(candidate: Candidate): void {
     const { key, text, job } = candidate
     if (this.#room === 0 || !this.accepts(candidate)) return
@@ -114,7 +118,7 @@ export class Survey {
     this.#room--
   }
 
-  /** Throws a {@link ForeignKeyError} for a key that `parse` refuses. */
+  /** Scans and parses a range. Throws a {@link MalformedEntryError} if `parse` throws. */
   async read<Value>(
     range: Range,
     options: ScanOptions,

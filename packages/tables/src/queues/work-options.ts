@@ -1,10 +1,13 @@
-/** The options of a worker. */
+/** Worker option validation. */
 import { checkInteger, checkLimit, checkOptions, checkSignal } from '../base/checks.ts'
 import type { WorkOptions } from './definition.ts'
 
 export type WorkSettings = Required<Omit<WorkOptions, 'signal'>>
 
-/** Checks the options, and adds the defaults. Throws a TypeError or a RangeError that names a wrong one. */
+/**
+ * Validates the options and applies defaults. Throws a TypeError or RangeError for an invalid
+ * option.
+ */
 export function resolveWorkOptions(options: WorkOptions): WorkSettings {
   checkOptions('the options of work', options, [
     'concurrency',

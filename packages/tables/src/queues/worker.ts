@@ -1,4 +1,7 @@
-/** Keeps the places of a worker filled with the jobs that are due, through outages of any length. */
+/**
+ * The worker loop. Runs due jobs up to the concurrency limit, and retries indefinitely during
+ * outages.
+ */
 import { Code, type Lease } from '@coracle/etcd-client'
 import { onAbort } from '@coracle/etcd-client/carrier'
 import { checkType } from '../base/checks.ts'
@@ -34,21 +37,21 @@ export interface WorkerParts<Tables> {
   readonly counts: AttemptCounts
 }
 
-/** A lease, and the handlers whose claims it carries. */
+/** A worker lease and the jobs claimed under it. */
 interface Tenure {
   readonly lease: Lease
-  /** Aborts when the worker stops, or the lease ends. */
+  /** Aborts when the worker stops or the lease is lost. */
   readonly scope: Scope
   readonly handlers: Tasks
   readonly scout: Scout
   readonly line: Line
-  /** Whether it has met another worker. One that is alone saves the writes of the line. */
+  /** Whether other workers were detected. A lone worker skips the idle queue to save writes. */
   hasRivals: boolean
 }
 
-/** A clock may be set while a timer runs. */
+/** Caps each sleep, because timers ignore wall-clock adjustments. */
 const MAX_SLEEP_MS = 60_000
-/** How often a worker tries again while the database is full, or its catalog is damaged. */
+/** Retry interval while the database is full or its catalog is corrupt. */
 const OBSTACLE_RETRY_MS = 1_000
 
 export class Worker<Tables> {
@@ -58,14 +61,14 @@ export class Worker<Tables> {
   readonly #delivery: DeliveryParts<Tables>
   readonly #settings: WorkSettings
   readonly #newScout: (lease: Lease) => Scout
-  /** The ids of the jobs that are being handled, under any lease. */
+  /** Ids of running jobs, including jobs claimed under earlier leases. */
   readonly #running = new Set<string>()
-  /** The ends of the leases, each of which follows its last handler. */
+  /** Lease cleanup tasks. Each waits for its lease's handlers to finish. */
   readonly #tenures = new Tasks()
   readonly #stop = new AbortController()
-  /** What it has reported that it waits for, if it has started no job since. */
+  /** The last reported blocking condition, used to suppress duplicates. Reset when a job starts. */
   #awaited: string | null = null
-  /** Ends the present wait. */
+  /** Wakes the worker loop. */
   #wake = (): void => {}
 
   constructor(parts: WorkerParts<Tables>, handler: Handler<Tables>, options: WorkOptions) {
@@ -82,8 +85,8 @@ export class Worker<Tables> {
   }
 
   /**
-   * Resolves when the signal has aborted and the handlers have ended. Rejects if the cluster refuses, or
-   * the database has a later format.
+   * Runs until the signal aborts and all handlers finish. Rejects on a permanent cluster error or
+   * an unsupported database format.
    */
   async run(stop: AbortSignal): Promise<void> {
     const { signal } = this.#stop
@@ -100,7 +103,7 @@ export class Worker<Tables> {
     }
   }
 
-  /** Null after a failure that may pass. */
+  /** Returns null after a transient error. */
   async #grantLease(): Promise<Lease | null> {
     const { signal } = this.#stop
     try {
@@ -112,7 +115,10 @@ export class Worker<Tables> {
     }
   }
 
-  /** Returns when the lease has ended. Its handlers keep their places, and hold up no others. */
+  /**
+   * Processes jobs until the lease is lost. Does not wait for running handlers, which keep their
+   * concurrency slots.
+   */
   async #runWith(lease: Lease): Promise<void> {
     const tenure = {
       lease,
@@ -125,7 +131,7 @@ export class Worker<Tables> {
     try {
       while (!tenure.scope.signal.aborted) await this.#step(tenure)
     } catch (error) {
-      // The handlers are not to blame.
+      // Abort as a shutdown, so that running jobs are not charged an attempt.
       this.#stop.abort(error)
       throw error
     } finally {
@@ -137,11 +143,12 @@ export class Worker<Tables> {
     using open = new Scope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
-    // The lease lasts until the handlers have ended, and the next in the line should not wait for that.
+    // Leave the idle queue now, so that the next worker need not wait for these handlers to drain.
     this.#store.tasks.add(Promise.allSettled([line.leave(CLEAN_UP)]))
-    // Once the database is closed, no handler can finish its job any more, so another worker should have it.
+    // Release the jobs as soon as the database closes, because their handlers can no longer
+    // complete them.
     await Promise.race([handlers.settled(), closed])
-    // If this fails, the lease expires.
+    // Best effort: the lease expires if revocation fails.
     const revoked = Promise.allSettled([lease.revoke(CLEAN_UP)])
     this.#store.tasks.add(revoked)
     await Promise.race([revoked, closed])
@@ -155,13 +162,13 @@ export class Worker<Tables> {
     try {
       await this.#startOrWait(tenure, waiting.signal)
     } catch (error) {
-      // The lease has ended, and its keep-alive has not noticed yet.
+      // The lease expired before the keep-alive loop detected it.
       if (hasCode(error, Code.NOT_FOUND)) scope.abort(error)
       else if (!scope.signal.aborted) await this.#waitOut(error)
     }
   }
 
-  /** Starts what is due, or else waits until that may have changed. `woken` aborts when a handler ends. */
+  /** Starts due jobs, or waits for new work. `woken` aborts when a handler finishes. */
   async #startOrWait(tenure: Tenure, woken: AbortSignal): Promise<void> {
     const { scout, line, scope } = tenure
     const { clock } = this.#store
@@ -173,7 +180,8 @@ export class Worker<Tables> {
     const hasWork = survey.found.length + survey.chores.length > 0
     if (hasWork) {
       const taken = this.#take(survey, tenure)
-      // The next in the line gets ready while the claims are on their way.
+      // Leave the idle queue while the claims are in flight, so that the next worker can start
+      // sooner.
       const isDone = survey.found.length === count || line.isShiftOver
       await settleAll(isDone ? [taken, line.leave()] : [taken])
       if (await taken) return
@@ -188,10 +196,10 @@ export class Worker<Tables> {
     ])
   }
 
-  /** False if other workers were faster at everything. */
+  /** Claims and starts jobs. Returns false if other workers won every race. */
   async #take(survey: Survey, tenure: Tenure): Promise<boolean> {
     const hasSuspect = survey.found.some(({ isSuspect }) => isSuspect)
-    // Another worker of this process has begun one meanwhile.
+    // Another worker in this process started a suspected poison job during the scan.
     if (hasSuspect && this.#probation.ended !== null) return true
     const endProbation = hasSuspect ? this.#probation.begin() : (): void => {}
     let suspect: Promise<void> | undefined
@@ -208,7 +216,7 @@ export class Worker<Tables> {
     }
   }
 
-  /** Never rejects. */
+  /** Processes a claimed job. Never rejects. */
   async #handle(claimed: StoredJob, { scout, scope: { signal } }: Tenure): Promise<void> {
     const { clock, report } = this.#store
     const { id } = claimed.job
@@ -217,11 +225,12 @@ export class Worker<Tables> {
     this.#running.add(id)
     try {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
-      // If another tool has deleted the job, its claim is still there, and would count as that of another job.
+      // Release the claim in case the job was deleted externally. An orphaned claim would skew the
+      // claim count.
       if (!isStored && !signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
-      // If this fails too, the worker finds its own claim in the next survey.
+      // If releasing also fails, the next scan rediscovers the claim.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
       if (!signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
     } finally {
@@ -230,7 +239,7 @@ export class Worker<Tables> {
     }
   }
 
-  /** Once the worker stops, a write is tried only once more. */
+  /** Retries a write on recoverable errors, until the worker stops. */
   async #persist(write: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
@@ -242,7 +251,7 @@ export class Worker<Tables> {
     }
   }
 
-  /** Pauses after a failure that may pass, and throws any other. */
+  /** Backs off after a recoverable error, and rethrows other errors. */
   async #waitOut(error: unknown): Promise<void> {
     const { clock, report } = this.#store
     const { signal } = this.#stop
@@ -256,7 +265,9 @@ export class Worker<Tables> {
   }
 }
 
-/** What must happen before a worker can go on after this error; null if waiting does not help. */
+/**
+ * Describes the condition to wait for after an error, or returns null if the error is permanent.
+ */
 function findRemedy(error: unknown): string | null {
   if (isFull(error)) return 'there is space'
   return isTablesError(error, 'UNREADABLE') ? 'a key is repaired' : null

@@ -1,12 +1,15 @@
-/** Keeps processes from doing the same long work at the same time. Its commits are validated all the same. */
+/**
+ * Advisory locking that stops processes from duplicating long-running work. Commits are still
+ * validated.
+ */
 import { coordination } from '@coracle/coordination'
 import { isFull } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /**
- * Waits for the lock of this name, and settles as the work does. The work gets a signal that aborts when the
- * lock is lost. A full database gives no lock: there the work runs at once, and gets null.
+ * Runs `work` under the named lock, passing a signal that aborts if the lock is lost. If the
+ * database is too full to grant a lock, runs `work` immediately with null.
  */
 export async function runAlone<Result>(
   { etcd, layout, clock }: Store,
@@ -21,7 +24,7 @@ export async function runAlone<Result>(
   try {
     await persist(clock, hold, signal)
   } catch (error) {
-    // Once the work has run, it does not matter what became of the lock.
+    // Ignore lock errors once the work has run.
     if (working === undefined && !isFull(error)) throw error
   }
   return await (working ?? work(null))

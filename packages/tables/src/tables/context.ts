@@ -1,8 +1,8 @@
 /**
- * One run of a user's function, as its tables and queues see it.
+ * The execution context of a user callback.
  *
- * Half of a body must not commit. So it may write only until it returns, and if code that it has not
- * awaited uses its tables later, the transaction is refused.
+ * To prevent partial commits, a callback can write only until it returns. If unawaited code uses
+ * its tables afterwards, the transaction is rejected.
  */
 import { type Deferred, deferred } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -22,13 +22,16 @@ export function findContext(store: Store): Context | null {
   return frames.find(store)
 }
 
-/** Runs code that is no part of the body from which it may have been started. */
+/** Runs an action outside any enclosing transaction or query. */
 export function outsideBodies<Result>(store: Store, action: () => Result): Result {
   if (findContext(store) === null) return action()
   return frames.run({ store, body: null, isOutermost: true }, action)
 }
 
-/** The argument of a callback. Its properties are the tables and queues, and it identifies the run for `within`. */
+/**
+ * The callback argument. Exposes the tables and queues, and identifies the transaction when passed
+ * as `within`.
+ */
 export class TableSet<Handle> {
   [name: string]: Handle
   readonly #context: Context
@@ -42,16 +45,16 @@ export class TableSet<Handle> {
   }
 }
 
-/** What the functions of one run of a call share. */
+/** State shared by a top-level callback and its nested callbacks. */
 interface Shared {
-  /** The tables that they have used. */
+  /** Names of the tables accessed so far. */
   readonly tables: Set<string>
-  /** What their writes need the catalog to list. */
+  /** Catalog features required by the writes. */
   readonly features: Set<string>
-  /** Whether a nested transaction rejects if it leaves a duplicate. */
+  /** Whether to check unique constraints at the end of each nested transaction. */
   readonly checksNestedUnique: boolean
   nestedCalls: number
-  /** Resolves in the event-loop iteration to which the latest nested call was assigned. */
+  /** Resolves when the most recent nested call's time slice starts. */
   slice: Promise<void> | null
 }
 
@@ -65,11 +68,11 @@ export class Context {
   #hasChildren = false
   #isOutdated = false
   #refusal: Error | null = null
-  /** The reads and nested calls under way. */
+  /** Number of in-flight reads and nested calls. */
   #pending = 0
   #idle: Deferred<void> | null = null
 
-  /** With a context as `within`, this is a nested call. */
+  /** Pass a parent context as `within` to create a nested context. */
   constructor(
     kind: Kind,
     within: Attempt | Context,
@@ -106,12 +109,15 @@ export class Context {
     )
   }
 
-  /** Whether it and the functions around it have yet to return. */
+  /** Whether this callback and all enclosing callbacks are still running. */
   get isRunning(): boolean {
     return this.#state === 'running' && (this.#parent?.isRunning ?? true)
   }
 
-  /** The context in which tables of this one act now: a nested body may use those of its parent. */
+  /**
+   * The innermost active context. Differs from `this` when a nested callback uses its parent's
+   * table handles.
+   */
   get current(): Context {
     if (!this.#hasChildren) return this
     const innermost = findContext(this.store)
@@ -121,9 +127,9 @@ export class Context {
   }
 
   /**
-   * Takes a call that the function makes as a part of it, unless that cannot be. A query has no commit, so a
-   * transaction in it is its own. So are the reads after that one, or they would miss its writes, and a
-   * linearizable read in a local one.
+   * Whether a call can nest implicitly in this context. A transaction inside a query runs
+   * independently, as do subsequent reads, which must see its writes. A linearizable read cannot
+   * nest in a local read.
    */
   maybeAdopt(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
@@ -132,7 +138,7 @@ export class Context {
     return !this.#isOutdated && (isLocal || !this.isLocalQuery)
   }
 
-  /** Runs the function. Calls of the database that it makes find this context. */
+  /** Runs the callback with this as the current async context. */
   async run(action: () => unknown): Promise<unknown> {
     const frame: Frame<Context> = { store: this.store, body: this, isOutermost: !this.isNested }
     try {
@@ -145,7 +151,7 @@ export class Context {
     }
   }
 
-  /** Runs an operation of a table or queue. All of it counts as under way, not only its requests. */
+  /** Runs a table or queue operation, and tracks it as pending until it completes. */
   read<Result>(operation: (draft: Draft) => Promise<Result>): Promise<Result> {
     const { current } = this
     return current.track(() => {
@@ -156,7 +162,10 @@ export class Context {
     })
   }
 
-  /** A read that a shared queue starts in the context of a savepoint would see writes that may be rolled back. */
+  /**
+   * Detects outer reads that a shared task queue runs inside a savepoint, where they could see
+   * writes that are later rolled back.
+   */
   checkReader(reader: Context): void {
     for (let each: Context | null = reader; each !== null && each !== this; each = each.#parent)
       if (each.kind === 'transaction') return this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
@@ -175,10 +184,11 @@ export class Context {
     this.findWriter().draft.set(key, value)
   }
 
-  /** The context that receives a write through this context's tables. Throws if writing is not allowed. */
+  /** Returns the context that should receive a write. Throws if writing is not allowed. */
   findWriter(): Context {
     const { current } = this
-    // If a shared queue lent its context to the outer callback, a rollback of the savepoint would lose the write.
+    // A shared task queue may run an outer write inside a savepoint, where a rollback would lose
+    // it.
     if (current !== this) this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
     if (current.kind === 'transaction' && current.isRunning) return current
     const message =
@@ -187,7 +197,7 @@ export class Context {
     throw current.refuse(new TypeError(message))
   }
 
-  /** Keeps the writes of the function from being committed, since the error may never reach it. */
+  /** Marks the transaction as rollback-only, because the callback may never observe the error. */
   refuse(error: Error): Error {
     if (this.kind === 'query')
       return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)
@@ -197,25 +207,28 @@ export class Context {
     return error
   }
 
-  /** Waits for what the function has not awaited, and for the code that follows it. Throws a refusal. */
+  /**
+   * Waits for unawaited operations and their continuations. Throws if the transaction is
+   * rollback-only.
+   */
   async drain(): Promise<void> {
     if (this.#pending > 0) await this.#awaitHelpers()
     if (this.#refusal !== null) throw this.#refusal
   }
 
-  /** Hands the writes of a nested transaction to its parent. */
+  /** Merges a nested transaction's writes into its parent. */
   merge(): void {
     this.draft.merge()
     this.#state = 'merged'
   }
 
   /**
-   * A helper may be between two calls when the body ends, as when `Promise.all` has rejected. Its next call
-   * must be refused, and not commit by itself.
+   * Keeps the context active until unawaited work finishes, for example after `Promise.all`
+   * rejects. Otherwise a late nested call would commit independently instead of failing.
    */
   async #leaveAfterHelpers(frame: Frame<Context>): Promise<void> {
     await this.#awaitHelpers()
-    // A void attempt runs again with all its helpers, so none of them counts, however slow.
+    // An invalidated attempt is retried in full, so its late nested calls must never commit.
     if (this.draft.attempt.isVoid) await this.draft.attempt.callEnded
     frame.body = null
   }
@@ -228,7 +241,7 @@ export class Context {
   }
 }
 
-/** Resolves when no promise has a listener left to run. No timer and no input comes before that. */
+/** Resolves once the microtask queue is empty, before any timers or I/O callbacks run. */
 function promisesSettled(): Promise<void> {
   return Promise.resolve().then(() => new Promise((resolve) => process.nextTick(resolve)))
 }

@@ -1,9 +1,9 @@
 /**
- * Keeps the catalog in step with the indexes that this process declares.
+ * Keeps the catalog in sync with the indexes that this process declares.
  *
- * Nothing is checked once and trusted afterwards. A restore, a test that empties the prefix, or a
- * `dropIndex` that comes too early can take an index away under a running process. So every call compares
- * the declarations with the catalog, which came with its snapshot, and waits while a missing index is made.
+ * An index can disappear at any time through a restore, a test cleanup or a premature `dropIndex`.
+ * Every call therefore checks the declarations against its snapshot's catalog, and waits while a
+ * missing index is rebuilt.
  */
 import { detached } from '@coracle/etcd-client/carrier'
 import {
@@ -32,20 +32,23 @@ import { checkStoredExpiries } from './expiry-check.ts'
 import { checkSame, declareIndexes, fillIndex } from './indexing.ts'
 import { peekCatalog, readCatalog } from './values.ts'
 
-/** For so long, `ready` tries to confirm what it has seen before. */
+/** Timeout for re-verifying indexes that were already ready. */
 const CONFIRM_MS = 1_000
 const FULL_RETRY_MS = 1_000
 
 export class Declarations {
   readonly #store: Store
   readonly #scheduler: Scheduler
-  /** By name, as `table.index`. */
+  /** Declared indexes, keyed by `table.index`. */
   readonly #indexes: ReadonlyMap<string, DeclaredIndex>
   readonly #expiries: readonly DeclaredIndex[]
   readonly #closing: AbortSignal
-  /** The program may rely on these, so calls wait if one must be filled again. */
+  /**
+   * Indexes that were previously ready. The application may depend on them, so calls wait during a
+   * rebuild.
+   */
   readonly #wereReady = new Set<string>()
-  /** A row is in the way of these. Only `ready` tries again. */
+  /** Indexes whose backfill failed on a bad row. Only `ready` retries them. */
   readonly #blocked = new Set<string>()
   readonly #filling = new Map<string, Promise<void>>()
   readonly #waits = new WeakMap<Promise<void>, Promise<void>>()
@@ -53,7 +56,7 @@ export class Declarations {
   #opening: Promise<unknown> | null = null
   #reported: string | null = null
 
-  /** Begins to create the indexes that are new. The filling ends when `closing` aborts. */
+  /** Starts building new indexes. Backfills stop when `closing` aborts. */
   constructor(
     store: Store,
     scheduler: Scheduler,
@@ -70,7 +73,10 @@ export class Declarations {
     this.ready().catch(this.#report)
   }
 
-  /** Null once the first declaration has ended. A body that began before would only have to run again. */
+  /**
+   * Resolves when initial index registration finishes, and is null afterwards. Calls await it to
+   * avoid a needless retry.
+   */
   get opening(): Promise<unknown> | null {
     return this.#opening
   }
@@ -80,8 +86,8 @@ export class Declarations {
   }
 
   /**
-   * The field by which rows of the table expire, for an attempt that has read some. A declaration counts even
-   * if the catalog lacks it, so that no session comes back to life after a restore.
+   * Returns the table's expiry field. Prefers the local declaration over the catalog, so that
+   * expired rows do not reappear after a restore.
    */
   findExpiry(attempt: Attempt, table: string): string | undefined {
     return (
@@ -90,20 +96,23 @@ export class Declarations {
     )
   }
 
-  /** Resolves when all are filled. One that cannot be holds up no other. */
+  /** Resolves when all indexes are backfilled. A failed backfill does not block the others. */
   async ready(): Promise<void> {
     if (this.#wereReady.size === this.#indexes.size && (await this.#confirm())) return
     await unlessAborted(this.#declare(), this.#closing)
     await settleAll(Array.from(this.#indexes.keys(), (name) => this.#fill(name)))
   }
 
-  /** Throws INCOMPATIBLE if an index of one of the tables has changed under its name. */
+  /** Throws INCOMPATIBLE if an index on any of the tables differs from its stored definition. */
   checkUse(catalog: Catalog, tables: ReadonlySet<string>): void {
     for (const [name, declared] of this.#indexes)
       if (tables.has(declared.table)) checkSame(findIndex(catalog, name), declared)
   }
 
-  /** Postpones an attempt that puts a row past an index that it declares, and tells whether it has. */
+  /**
+   * Postpones an attempt whose puts would bypass a declared index. Returns true if it was
+   * postponed.
+   */
   maybePostponePuts(draft: Draft, catalog: Catalog): boolean {
     for (const [name, declared] of this.#indexes) {
       const stored = findIndex(catalog, name)
@@ -116,7 +125,10 @@ export class Declarations {
     return false
   }
 
-  /** The index, if it can answer a query. Otherwise throws, and postpones the attempt if waiting helps. */
+  /**
+   * Returns the index if it is ready. Otherwise throws, and postpones the attempt if it should wait
+   * for the index.
+   */
   require(attempt: Attempt, catalog: Catalog, name: string): StoredIndex {
     const stored = findIndex(catalog, name)
     checkSame(stored, this.#indexes.get(name) as DeclaredIndex)
@@ -126,16 +138,19 @@ export class Declarations {
     throw notReady(name)
   }
 
-  /** Sees to it that the index gets ready. Returns what a call that relies on it must wait for, if anything. */
+  /** Starts creating or backfilling the index. Returns a promise if dependent calls must wait. */
   #restore(name: string, stored: StoredIndex | undefined): Promise<unknown> | null {
     if (stored === undefined) return this.#follow(this.#declare(), () => false)
     if (this.#blocked.has(name)) return null
-    // Past a blocked index a call goes on as it would in a new process, or no row could be repaired.
+    // Let calls proceed if the backfill is blocked, so that the offending row can be fixed.
     const wait = this.#follow(this.#fill(name), () => this.#blocked.has(name))
     return this.#wereReady.has(name) ? wait : null
   }
 
-  /** Reports a failure of the work. The result resolves when the calls that need it should run again. */
+  /**
+   * Reports errors from an index task. Returns a promise that resolves when dependent calls should
+   * retry.
+   */
   #follow(work: Promise<void>, mayGoOn: () => boolean): Promise<void> {
     const known = this.#waits.get(work)
     if (known !== undefined) return known
@@ -206,7 +221,10 @@ export class Declarations {
     }
   }
 
-  /** Whether all are still ready. An outage says nothing against it, and every call looks for itself. */
+  /**
+   * Whether all indexes are still ready. Assumes so during an outage, which is safe because every
+   * call rechecks.
+   */
   async #confirm(): Promise<boolean> {
     if (this.#indexes.size === 0) return true
     const areReady: Body = async (attempt) => {
@@ -228,7 +246,7 @@ export class Declarations {
     }
   }
 
-  /** Any number of calls may meet the same failure, which is reported once. */
+  /** Reports an error, suppressing consecutive duplicates. */
   readonly #report = (error: unknown): void => {
     const reason = formatError(error)
     if (reason !== this.#reported && !isTablesError(error, 'CLOSED'))

@@ -1,4 +1,4 @@
-/** How a table is declared, and what a transaction can do with it. */
+/** Table definitions and the public table API. */
 import { checkOptions, checkType } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
 import { checkIndex, type IndexDeclaration } from './index-options.ts'
@@ -12,13 +12,13 @@ import type {
 } from './index-types.ts'
 import { checkSchema, type Schema } from './schema.ts'
 
-/** The fields of a row that an index can be on. Any name, if the type of the row is not known. */
+/** The names of a row's indexable fields, or `string` if the row type is unknown. */
 export type IndexableField<Row> = unknown extends Row
   ? string
   : { [Field in keyof Row]-?: NonNullable<Row[Field]> extends Scalar ? Field : never }[keyof Row] &
       string
 
-/** The fields of a row that can hold a time. */
+/** The names of the row fields that can hold a timestamp. */
 type TimeField<Row> = unknown extends Row
   ? string
   : {
@@ -26,18 +26,21 @@ type TimeField<Row> = unknown extends Row
     }[keyof Row] &
       string
 
-/** An {@link IndexDeclaration} that has only fields of the row itself. */
+/** An {@link IndexDeclaration} restricted to top-level fields. */
 export interface IndexOptions<Row = unknown> {
   /**
-   * The fields by which rows are found and sorted. A row is in the index if each of them is a string, a
-   * number or a boolean; one with a missing or null field is not.
+   * The indexed fields, in sort order. A row is indexed only if every field is a string, number or
+   * boolean, so rows with a missing or null field are excluded.
    */
   readonly on: readonly IndexableField<Row>[]
-  /** Refuses a transaction that leaves two rows with the same values. Default false. */
+  /** Enforces a unique constraint, checked at the end of each transaction. Default false. */
   readonly unique?: boolean
 }
 
-/** Indexes as they are written down. `on` keeps the order of its fields, and still fits where an array does. */
+/**
+ * Removes `readonly` from index declarations, so that `on` stays a tuple but is assignable to an
+ * array.
+ */
 type Declared<Indexes> = {
   -readonly [Name in keyof Indexes]: {
     -readonly [Option in keyof Indexes[Name]]: Writable<Indexes[Name][Option]>
@@ -46,16 +49,16 @@ type Declared<Indexes> = {
 
 type Writable<Value> = { -readonly [At in keyof Value]: Value[At] }
 
-/** The types of a table, as {@link table} infers them. */
+/** A table's key, row and index types, as inferred by {@link table}. */
 export interface TableTypes {
   readonly key: Key
   readonly row: unknown
-  /** What `put` takes: the input of the schema. */
+  /** The schema's input type, which `put` accepts. */
   readonly input: unknown
   readonly indexes: object
 }
 
-/** What {@link table} returns. */
+/** A table definition, created by {@link table}. */
 export interface TableDefinition<Types extends TableTypes = TableTypes> {
   readonly kind: 'table'
   readonly key: Schema<unknown, Types['key']> | undefined
@@ -76,20 +79,23 @@ export interface ListOptions<Bound, Cursor> {
   readonly from?: Bound | undefined
   /** The upper bound, exclusive. */
   readonly to?: Bound | undefined
-  /** Continues after the last result of an earlier list, in either direction. */
+  /** Resumes after the last result of a previous `list` call, in either direction. */
   readonly after?: Cursor | undefined
   /** The maximum number of rows. Default: all. */
   readonly limit?: number | undefined
-  /** Lists in descending order. etcd reads the whole range for this, whatever the limit. */
+  /** Lists in descending order. On etcd, this reads the entire range regardless of `limit`. */
   readonly reverse?: boolean | undefined
 }
 
 /**
- * A bound is a whole key, or the first parts of one. Beside an array as the prefix, a string or a number
- * bounds the next part, as it does on an index.
+ * Options for listing a table. A bound is a full key or its leading components. With an array
+ * `prefix`, a scalar bound applies to the next key component.
  */
 export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<Key, RowKey> {
-  /** A string selects the keys that begin with it; an array, the tuples whose first parts equal it. */
+  /**
+   * Filters by key prefix. A string matches the start of the key, and an array matches the leading
+   * components of a composite key.
+   */
   readonly prefix?: string | readonly (string | number)[] | undefined
 }
 
@@ -102,11 +108,12 @@ export interface PageOptions<Bound> extends Pick<
   'from' | 'to' | 'reverse'
 > {
   /**
-   * The `next` of the page before; undefined or null for the first page. Any text is safe to pass: the call
-   * rejects with a TypeError unless it is a cursor of this table or index within the same prefix or values.
+   * The `next` cursor from the previous page, or undefined or null for the first page. Untrusted
+   * input is safe: the call rejects with a TypeError unless the cursor matches this table or index
+   * and the same prefix or values.
    */
   readonly cursor?: string | null | undefined
-  /** The maximum number of rows, from 1. Default 100. */
+  /** The page size, at least 1. Default 100. */
   readonly limit?: number | undefined
 }
 
@@ -115,13 +122,13 @@ export type TablePageOptions = TableBounds & PageOptions<Key>
 export interface Page<Types extends TableTypes = TableTypes> {
   readonly rows: Entry<Types>[]
   /**
-   * The cursor for the next page; undefined if no row follows. It has only letters, digits, `-` and `_`, and
-   * does not hide the key and the indexed values of the last row.
+   * Cursor for the next page, or undefined on the last page. It contains only letters, digits, `-`
+   * and `_`. It is not encrypted, so it reveals the last row's key and indexed values.
    */
   readonly next: string | undefined
 }
 
-/** A string as the prefix fixes no part of a key. */
+/** Type-checks a prefix and bounds. A string prefix does not consume a key component. */
 type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Prefix> = CheckValues<
   Fixed,
   Parts
@@ -129,7 +136,7 @@ type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Pre
   CheckBound<From, Fixed, Parts> &
   CheckBound<To, Fixed, Parts>
 
-/** Options whose prefix and bounds some key of the table can have. */
+/** Prefix and bound options, checked against the table's key type. */
 type Within<Types extends TableTypes, Prefix, From, To> = {
   readonly prefix?: Prefix | undefined
   readonly from?: From | undefined
@@ -137,9 +144,9 @@ type Within<Types extends TableTypes, Prefix, From, To> = {
 } & NoInfer<CheckList<Prefix, From, To, KeyParts<Types['key']>>>
 
 export interface TableReader<Types extends TableTypes = TableTypes> {
-  /** The row as it is stored, or undefined. Each call returns a copy of its own. */
+  /** Returns a fresh copy of the stored row, or undefined if it does not exist. */
   get(key: Types['key']): Promise<Types['row'] | undefined>
-  /** Rows in the order of their keys. A prefix or a bound that no tuple can have does not compile. */
+  /** Lists rows in key order. For composite keys, the prefix and bounds are type-checked. */
   list<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
     options?: TableListOptions<Types['key']> & {
       readonly prefix?: Prefix | undefined
@@ -151,21 +158,23 @@ export interface TableReader<Types extends TableTypes = TableTypes> {
 
 export interface TableWriter<Types extends TableTypes = TableTypes> {
   /**
-   * Creates or replaces a row when the transaction commits. Throws a TypeError with the path of what
-   * fails the schema or cannot be kept in JSON, and `TOO_LARGE` for a row that no commit can hold.
+   * Inserts or replaces a row on commit. Throws a TypeError with the field path if the row fails
+   * validation or is not JSON-serialisable, and `TOO_LARGE` if it exceeds the request size limit.
    */
   put(key: Types['key'], row: Types['input']): void
-  /** Deletes the row, if there is one, when the transaction commits. */
+  /** Deletes the row on commit, if it exists. */
   delete(key: Types['key']): void
 }
 
-/** Queries reject with `INDEX_NOT_READY` until the index is filled. */
+/** A secondary index. Queries reject with `INDEX_NOT_READY` until the backfill completes. */
 export interface Index<Types extends TableTypes = TableTypes> {
-  /** The first row with these values in all fields of the index: for a unique index, the only one. */
+  /**
+   * Returns the first row that matches all indexed fields. A unique index has at most one match.
+   */
   get(values: Scalar | readonly Scalar[]): Promise<Entry<Types> | undefined>
   /**
-   * The rows whose first fields equal the values, in the order of the index and then of their keys.
-   * `from` and `to` bound the next field.
+   * Lists rows whose leading indexed fields equal `values`, sorted by index and then by primary
+   * key. `from` and `to` apply to the next field.
    */
   list(
     values?: Scalar | readonly Scalar[],
@@ -173,25 +182,27 @@ export interface Index<Types extends TableTypes = TableTypes> {
   ): Promise<Entry<Types>[]>
 }
 
-/** An {@link Index} on fields of these types. A value or a bound that no row can have does not compile. */
+/** An {@link Index} whose lookup values and bounds are checked against the field types. */
 type IndexOn<Types extends TableTypes, Fields> = {
-  /** The first row with these values in all fields of the index: for a unique index, the only one. */
+  /**
+   * Returns the first row that matches all indexed fields. A unique index has at most one match.
+   */
   get<const Given extends AnyValues>(
     values: Given & CheckValues<Given, Fields>,
   ): Promise<Entry<Types> | undefined>
   /**
-   * The rows whose first fields equal the values, in the order of the index and then of their keys.
-   * `from` and `to` bound the next field.
+   * Lists rows whose leading indexed fields equal `values`, sorted by index and then by primary
+   * key. `from` and `to` apply to the next field.
    */
   list<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
-    // On an optional parameter, the check would keep the compiler from inferring a union.
+    // The check is on `this`, because putting it on an optional parameter breaks union inference.
     this: CheckValues<Given, Fields>,
     values?: Given,
     options?: ListOptions<Bound, Entry<Types>> & CheckBound<Bound, Given, Fields>,
   ): Promise<Entry<Types>[]>
 }
 
-/** A table in a query. Each index is a property. */
+/** Read-only access to a table. Indexes are exposed as properties. */
 export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<Types> & {
   readonly [Name in keyof Types['indexes']]: IndexOn<
     Types,
@@ -199,28 +210,34 @@ export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<T
   >
 }
 
-/** A table in a transaction. Its reads see the transaction's own writes. */
+/** Read-write access to a table. Reads see the transaction's own writes. */
 export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
 
 interface TableQueries<Types extends TableTypes> {
-  /** The number of rows, without fetching them. It includes expired rows until they are deleted. */
+  /** Counts rows without fetching them. Includes expired rows that have not been deleted yet. */
   count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
     options?: TableBounds & Within<Types, Prefix, From, To>,
   ): Promise<number>
-  /** As `list`, with a cursor that can go into a URL. */
+  /** Paginated version of `list`, with a URL-safe cursor. */
   page<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
     options?: TablePageOptions & Within<Types, Prefix, From, To>,
   ): Promise<Page<Types>>
 }
 
 interface IndexQueries<Types extends TableTypes, Fields> {
-  /** The length that the list would have, without fetching it. It includes expired rows until they are deleted. */
+  /**
+   * Counts matching index entries without fetching rows. Includes expired rows that have not been
+   * deleted yet.
+   */
   count<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
     this: CheckValues<Given, Fields>,
     values?: Given,
     options?: Bounds<Bound> & CheckBound<Bound, Given, Fields>,
   ): Promise<number>
-  /** As `list`, with a cursor that can go into a URL. With `[]` as the values, it goes through the whole index. */
+  /**
+   * Paginated version of `list`, with a URL-safe cursor. Pass `[]` as `values` to scan the entire
+   * index.
+   */
   page<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
     this: CheckValues<Given, Fields>,
     values?: Given,
@@ -228,7 +245,7 @@ interface IndexQueries<Types extends TableTypes, Fields> {
   ): Promise<Page<Types>>
 }
 
-/** What a query can do with a table. An index with the name `count` or `page` hides that method. */
+/** Table operations available in a query. An index named `count` or `page` shadows that method. */
 export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types> &
   Omit<TableQueries<Types>, keyof Types['indexes']> & {
     readonly [Name in keyof Types['indexes']]: IndexQueries<
@@ -237,21 +254,22 @@ export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types> &
     >
   }
 
-/** What a transaction can do with a table. */
+/** Table operations available in a transaction. */
 export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> & Table<Types>
 
 /**
- * Declares a table of JSON rows. `schema` checks each row that is put, and its output is stored; rows
- * are not checked when they are read. `key` checks the keys that are put and must not change them; its
- * default type is string. Both must validate synchronously.
+ * Defines a table of JSON rows. `schema` validates rows on write, and its output is stored. Reads
+ * are not validated. `key` validates primary keys on write and must not transform them. The default
+ * key type is string. Both schemas must be synchronous.
  *
- * A field that the schema drops is kept if the row had it when the transaction read it, so that old code
- * erases nothing that new code has added. To get rid of a field, name it in `removedFields`, as `note` or
- * `lines.note`: every put then leaves it out.
+ * Unknown fields are preserved if the transaction read them from the stored row, so that old code
+ * does not erase fields added by new code. To remove a field on every put, list its path in
+ * `removedFields`, such as `note` or `lines.note`.
  *
- * `expiresAt` names a field with milliseconds since 1970, or with a time such as `2030-01-31T12:00:00Z`. From
- * then on, by the clock of the process that reads, the row is not returned, and soon afterwards it is
- * deleted. A row in which the field is missing or null stays. Times in seconds are rejected.
+ * `expiresAt` names a field that holds the row's expiry time, as milliseconds since the Unix epoch
+ * or a string such as `2030-01-31T12:00:00Z`. Expired rows are hidden according to the reader's
+ * clock, and deleted soon afterwards. Rows with a missing or null value never expire. Timestamps in
+ * seconds are rejected.
  *
  * @example
  * table({ schema: z.object({ buyer: z.string() }), indexes: { byBuyer: { on: ['buyer'] } } })

@@ -1,8 +1,8 @@
 /**
- * The entries of indexes.
+ * Index entry encoding.
  *
- * The key of an entry is the row's values, followed by the row's key unless the index is unique. So two
- * transactions that claim the same unique values conflict on one key. The value is the row's key.
+ * An entry's key is the indexed values followed by the primary key, and its value is the primary
+ * key. Unique indexes omit the key suffix, so transactions that insert the same values conflict.
  */
 import { formatError, TablesError } from '../base/errors.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
@@ -18,7 +18,7 @@ import {
 } from '../format/keys.ts'
 import type { Layout } from '../format/layout.ts'
 
-/** The keys of a row's entries: none if it is not in the index, and several only with `each`. */
+/** Returns a row's index entry keys. There is at most one, unless the index uses `each`. */
 export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: unknown): string[] {
   if (!isPlainObject(row)) return []
   const values = index.on.map((field) => readField(row, field))
@@ -32,7 +32,7 @@ export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: u
   )
 }
 
-/** As `toEntryKeys`, for a row that was read: one that cannot be in the index is UNREADABLE. */
+/** Like `toEntryKeys`, but throws UNREADABLE if a stored row cannot be indexed. */
 export function toStoredEntryKeys(
   layout: Layout,
   index: StoredIndex,
@@ -48,7 +48,7 @@ export function toStoredEntryKeys(
   }
 }
 
-/** The key of the row that an entry names. */
+/** Parses the primary key stored in an index entry. */
 export function parseOwner(entry: string, text: string): Key {
   const key = parseJson(entry, text) as Key
   try {
@@ -66,7 +66,10 @@ export function parseRowKey(space: string, stored: string): Key {
   throw new TablesError('UNREADABLE', `the key ${stored} is not encoded as the key of a row`)
 }
 
-/** A damaged row has no entry to be found, and must not keep a put or a delete from repairing it. */
+/**
+ * Returns a stored row's index entries. Returns none for a corrupt row, so that it can still be
+ * overwritten or deleted.
+ */
 export function findOldEntries(
   layout: Layout,
   index: StoredIndex,

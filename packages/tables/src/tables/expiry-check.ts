@@ -1,6 +1,7 @@
 /**
- * Finds stored rows with an invalid expiry time. This is separate from filling the expiry index, because
- * release 0.4 marked indexes as ready without a check, and because valid rows must expire in the meantime.
+ * Finds stored rows with an invalid expiry time. This is separate from the expiry index backfill,
+ * because release 0.4 marked indexes ready without this check, and valid rows must keep expiring
+ * while it runs.
  */
 import { formatError, isFull, isTransient, TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
@@ -57,7 +58,10 @@ async function checkRows(store: Store, index: DeclaredIndex, read: Read): Promis
   }
 }
 
-/** Implausible times show in the index. Unparsable values have no entry, and take one scan to rule out. */
+/**
+ * Whether a table scan is needed. Implausible times are visible in the index, but unparsable values
+ * are not indexed and require a one-time scan.
+ */
 async function needsScan(attempt: Attempt, index: DeclaredIndex): Promise<boolean> {
   const { store, date } = attempt
   const { layout } = store

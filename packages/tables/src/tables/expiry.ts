@@ -1,8 +1,9 @@
 /**
- * Rows that have expired, and are not deleted yet. Reads leave them out, and they give way in unique indexes.
+ * Handles expired rows that have not been deleted yet. Reads skip them, and they do not cause
+ * unique violations.
  *
- * Such a row is deleted by the transaction that takes its values. If it were only ignored, a process with a
- * slower clock would see two rows with the same values.
+ * A transaction that reuses an expired row's unique values deletes that row. Otherwise, a process
+ * with a slower clock would see duplicates.
  */
 import type { Attempt } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -14,7 +15,7 @@ import { isPlainObject, parseJson } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { listMoves, type Move, planEntries } from './moves.ts'
 
-/** `field` is undefined if the rows of the table do not expire. */
+/** `field` is undefined for tables without expiry. */
 export function hasExpired(attempt: Attempt, field: string | undefined, row: unknown): boolean {
   if (field === undefined || !isPlainObject(row)) return false
   const time = toTime(row[field])
@@ -22,7 +23,7 @@ export function hasExpired(attempt: Attempt, field: string | undefined, row: unk
   return time !== undefined && isPlausible(time, rules) && attempt.hasPassed(time)
 }
 
-/** Throws a TypeError if the row would never expire, or would expire immediately by mistake. */
+/** Throws a TypeError if the row's expiry time is malformed or appears to use the wrong unit. */
 export function checkExpiry(
   store: Store,
   { table, subject, field }: { table: string; subject: string; field: string | undefined },
@@ -48,7 +49,10 @@ export function describeDoubtfulTime(table: string): string {
   )
 }
 
-/** Deletes the expired rows that would be duplicates after the moves, which by default are those of the draft. */
+/**
+ * Deletes expired rows that would violate a unique index. Checks the transaction's own index
+ * updates by default.
+ */
 export async function evictDuplicates(
   draft: Draft,
   catalog: Catalog,

@@ -1,12 +1,14 @@
-/** Finds the body that has called the present code, through an `AsyncLocalStorage`. */
+/** Tracks the enclosing transaction or query with `AsyncLocalStorage`. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Store } from '../commit/store.ts'
 
 export interface Frame<Body> {
   readonly store: Store
-  /** Whether the search ends here, since the call is no part of those around it. */
+  /** Whether this is a top-level call. Lookups do not continue past it. */
   readonly isOutermost: boolean
-  /** Null once it has ended. A timer or a socket that a body starts keeps the frame, but not the body. */
+  /**
+   * Cleared when the callback finishes, so that its timers and sockets do not retain the context.
+   */
   body: Body | null
 }
 
@@ -20,12 +22,13 @@ export class Frames<Body> {
 
   run<Result>(frame: Frame<Body>, action: () => Result): Result {
     let outer = this.#chains.getStore()
-    // Calls that each schedule the next would otherwise make an endless chain.
+    // Skip finished frames, or a sequence of calls that schedule each other would grow the chain
+    // without bound.
     while (outer?.frame.body === null) outer = outer.outer
     return this.#chains.run({ frame, outer }, action)
   }
 
-  /** The innermost of this database that has not ended. */
+  /** Returns the innermost active context for the database. */
   find(store: Store): Body | null {
     for (let chain = this.#chains.getStore(); chain !== undefined; chain = chain.outer) {
       const { frame } = chain

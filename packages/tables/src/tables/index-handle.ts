@@ -1,4 +1,4 @@
-/** An index, as one attempt sees it. */
+/** The index handle passed to a callback. */
 import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -35,7 +35,7 @@ import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
 
-/** The index with the rows that the transaction has written. */
+/** An index overlaid with the transaction's uncommitted writes. */
 interface View extends OwnEntries {
   readonly draft: Draft
   readonly index: StoredIndex
@@ -44,7 +44,7 @@ interface View extends OwnEntries {
 export class IndexHandle {
   readonly #context: Context
   readonly #declarations: Declarations
-  /** As `table.index`. */
+  /** The qualified name, `table.index`. */
   readonly #name: string
   readonly #space: string
 
@@ -55,7 +55,10 @@ export class IndexHandle {
     this.#space = context.store.layout.space(name)
   }
 
-  /** Whether a list with these values and bounds would have the row. Static, so that a body does not see it. */
+  /**
+   * Whether a row matches the given values and bounds. Static, so that it is not exposed to user
+   * callbacks.
+   */
   static selects(
     handle: IndexHandle,
     values: Values,
@@ -113,7 +116,7 @@ export class IndexHandle {
       const view = await this.#open(draft)
       const selection = this.#select(view, parts, options)
       const { range } = planListing(selection.whole, options, selection)
-      // A count does not know its rows, so any write to the table may have removed one of them.
+      // A count does not load its rows, so conservatively depend on every write to the table.
       const rows = draft.store.layout.space(view.index.table)
       draft.dependOn((stored) => stored.startsWith(rows))
       return await draft.attempt.count(range, view.own)
@@ -156,7 +159,10 @@ export class IndexHandle {
     return { draft, index, own, hasDuplicates }
   }
 
-  /** Null for a row that has expired, or that another tool has changed or deleted without its entry. */
+  /**
+   * Loads the rows for index entries. Returns null for expired rows and for entries made stale by
+   * external writes.
+   */
   async #readRows({ draft, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
     const { layout, pacer } = draft.store
     const space = layout.space(index.table)
@@ -195,7 +201,7 @@ function readArguments<Options extends object>(
   args: readonly [Values?, Options?],
   known: readonly string[],
 ): [parts: Scalar[], options: Partial<Options>] {
-  // A value that is undefined by mistake must not select the rows of everybody.
+  // Distinguish no arguments from an accidental `undefined`, which must not select every row.
   const [values, options = {}] = args.length === 0 ? [[]] : args
   checkOptions(subject, options, known)
   return [[values].flat() as Scalar[], options]

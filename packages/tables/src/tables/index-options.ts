@@ -1,28 +1,31 @@
-/** Checks the indexes that a table declares, and turns them into what the catalog stores. */
+/** Validates index declarations and converts them to the catalog format. */
 import { checkName, checkOptions, checkType } from '../base/checks.ts'
 import { type DeclaredIndex, EXPIRY } from '../format/catalog.ts'
 import type { StoredField } from '../format/fields.ts'
 
-/** A field of an index that is nested, or whose value is not taken as it is. */
+/** An indexed field that is nested, multi-valued or case-insensitive. */
 export interface IndexPath {
-  /** The names that lead from the row to the value, such as `['requester', 'mail']`. */
+  /** The property path to the value, such as `['requester', 'mail']`. */
   readonly path: readonly string[]
   /**
-   * Takes each item of the arrays along the path, so that the row is in the index once for each distinct
-   * value. Only one field of an index can have this. Default false.
+   * Indexes every element of the arrays along the path, creating one entry per distinct value.
+   * Allowed on at most one field per index. Default false.
    */
   readonly each?: boolean
-  /** Compares strings after `toLowerCase()`, both those of rows and those that are looked for. Default false. */
+  /**
+   * Makes the field case-insensitive by applying `toLowerCase()` to indexed and lookup values.
+   * Default false.
+   */
   readonly lowerCase?: boolean
 }
 
 export interface IndexDeclaration<Field extends string = string> {
   /**
-   * The fields by which rows are found and sorted. A row is in the index if each of them is a string, a
-   * number or a boolean; one with a missing or null field is not.
+   * The indexed fields, in sort order. A row is indexed only if every field is a string, number or
+   * boolean, so rows with a missing or null field are excluded.
    */
   readonly on: readonly (Field | IndexPath)[]
-  /** Refuses a transaction that leaves two rows with the same values. Default false. */
+  /** Enforces a unique constraint, checked at the end of each transaction. Default false. */
   readonly unique?: boolean
 }
 
@@ -41,7 +44,7 @@ export function checkIndex(name: string, index: IndexDeclaration): void {
     throw new TypeError(`${name}.on can have each in only one field`)
 }
 
-/** The indexes of a table, with the one by which its rows expire. */
+/** Returns a table's indexes, including its expiry index. */
 export function toDeclaredIndexes(
   table: string,
   { indexes, expiresAt }: { readonly indexes: object; readonly expiresAt?: string },
@@ -71,7 +74,7 @@ function checkField(subject: string, field: string | IndexPath): void {
   checkType(`${subject}.lowerCase`, lowerCase, 'boolean')
 }
 
-/** Fields that mean the same are stored the same, and as format 1 has them if it can. */
+/** Converts a field to its canonical form, using the format 1 representation where possible. */
 function toStoredField(field: string | IndexPath): StoredField {
   if (typeof field === 'string') return field
   const { path, each, lowerCase } = field

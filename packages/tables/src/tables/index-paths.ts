@@ -1,6 +1,7 @@
 /**
- * Detects index declarations that miss the value of a row, which the compiler does only for typed tables.
- * The declaration alone cannot show this: a field name may contain a dot, and any field may hold an array.
+ * Detects index paths that do not match a row's structure. The compiler catches these only for
+ * typed tables. The check needs an actual row, because field names may contain dots and any field
+ * may hold an array.
  */
 import type { Store } from '../commit/store.ts'
 import { isPlainObject } from '../format/json.ts'

@@ -1,41 +1,46 @@
 /**
- * The types of values and bounds, which follow from the fields of an index or the parts of a key.
+ * Compile-time checks for lookup values and bounds, based on index field and key types.
  *
- * They refuse only what no row can have: `'opne'` for a field that is `'open' | 'closed'`, or a string for a
- * number. A wider type, such as the `string` of a URL's parameter, may well match a row, and compiles.
+ * Only values that can never match are rejected, such as `'opne'` for an `'open' | 'closed'` field,
+ * or a string for a numeric field. Wider types, such as a `string` URL parameter, are accepted.
  */
 import type { Scalar } from '../format/keys.ts'
 
-/** The empty tuple makes the compiler take an array for a tuple. */
+/** Including the empty tuple makes the compiler infer array literals as tuples. */
 export type AnyValues = Scalar | readonly Scalar[] | readonly []
 
-/** The types of the fields that an index is on, as far as they are known. */
+/** The types of an index's fields, where known. */
 export type IndexFields<Row, Options> = unknown extends Row
   ? readonly Scalar[]
   : Options extends { readonly on: infer On extends readonly unknown[] }
     ? { readonly [At in keyof On]: IndexedType<Row, On[At]> }
     : readonly Scalar[]
 
-/** The types of the parts of a key, if it is a tuple. */
+/** The component types of a composite key. */
 export type KeyParts<Key> = [Key] extends [readonly unknown[]]
   ? { readonly [At in keyof Key]: Unbranded<Key[At]> }
   : readonly Scalar[]
 
-/** Any type if the values may equal the first fields, and otherwise what they should have been. */
+/**
+ * Resolves to `unknown` if the values can match the leading fields, or to an error type otherwise.
+ */
 export type CheckValues<Given, Fields> = Check<AllMayEqual<Given, Fields>, Fields>
 
-/** Any type if a single value as the bound may be of the kind of the field after the values. */
+/** Checks that a scalar bound matches the type of the next field after the prefix. */
 export type CheckBound<Bound, Given, Fields> = Check<
   Bound extends Scalar ? MayEqual<Bound, Primitive<NextField<Given, Fields>>> : true,
   NextField<Given, Fields>
 >
 
-/** Any type if the prefix and the bounds of `each` fit an index on these fields. */
+/** Checks the prefix and bounds of `each` against an index's field types. */
 export type CheckIndexRange<Prefix, From, To, Fields> = CheckValues<Prefix, Fields> &
   CheckBound<From, Prefix, Fields> &
   CheckBound<To, Prefix, Fields>
 
-/** The same for a table. The prefix of a composite key must be an array, since `'1'` also matches `'10'`. */
+/**
+ * Checks the prefix and bounds of `each` against a table's key type. Composite keys require an
+ * array prefix, because `'1'` also matches `'10'`.
+ */
 export type CheckKeyRange<Prefix, From, To, Key> = [Key] extends [readonly unknown[]]
   ? Check<Prefix extends Scalar ? false : true, KeyParts<Key>> &
       CheckIndexRange<Prefix, From, To, KeyParts<Key>>
@@ -43,7 +48,7 @@ export type CheckKeyRange<Prefix, From, To, Key> = [Key] extends [readonly unkno
     ? CheckBound<From, [], [Key]> & CheckBound<To, [], [Key]>
     : unknown
 
-/** Any type if each path of the indexes leads to values that an index can hold. */
+/** Checks that every index path resolves to an indexable type. */
 export type CheckPaths<Row, Indexes> = Check<
   [BadPaths<Row, Indexes[keyof Indexes]>] extends [never] ? true : false,
   { readonly valuesAt: BadPaths<Row, Indexes[keyof Indexes]> }
@@ -79,15 +84,18 @@ type PathType<Value, Path, Field> = unknown extends Value
       ? Unbranded<Extract<Value, Scalar>>
       : Scalar
 
-/** To a fixed depth, since the type of a JSON value has no end. */
+/** Flattens arrays to a fixed depth, because JSON types are recursive. */
 type Item<Value> = Value extends readonly unknown[] ? FlatArray<Value, 3> : Value
 
-/** As a property, because the compiler then lets any argument pass in generic code, where it cannot decide. */
+/**
+ * Uses an indexed access so that the check passes in generic code, where the condition cannot be
+ * resolved.
+ */
 export type Check<Verdict, Expected> = (true extends Verdict
   ? { type: unknown }
   : { type: { readonly expected: Expected } })['type']
 
-/** A row may be a union, whose members need not all have the field. */
+/** Distributes over union row types, whose members may not all have the field. */
 type FieldType<Row, Field> = Row extends unknown
   ? Field extends keyof Row
     ? unknown extends Row[Field]
@@ -96,7 +104,7 @@ type FieldType<Row, Field> = Row extends unknown
     : never
   : never
 
-/** Only a literal narrows what may be looked for. A brand or a pattern does not. */
+/** Widens branded and template literal types to primitives, but preserves literal types. */
 type Unbranded<Value> = Value extends string | number
   ? {} extends Record<Value, 1>
     ? Primitive<Value>
@@ -115,7 +123,7 @@ type AllMayEqual<Given, Fields> = Given extends Scalar
         : true
     : true
 
-/** By their texts too, since a member of an enum is no literal to the compiler. */
+/** Also compares string forms, because enum members do not intersect with their literal values. */
 type MayEqual<Value, Field> = [Value & Field] extends [never]
   ? [Primitive<Value> & Primitive<Field>] extends [never]
     ? false

@@ -1,4 +1,4 @@
-/** The life of an index: it enters the catalog, is filled with the rows before it, and is dropped. */
+/** Index lifecycle: creation, backfill and removal. */
 import { formatError, TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import { BinaryKeyError, type Body, type Found } from '../commit/attempt.ts'
@@ -29,7 +29,10 @@ import { applyMoves, type Move, writeEntries } from './moves.ts'
 import { Stride } from './stride.ts'
 import { readCatalog } from './values.ts'
 
-/** Adds the indexes that the catalog lacks, and returns them. One on an empty table is ready at once. */
+/**
+ * Adds missing indexes to the catalog and returns them. An index on an empty table is ready
+ * immediately.
+ */
 export async function declareIndexes(
   draft: Draft,
   declared: readonly DeclaredIndex[],
@@ -41,7 +44,8 @@ export async function declareIndexes(
     const name = formatIndexName(index)
     if (findIndex(catalog, name) !== undefined) continue
     added.push({ ...index, ready: await isEmpty(draft, index.table) })
-    // If only the catalog was deleted, writers have not kept up what was filled before.
+    // Discard old backfill progress, because the index was not maintained while it was missing from
+    // the catalog.
     const progress = [layout.fillCursor(name), layout.checkMarker(name)]
     await draft.attempt.load(progress)
     for (const key of progress) if (draft.attempt.peek(key) !== undefined) draft.set(key, undefined)
@@ -51,8 +55,8 @@ export async function declareIndexes(
 }
 
 /**
- * Resolves with true when the index is ready, and with false if the catalog does not have it. Writers
- * maintain it from its declaration on, so one pass over the rows is enough.
+ * Backfills an index. Returns true when it is ready, or false if it is not in the catalog. One pass
+ * is enough, because writers maintain the index from the moment it is declared.
  */
 export async function fillIndex(
   store: Store,
@@ -78,7 +82,7 @@ export async function fillIndex(
   return await persist(store.clock, fillUntilReady, signal)
 }
 
-/** Removes the index and its entries in one step, so that it can be declared again at any time. */
+/** Removes an index and its entries atomically, so that it can safely be recreated at any time. */
 export async function dropIndex(
   { link, layout }: Store,
   name: string,
@@ -99,7 +103,7 @@ export async function dropIndex(
   }
 }
 
-/** The moves by which stored rows enter the index. */
+/** Returns the updates that add existing rows to an index. */
 export async function listArrivals(
   { store }: Draft,
   index: StoredIndex,
@@ -116,7 +120,10 @@ export async function listArrivals(
   return moves.flat()
 }
 
-/** Throws INCOMPATIBLE if the index is stored in another form, on which code that still runs may rely. */
+/**
+ * Throws INCOMPATIBLE if the declaration differs from the stored definition, which other processes
+ * may still use.
+ */
 export function checkSame(stored: StoredIndex | undefined, declared: DeclaredIndex): void {
   if (stored === undefined || isSame(stored, declared)) return
   if (stored.name === EXPIRY)
@@ -145,7 +152,10 @@ function isSame({ on, unique }: DeclaredIndex, other: DeclaredIndex): boolean {
   return hasSameFields && unique === other.unique
 }
 
-/** Calls wait for the declarations, so a key that is in the way must fail only the filling. */
+/**
+ * Treats a malformed key as a row, so that it fails the backfill instead of index registration,
+ * which all calls wait for.
+ */
 async function isEmpty(draft: Draft, table: string): Promise<boolean> {
   const rows = prefixRange(draft.store.layout.space(table))
   try {
@@ -156,7 +166,7 @@ async function isEmpty(draft: Draft, table: string): Promise<boolean> {
   }
 }
 
-/** Enters the next rows, and tells whether nothing is left to do. */
+/** Backfills the next batch of rows. Returns true when the backfill is complete. */
 async function fillSome(draft: Draft, declared: DeclaredIndex, limit: number): Promise<boolean> {
   const { layout } = draft.store
   const index = await readIndex(draft, declared)
@@ -179,7 +189,7 @@ async function fillSome(draft: Draft, declared: DeclaredIndex, limit: number): P
   return true
 }
 
-/** An expired row does not keep a unique index from being filled: it is deleted. */
+/** Writes backfill entries, deleting any expired rows that would violate uniqueness. */
 async function enter(draft: Draft, index: StoredIndex, moves: readonly Move[]): Promise<void> {
   const catalog = await readCatalog(draft)
   const space = draft.store.layout.space(index.table)

@@ -1,4 +1,4 @@
-/** What the lists, pages and counts of tables and indexes have in common. */
+/** Shared implementation of `list`, `page` and `count` for tables and indexes. */
 import { checkInteger, checkLimit, checkType } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { ScanOptions } from '../commit/snapshot.ts'
@@ -15,27 +15,27 @@ const PAGE_ROWS = 100
 
 export interface Listing extends ScanOptions {
   readonly range: Range
-  /** `from` and `to` as stored keys, as far as they were given. */
+  /** The encoded `from` and `to` bounds, if given. */
   readonly bounds: readonly string[]
 }
 
-/** Gives the stored keys for bounds and for `after`. */
+/** Converts bounds and `after` cursors to storage keys. */
 interface Locator<Bound, After> {
   readonly bound: (bound: Bound) => string
   readonly cursor: (after: After) => string
 }
 
-/** The keys of a table or an index that a call is about. */
+/** The table or index range that a query selects. */
 export interface Selection<Bound, After> extends Locator<Bound, After> {
   readonly store: Store
-  /** Of the table, or as `table.index`. */
+  /** The table name, or `table.index`. */
   readonly name: string
   readonly space: string
-  /** All with the prefix or the values of the call, whatever its bounds. */
+  /** The range matching the prefix or values, before bounds are applied. */
   readonly whole: Range
-  /** The stored keys of a range, with what the transaction has written. */
+  /** Scans a range, including the transaction's uncommitted writes. */
   scan(range: Range, options: ScanOptions): Promise<Found[]>
-  /** Their rows. Null stands for one that has expired, or that the entry does not belong to any more. */
+  /** Resolves scan results to rows. Returns null for expired rows and stale index entries. */
   toRows(found: readonly Found[]): Promise<(Entry | null)[]>
 }
 
@@ -55,7 +55,7 @@ export async function page<Bound>(
   const locate = { bound, cursor: (text: string) => locateCursor(selection, text) }
   const listing = planListing(whole, { ...others, after: cursor ?? undefined }, locate)
   const keys: string[] = []
-  // One more row tells whether there is a next page.
+  // Fetch one extra row to detect whether there is a next page.
   const rows = await collect(selection, { ...listing, limit: limit + 1 }, keys)
   if (rows.length <= limit) return { rows, next: undefined }
   const last = keys[limit - 1] as string
@@ -79,7 +79,7 @@ export function planListing<Bound, After>(
   return { range, limit, reverse, bounds: [lower, upper].filter((bound) => bound !== undefined) }
 }
 
-/** A bound that is undefined by mistake selects every row on that side. */
+/** Flags explicitly undefined bounds, which would silently leave the range unbounded. */
 export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<unknown>): void {
   for (const option of ['from', 'to'] as const)
     if (bounds[option] === undefined && option in bounds)
@@ -88,7 +88,10 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
       )
 }
 
-/** Values sort by type first, so a string as `to` selects all numbers. The keys are sorted: their ends suffice. */
+/**
+ * Detects a bound of the wrong type, such as a string `to`, which matches all numbers. Keys sort by
+ * type, so checking the first and last result is enough.
+ */
 function checkBoundType(
   { store, name, space }: Selection<never, never>,
   bound: string,
@@ -101,12 +104,15 @@ function checkBoundType(
       )
 }
 
-/** What is left of the range after a key, in the direction of the list. */
+/** Returns the rest of the range after `key`, in scan direction. */
 export function skipPast(range: Range, key: string, reverse: boolean): Range {
   return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }
 
-/** A cursor may lie beyond the bounds, which can move with the time from one page to the next. */
+/**
+ * Decodes a cursor. It may be outside the bounds, because time-based bounds can shift between
+ * pages.
+ */
 function locateCursor({ name, space, whole }: Selection<never, never>, cursor: string): string {
   checkType('cursor', cursor, 'string')
   const key = parseCursor(name, cursor)
@@ -114,14 +120,14 @@ function locateCursor({ name, space, whole }: Selection<never, never>, cursor: s
   throw new TypeError(`cursor must be the next of a page of ${name} with the same prefix or values`)
 }
 
-/** The first rows of the range. `keys` gets the stored key of each. */
+/** Reads up to `limit` rows, and appends their storage keys to `keys`. */
 async function collect(
   selection: Selection<never, never>,
   { range, bounds, limit, reverse }: Listing,
   keys?: string[],
 ): Promise<Entry[]> {
   const rows: Entry[] = []
-  // The scans grow, or a long run of expired rows would cost a request for each.
+  // Double the scan size each time, to skip long runs of expired rows in few requests.
   for (let size = limit, rest = range; ; size *= 2) {
     const found = await selection.scan(rest, { limit: size, reverse })
     for (const bound of bounds) checkBoundType(selection, bound, found)

@@ -1,4 +1,4 @@
-/** How the rows that a transaction writes move in an index, and which entries that writes. */
+/** Computes and applies the index updates for a transaction's writes. */
 import { TablesError } from '../base/errors.ts'
 import { settleAll } from '../base/waiting.ts'
 import type { Writes } from '../commit/attempt.ts'
@@ -8,18 +8,23 @@ import { formatField } from '../format/fields.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { findOldEntries, parseOwner, parseRowKey, toEntryKeys } from './entries.ts'
 
-/** A row leaves one entry and takes another. Undefined stands for none. */
+/**
+ * A change to a row's index entry. `from` is undefined for an insertion, and `to` for a deletion.
+ */
 export interface Move {
   readonly key: Key
   readonly from: string | undefined
   readonly to: string | undefined
 }
 
-/** A row whose entry in a unique index another row has. That is no violation until the transaction ends. */
+/**
+ * A duplicate in a unique index. It is a violation only if it remains at the end of the
+ * transaction.
+ */
 export interface Duplicate {
   readonly key: Key
   readonly entry: string
-  /** The key, as JSON, of the row that has had the entry for longer. */
+  /** The JSON-encoded primary key of the row that already owns the entry. */
   readonly holder: string
 }
 
@@ -28,7 +33,10 @@ export interface EntryPlan {
   readonly duplicates: readonly Duplicate[]
 }
 
-/** The moves of the rows among these writes: by default, all that the draft and its parents have made. */
+/**
+ * Computes the index updates for `writes`, which defaults to all writes in the transaction and its
+ * parents.
+ */
 export async function listMoves(
   draft: Draft,
   index: StoredIndex,
@@ -47,7 +55,8 @@ export async function listMoves(
       moves.push({ key, from: left.delete(to) ? to : undefined, to })
     for (const from of left) moves.push({ key, from, to: undefined })
   })
-  // A row that stays where it is may lack its entry, if another tool has written it. A put repairs that.
+  // Check unchanged entries too, so that a put repairs a row that an external tool wrote without
+  // its entry.
   const isKept = ({ from, to }: Move): boolean => index.ready && to !== undefined && from === to
   await attempt.load(moves.filter(isKept).map(({ to }) => to as string))
   return moves.flatMap((move) => {
@@ -57,7 +66,7 @@ export async function listMoves(
   })
 }
 
-/** A nested draft has looked at the entries that `isSeen` accepts, and depends on the rows that have them. */
+/** Makes a nested transaction depend on all rows with an index entry that matches `isSeen`. */
 export function dependOnEntries(
   draft: Draft,
   index: StoredIndex,
@@ -93,7 +102,7 @@ export async function planEntries(
   return { writes, duplicates }
 }
 
-/** Writes the entries of the moves. Throws UNIQUE_VIOLATION. */
+/** Applies index updates. Throws UNIQUE_VIOLATION on a duplicate. */
 export async function applyMoves(
   draft: Draft,
   index: StoredIndex,
@@ -105,14 +114,14 @@ export async function applyMoves(
   for (const [entry, owner] of writes) draft.set(entry, owner)
 }
 
-/** Writes the entries of all rows that the draft has written. Throws UNIQUE_VIOLATION. */
+/** Updates the indexes for all written rows. Throws UNIQUE_VIOLATION on a duplicate. */
 export function writeEntries(draft: Draft, indexes: readonly StoredIndex[]): Promise<void> {
   return settleAll(
     indexes.map(async (index) => await applyMoves(draft, index, await listMoves(draft, index))),
   )
 }
 
-/** Throws UNIQUE_VIOLATION if a row that this draft itself has written is a duplicate, or has one. */
+/** Throws UNIQUE_VIOLATION if a duplicate involves a row written by this nested transaction. */
 export async function checkOwnRows(draft: Draft, index: StoredIndex): Promise<void> {
   const space = draft.store.layout.space(index.table)
   const isOwn = (key: Key): boolean => draft.ownWrites.has(space + encodeKey(key))
@@ -131,12 +140,12 @@ async function listLeftEntries(
   const leaving = moves.filter(({ from }) => from !== undefined)
   const entries = leaving.map(({ from }) => from as string)
   if (index.ready || !index.unique) return entries
-  // Until a unique index is filled, the entry may be that of another row with the same values.
+  // During a unique index backfill, the entry may belong to another row with the same values.
   const owners = await attempt.getAll(entries)
   return entries.filter((_, at) => owners[at] === JSON.stringify(leaving[at]?.key))
 }
 
-/** For each entry that is taken: the key, as JSON, of the row that it names, if that still has its values. */
+/** Maps each existing index entry to its row's JSON-encoded primary key. Ignores stale entries. */
 async function findHolders(
   draft: Draft,
   index: StoredIndex,

@@ -1,9 +1,9 @@
 /**
- * A call of `transaction` or `read` inside a body, as a helper makes it. On its own it would read past the
- * validation of the body, and would commit once for each attempt. So it runs as a part of that attempt.
+ * Nested transactions and reads. They run within the parent's attempt, because independent calls
+ * would bypass its read validation and commit again on every retry.
  *
- * Its writes reach the parent all at once, when it returns. Helpers that run side by side are isolated as
- * transactions are: one that has read what was written meanwhile runs again.
+ * A nested transaction's writes merge into the parent atomically when it returns. Concurrent nested
+ * transactions are isolated from each other and retried on conflict.
  */
 import { isTablesError, TablesError } from '../base/errors.ts'
 import { Scope, unlessAborted } from '../base/waiting.ts'
@@ -16,12 +16,16 @@ export type Run = (context: Context) => Promise<unknown>
 const STALE = Symbol('stale')
 const CALLS_PER_SLICE = 64
 
-/** By parent: the end of the line of calls that run again. Side by side, only one would win each time. */
+/**
+ * The tail of each parent's retry queue. Retries run serially, because concurrent retries would
+ * conflict again.
+ */
 const reruns = new WeakMap<Context, Promise<unknown>>()
 
 /**
- * Runs the outermost function of an attempt. Only the end of a transaction counts for `unique`, so helpers
- * may swap values. If a duplicate is left, the body runs again, and the helper that has written it rejects.
+ * Runs a top-level callback. Unique constraints are deferred to the end, so nested transactions can
+ * swap values. On a violation, re-runs the callback with immediate checks so that the offending
+ * nested transaction rejects.
  */
 export async function runOutermost(attempt: Attempt, kind: Kind, run: Run): Promise<unknown> {
   const context = new Context(kind, attempt)
@@ -47,7 +51,8 @@ export function runNested(
     const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, stop)
     try {
       const slice = findSlice(parent)
-      // An implicit call starts synchronously, since it need not be awaited if it writes immediately.
+      // Start implicitly nested calls synchronously, because callers may rely on an immediate write
+      // without awaiting it.
       if (slice !== null && isExplicit) await slice
       let result = await once()
       if (slice !== null) await slice
@@ -60,7 +65,8 @@ export function runNested(
       }
       return result
     } catch (error) {
-      // The parent has not awaited it, and so cannot have known that its writes are missing.
+      // Fail the parent too, because it returned without awaiting this call and cannot handle the
+      // error.
       if (kind === 'transaction' && !parent.isRunning) parent.refuse(notAwaited(error))
       throw error
     } finally {
@@ -69,7 +75,7 @@ export function runNested(
   })
 }
 
-/** Spreads many nested calls over event-loop iterations. Returns the wait for this call's iteration, if any. */
+/** Spreads nested calls across event-loop iterations. Returns a promise if this call must yield. */
 function findSlice({ shared, store }: Context): Promise<void> | null {
   if (++shared.nestedCalls % CALLS_PER_SLICE === 0) shared.slice = store.pacer.rest()
   return shared.slice

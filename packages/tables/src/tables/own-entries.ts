@@ -1,8 +1,8 @@
 /**
- * The entries of the rows that a transaction has written so far, as its reads of an index must see them.
+ * Overlays a transaction's uncommitted writes on its index reads.
  *
- * An import looks each row up before it puts it. So the entries are kept from one read to the next, and only
- * those of the rows written in between are made. That is right as long as no two rows meet at an entry.
+ * The overlay is cached and updated incrementally, because imports alternate between lookups and
+ * puts. It is rebuilt in full if two rows touch the same index entry.
  */
 import type { Writes } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -26,14 +26,17 @@ export function findOwnEntries(draft: Draft, index: StoredIndex): OwnEntries | P
   return ledger.update()
 }
 
-/** Two rows may share unique values until the transaction ends, as during a swap. The newcomer is second. */
+/**
+ * Returns a temporary key for a duplicate in a unique index, as during a swap. It sorts after the
+ * existing entry.
+ */
 export function toDuplicateKey(entry: string, key: Key): string {
   return entry + SEPARATOR + encodeKey(key)
 }
 
 interface Part extends OwnEntries {
   readonly own: Map<string, string | undefined>
-  /** The entries that each row leaves or takes, by its stored key. */
+  /** The index entries that each row adds or removes, by storage key. */
   readonly byRow: Map<string, string[]>
   readonly haveRowsMet: boolean
 }
@@ -41,7 +44,7 @@ interface Part extends OwnEntries {
 class Ledger {
   readonly #draft: Draft
   readonly #index: StoredIndex
-  /** With the number of the draft's writes that it covers. Null while it is being changed. */
+  /** The cached overlay and the number of writes it covers. Null during an update. */
   #known: { readonly all: Part; readonly writes: number } | null = null
 
   constructor(draft: Draft, index: StoredIndex) {
@@ -60,7 +63,7 @@ class Ledger {
     return all
   }
 
-  /** Null if rows meet. */
+  /** Updates the overlay incrementally. Returns null if two rows touch the same entry. */
   async #extend(all: Part, writes: Writes): Promise<Part | null> {
     const part = all.haveRowsMet ? null : await this.#plan(writes)
     if (part === null || part.haveRowsMet) return null

@@ -1,13 +1,13 @@
-/** Sizes the pages of a long scan, so that it needs few round trips and little memory. */
+/** Adaptive page sizing for long scans, balancing round trips against memory use. */
 
 const PAGE_BYTES = 1 << 20
 const MAX_PAGE_ROWS = 1_000
-/** The first rows may be much smaller than the next, so pages grow step by step. */
+/** Maximum growth factor per page, because later rows may be much larger than the first rows. */
 const GROWTH = 4
 
 export const FIRST_PAGE_ROWS = 4
 
-/** Takes the number of rows and bytes of the previous page. */
+/** Computes the next page size from the previous page's row count and byte size. */
 export function nextPageRows(rows: number, bytes: number): number {
   return Math.min(Math.ceil((rows * PAGE_BYTES) / bytes), GROWTH * rows, MAX_PAGE_ROWS)
 }

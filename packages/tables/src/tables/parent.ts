@@ -1,8 +1,9 @@
 /**
- * Decides which transaction or query a call belongs to.
+ * Resolves a call's parent transaction or query.
  *
- * Only `within` identifies the caller. An async context does not: a shared rate limiter starts the task of one
- * request in the context of another. Joining by context remains only for programs without strict mode.
+ * Only `within` is reliable. Async context can be wrong, because a shared rate limiter may start
+ * one request's task in another request's context. Implicit nesting by async context is therefore
+ * disabled in strict mode.
  */
 import { type EntryPoint, findCaller } from '../base/call-site.ts'
 import { checkType } from '../base/checks.ts'
@@ -11,13 +12,14 @@ import { type Context, findContext, type Kind, TableSet } from './context.ts'
 
 export interface NestingOptions {
   /**
-   * The argument of a running transaction or query callback. The call becomes a part of that transaction: it
-   * sees its uncommitted writes, and commits only with it. Undefined has no effect.
+   * Nests this call in a running transaction or query. Pass the argument of its callback. The call
+   * sees the parent's uncommitted writes and commits only with the parent. Ignored if undefined.
    */
   readonly within?: object | undefined
   /**
-   * With false, the call is independent of any transaction around it. If a callback makes it, it commits once
-   * per attempt. Inside a callback's async context, strict mode requires either this option or `within`.
+   * Set to false to run independently of any enclosing transaction. The call then commits again
+   * each time the enclosing callback is retried. Inside a callback's async context, strict mode
+   * requires this option or `within`.
    */
   readonly nested?: boolean | undefined
 }
@@ -25,7 +27,10 @@ export interface NestingOptions {
 const FIXES =
   'pass { within: tx } to make it a part of that transaction, or { nested: false } to run it independently'
 
-/** Null for an independent call. Throws a TypeError if the options are invalid or ambiguous. */
+/**
+ * Returns the parent context, or null for a top-level call. Throws a TypeError if the options are
+ * invalid or ambiguous.
+ */
 export function findParent(
   store: Store,
   kind: Kind,

@@ -10,7 +10,9 @@ import type { StoredIndex } from '../format/catalog.ts'
 import { isEach } from '../format/fields.ts'
 import { findOldEntries, parseRowKey } from './entries.ts'
 
-/** Rows within both bounds fit the smallest limits, unless an index has `each`. */
+/**
+ * Rows below both thresholds can always be deleted and skip the check, unless an index uses `each`.
+ */
 const FEW_INDEXES = 6
 const SHORT_ROW_SHARE = 0.01
 
@@ -46,7 +48,8 @@ function rejectGrowth(store: Store, table: string, limit: string): void {
   const message =
     `a put gives a row of ${table} so many index entries that deleting the row would exceed ${limit}: ` +
     'store the items as separate rows, or raise the limit'
-  // Not the TypeError of `rejectOrWarn`: this depends on the data, so a program must be able to handle it.
+  // Throw a coded error instead of a TypeError, because this depends on the data and applications
+  // must handle it.
   if (store.strict) throw new TablesError('TOO_LARGE', message)
   store.warn(message)
 }

@@ -1,7 +1,7 @@
-/** Schemas, as far as the Standard Schema interface (standardschema.dev) describes them. */
+/** Validation through the Standard Schema interface (standardschema.dev). */
 import { formatPath } from '../format/json.ts'
 
-/** A schema of zod, valibot, ArkType or another library that implements Standard Schema. */
+/** A schema from Zod, Valibot, ArkType or any other Standard Schema library. */
 export interface Schema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1
@@ -19,7 +19,7 @@ interface Verdict {
 }
 
 /**
- * A schema that gives a type and checks nothing.
+ * Creates a type-only schema that performs no runtime validation.
  *
  * @example
  * table({ key: typed<number>(), schema: typed<Order>(), indexes: { byBuyer: { on: ['buyer'] } } })
@@ -33,12 +33,15 @@ export function checkSchema(name: string, schema: Schema | undefined): void {
     throw new TypeError(`${name} must be a Standard Schema, such as one of zod, valibot or ArkType`)
 }
 
-/** The schema's output. Throws a TypeError with the path of the first issue, and all as its cause. */
+/**
+ * Returns the schema's output. On failure, throws a TypeError that describes the first issue and
+ * lists all issues in `cause`.
+ */
 export function validate(subject: string, schema: Schema | undefined, input: unknown): unknown {
   if (schema === undefined) return input
   const verdict = schema['~standard'].validate(input) as Verdict | Promise<Verdict>
   if ('then' in verdict) {
-    // The error below stands for whatever the validation ends with.
+    // Suppress an unhandled rejection. The TypeError below is reported instead.
     verdict.catch(() => {})
     throw new TypeError(`the schema of ${subject} must validate synchronously`)
   }

@@ -1,18 +1,18 @@
-/** Long work goes in steps, each of which is a transaction. This finds out how many rows a step should take. */
+/** Adapts the number of rows per transaction in bulk operations. */
 import { isTablesError } from '../base/errors.ts'
 import type { Store } from '../commit/store.ts'
 
-/** The other transactions of the process wait for a step. */
+/** Target batch duration. Kept short because a batch blocks the process's other transactions. */
 const STEP_MS = 50
-/** Over a slow network, a step may take this many times as long as the quickest, which has had few rows. */
+/** On slow networks, the target duration rises to this multiple of the fastest batch's duration. */
 const OVERHEAD_FACTOR = 3
 const GROWTH = 4
-/** After a setback the size grows slowly, since the next one wastes a step. */
+/** Growth factor after a failure. Kept low because each failure wastes a batch. */
 const RECOVERY = 1.1
 
 export class Stride {
   readonly #store: Store
-  /** Both have fractions, so that they can grow slowly from 1. */
+  /** The size and its ceiling are fractional, so that they can grow gradually from 1. */
   #rows = 1
   #ceiling = Infinity
   #quickestMs = Infinity
@@ -22,8 +22,8 @@ export class Stride {
   }
 
   /**
-   * Makes one step, and repeats it with fewer rows while it is too large. Each run of the transaction's body
-   * calls `begin` for its number of rows, so one that has met a conflict takes fewer.
+   * Runs one batch. The callback must call `begin` on each attempt to get the batch size, which is
+   * halved after a conflict or a TOO_LARGE error.
    */
   async step<Result>(transact: (begin: () => number) => Promise<Result>): Promise<Result> {
     const { clock } = this.#store

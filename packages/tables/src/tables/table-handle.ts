@@ -1,4 +1,4 @@
-/** A table, as one attempt sees it. */
+/** The table handle passed to a callback. */
 import { checkOptions } from '../base/checks.ts'
 import type { Draft } from '../commit/draft.ts'
 import { parseJson } from '../format/json.ts'
@@ -60,7 +60,7 @@ export class TableHandle implements TableReader, TableWriter {
     this.#name = name
     this.#definition = definition
     this.#space = context.store.layout.space(name)
-    // An index with the name count or page hides that method, which release 0.3 did not have.
+    // An index named `count` or `page` shadows the method, for compatibility with release 0.3.
     for (const index in definition.indexes)
       (this as Record<string, unknown>)[index] = new IndexHandle(
         context,
@@ -69,7 +69,10 @@ export class TableHandle implements TableReader, TableWriter {
       )
   }
 
-  /** For a tool that writes a row as text, and has no schema. Static, so that a body does not see it. */
+  /**
+   * Exposes internals to tools that write raw rows without a schema. Static, to hide it from user
+   * callbacks.
+   */
   static expose(handle: TableHandle, key: Key): { context: Context; stored: string } {
     return { context: handle.#context, stored: handle.#locate(key) }
   }
@@ -111,7 +114,9 @@ export class TableHandle implements TableReader, TableWriter {
     this.#put(key, given)
   }
 
-  /** As `put`, and returns the row before and after the schema. Static, so that callbacks do not see it. */
+  /**
+   * Like `put`, but returns the schema's input and output. Static, to hide it from user callbacks.
+   */
   static importRow(
     handle: TableHandle,
     key: Key,
@@ -144,7 +149,10 @@ export class TableHandle implements TableReader, TableWriter {
     this.#context.write(this.#locate(key), undefined)
   }
 
-  /** Only the indexes of the tables that a call uses concern it. */
+  /**
+   * Returns the key prefix and marks the table as accessed, so that its indexes are checked and
+   * maintained.
+   */
   #useSpace(): string {
     this.#context.shared.tables.add(this.#name)
     return this.#space
@@ -203,7 +211,7 @@ export class TableHandle implements TableReader, TableWriter {
     return prefix.length === 0 ? prefixRange(space) : tupleRange(space + encodeParts(prefix))
   }
 
-  /** The row as the transaction has read it. A damaged one has no fields to keep. */
+  /** Returns the row as last seen by this transaction, or null if it is unread or corrupt. */
   #recall(stored: string): unknown {
     try {
       return JSON.parse(this.#context.current.draft.recall(stored) ?? 'null')

@@ -1,19 +1,19 @@
 /**
- * Fields that the schema of a table does not know.
+ * Preserves fields that a table's schema does not define.
  *
- * Most schemas drop them. During a rollout, old code that reads a row and puts it back would so erase what
- * new code has added. The rule: a dropped field is kept if the row that was read has it at the same path
- * with the same value. All items of an array have one path, so they can be changed, moved and removed. Any
- * other field stays dropped, since it may come from a request.
+ * Most schemas strip unknown fields, so a read-modify-write by old code would erase fields added by
+ * new code. A stripped field is restored if the stored row has the same value at the same path.
+ * Array indexes are ignored, so elements can be edited, reordered or removed. Other unknown fields
+ * stay stripped, because they may be untrusted input.
  */
 import { isPlainObject } from '../format/json.ts'
 
-/** The output of the schema, with the fields of its input that the rule keeps. */
+/** Returns the schema's output with previously stored unknown fields restored. */
 export function keepUnknown(input: unknown, output: unknown, readStored: () => unknown): unknown {
   return keep(input, output, new Path(() => [readStored()]))
 }
 
-/** The row without the fields, each of which is a path such as `lines.note`. */
+/** Returns the row without the given field paths, such as `lines.note`. */
 export function removeFields(row: unknown, fields: readonly string[] = []): unknown {
   return fields.reduce(remove, row)
 }
@@ -33,7 +33,7 @@ function keep(input: unknown, output: unknown, path: Path): unknown {
   return kept.length === 0 ? output : { ...output, ...Object.fromEntries(kept) }
 }
 
-/** The values that the stored row has at one path. They are gathered once, and only if a field was dropped. */
+/** The stored row's values at a field path. Computed lazily and cached. */
 class Path {
   readonly #gather: () => readonly unknown[]
   readonly #next = new Map<string, Path>()
@@ -55,7 +55,7 @@ class Path {
     return next
   }
 
-  /** The stored value that equals this one; undefined if there is none. */
+  /** Returns the stored value equal to `value`, or undefined if there is none. */
   find(value: unknown): unknown {
     this.#byText ??= new Map(this.#list().map((each) => [toText(each), each]))
     return this.#byText.size === 0 ? undefined : this.#byText.get(toText(value))
@@ -66,7 +66,7 @@ class Path {
   }
 }
 
-/** Undefined for what is no JSON, and so equals nothing that is stored. */
+/** Returns undefined for unserialisable values, which cannot match any stored value. */
 function toText(value: unknown): string | undefined {
   try {
     return JSON.stringify(value)

@@ -1,4 +1,4 @@
-/** The values of one database: its catalog, and what fits into its commits. */
+/** Catalog access and size-checked value serialisation. */
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -8,18 +8,24 @@ import { formatJson } from '../format/json.ts'
 
 const PUT_BACK_MS = 250
 
-/** The catalog rarely changes, and every call looks at it. */
+/** Caches the parsed catalog, which every call reads but which rarely changes. */
 const parsed = new WeakMap<
   Store,
   { readonly text: string | undefined; readonly catalog: Catalog }
 >()
 
-/** As a read like any other, so that a commit fails if an index was added meanwhile. */
+/**
+ * Reads the catalog and adds it to the read set, so that concurrent index creation causes a
+ * conflict.
+ */
 export async function readCatalog(draft: Draft): Promise<Catalog> {
   return recallCatalog(draft.attempt, await draft.get(draft.store.layout.catalog))
 }
 
-/** Enters a feature into the catalog with the writes of the draft. That shuts out code which cannot maintain it. */
+/**
+ * Adds a feature flag to the catalog in the same transaction, locking out releases that do not
+ * support it.
+ */
 export async function declareFeature(draft: Draft, feature: string): Promise<void> {
   const catalog = await readCatalog(draft)
   if (catalog.features.includes(feature)) return
@@ -28,15 +34,15 @@ export async function declareFeature(draft: Draft, feature: string): Promise<voi
 }
 
 /**
- * The catalog that came with the snapshot; null if the attempt has read nothing. Throws INCOMPATIBLE if it
- * has read from a later format.
+ * Returns the snapshot's catalog, or null if nothing was read yet. Throws INCOMPATIBLE for a newer
+ * format.
  */
 export function peekCatalog(attempt: Attempt): Catalog | null {
   const { store, snapshot } = attempt
   return snapshot.revision === 0 ? null : recallCatalog(attempt, attempt.peek(store.layout.catalog))
 }
 
-/** The value as JSON that fits into a commit, and leaves `spareBytes` there. */
+/** Serialises a value. Throws TOO_LARGE if its size plus `spareBytes` exceeds the request limit. */
 export function formatValue(store: Store, subject: string, value: unknown, spareBytes = 0): string {
   const text = formatJson(subject, value)
   const bytes = Buffer.byteLength(text)

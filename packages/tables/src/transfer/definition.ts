@@ -1,8 +1,10 @@
-/** The options and the error of an import. */
+/** Public types for `importRows`. */
 import { recognizeCopies } from '@coracle/etcd-client'
 import type { Key } from '../format/keys.ts'
 
-/** JSON lines in UTF-8, in pieces of any size: a stream of Node or of the web, or an array. */
+/**
+ * UTF-8 JSON Lines input in chunks of any size, such as a Node.js stream, a web stream or an array.
+ */
 export type ImportSource = AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>
 
 interface Converted {
@@ -12,38 +14,39 @@ interface Converted {
 
 export interface ImportOptions {
   /**
-   * Makes a row of what a line has, such as `({ id, ...value }) => ({ key: id, value })`. It is called
-   * once for each line. Default: a line is `{ "key": …, "value": … }`, as `exportRows` writes it.
+   * Maps each parsed line to a row, for example `({ id, ...value }) => ({ key: id, value })`.
+   * Called once per line. By default, lines must use the `exportRows` format,
+   * `{ "key": …, "value": … }`.
    */
   convert?(this: void, line: Record<string, unknown>): Converted | PromiseLike<Converted>
   /**
-   * Whether a line replaces another row with its key. Otherwise that is an error, while an equal row is not.
-   * Default false.
+   * Whether to overwrite existing rows. If false, an existing row with a different value causes an
+   * error. Default false.
    */
   readonly replace?: boolean | undefined
-  /** Skips the lines before this one, as after an {@link ImportError}. Default 1. */
+  /** The line number to start from, for resuming after an {@link ImportError}. Default 1. */
   readonly fromLine?: number | undefined
-  /** Stops the import, and rejects with its reason. The rows so far stay. */
+  /** Cancels the import and rejects with the abort reason. Rows already imported are kept. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** A row that waits for its transaction. */
+/** A parsed row waiting to be written. */
 export interface Line {
   readonly number: number
   readonly key: Key
   readonly value: unknown
 }
 
-/** An import has stopped. `cause` says why. */
+/** Thrown when an import fails. `cause` holds the underlying error. */
 export class ImportError extends Error {
   static {
     recognizeCopies(this, 'ImportError')
   }
 
   override readonly name = 'ImportError'
-  /** The first line that is not known to be imported, counted from 1. All before it are. */
+  /** The 1-based line number to resume from. All earlier lines were imported. */
   readonly line: number
-  /** How many rows this call has imported. */
+  /** Number of rows imported by this call. */
   readonly imported: number
 
   constructor(message: string, facts: { line: number; imported: number; cause: unknown }) {

@@ -1,4 +1,7 @@
-/** One call of `exportRows`. It reads past the snapshots of calls, which keep all that they have read. */
+/**
+ * Implements `exportRows`. Bypasses the snapshot cache, which would hold the entire table in
+ * memory.
+ */
 import { Code } from '@coracle/etcd-client'
 import { hasCode, TablesError } from '../base/errors.ts'
 import { persist, unlessAborted } from '../base/waiting.ts'
@@ -16,14 +19,14 @@ import { FIRST_PAGE_ROWS, nextPageRows } from '../tables/page-size.ts'
 import { readCatalog } from '../tables/values.ts'
 import { formatLine } from './json-lines.ts'
 
-/** The table at one moment. */
+/** A point-in-time view of a table. */
 export interface Moment {
   readonly table: string
   readonly revision: number
   readonly hasExpired: (row: unknown) => boolean
 }
 
-/** Runs as a query, which waits and fails as any other does. */
+/** Pins the export's revision. Runs as an ordinary query, with the same timeout and errors. */
 export async function findMoment(
   { draft }: Context,
   declarations: Declarations,
@@ -58,7 +61,7 @@ export async function* formatRows(
   }
 }
 
-/** Waits through outages. */
+/** Reads a page, retrying during outages. */
 async function readPage(
   store: Store,
   { table, revision }: Moment,

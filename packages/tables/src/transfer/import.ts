@@ -1,6 +1,6 @@
 /**
- * One call of `importRows`. Lines are committed in their order, so whatever stops it, one number tells what
- * is imported.
+ * Implements `importRows`. Lines commit in order, so a line number is enough to resume after any
+ * failure.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { checkInteger, checkOptions, checkType } from '../base/checks.ts'
@@ -16,10 +16,10 @@ import { ImportError, type ImportOptions, type ImportSource, type Line } from '.
 import { parseLine, splitLines } from './json-lines.ts'
 import { SchemaCheck } from './schema-check.ts'
 
-/** So much is read before it is written. */
+/** Limits on the input buffered before a write. */
 const MAX_WAITING_ROWS = 5_000
 const MAX_WAITING_BYTES = 4 << 20
-/** A source in memory would never let a member in this process run. */
+/** Lines to parse before yielding, so that an in-memory source cannot starve an embedded member. */
 const LINES_PER_TURN = 500
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
@@ -41,7 +41,7 @@ export class Import {
   readonly #stride: Stride
   readonly #schemaCheck: SchemaCheck
   readonly #waiting: Line[] = []
-  /** The line that is being read. */
+  /** The current line number. */
   #line = 1
   #imported = 0
 
@@ -54,7 +54,7 @@ export class Import {
     this.#schemaCheck = new SchemaCheck(walker.store, table, { isExport: !options.convert })
   }
 
-  /** Resolves with the number of rows. */
+  /** Returns the number of imported rows. */
   async run(source: ImportSource): Promise<number> {
     const lines = splitLines(source, this.#options.fromLine ?? 1)
     try {
@@ -62,7 +62,7 @@ export class Import {
         const [read] = await Promise.allSettled([
           unlessAborted(this.#read(lines), this.#walker.signal),
         ])
-        // The lines before a bad one are imported, too.
+        // Flush the valid lines before reporting a read error.
         await this.#writeWaiting()
         if (read.status === 'rejected') throw read.reason
         hasMore = read.value
@@ -72,12 +72,12 @@ export class Import {
       this.#options.signal?.throwIfAborted()
       throw this.#explain(error)
     } finally {
-      // This closes the source. It is not awaited, since a source that is silent would hold it up.
+      // Close the source without waiting, because a stalled source would block indefinitely.
       lines.return().catch(() => {})
     }
   }
 
-  /** Resolves with false at the end of the source. */
+  /** Buffers more rows. Returns false at the end of input. */
   async #read(lines: AsyncIterator<Buffer>): Promise<boolean> {
     const { convert = toEntry } = this.#options
     for (let bytes = 0; bytes < MAX_WAITING_BYTES && this.#waiting.length < MAX_WAITING_ROWS;) {
@@ -91,7 +91,7 @@ export class Import {
     return true
   }
 
-  /** A transaction that fails is repeated with half of its rows, until the line is found that is at fault. */
+  /** Writes the buffered rows. Bisects a failed batch to find the offending line. */
   async #writeWaiting(): Promise<void> {
     for (let most = Infinity; this.#waiting.length > 0;) {
       let rows: readonly Line[] = []
@@ -120,7 +120,7 @@ export class Import {
       this.#schemaCheck.compare(input, row)
     }
     if (this.#options.replace) return await pacer.each(rows, ({ key, value }) => put(key, value))
-    // Reads that are made together share their requests.
+    // Prefetch the rows concurrently so that the reads are batched.
     await Promise.all(rows.map(({ key }) => table.get(key)))
     for (const { key, value } of rows) {
       const before = await table.get(key)
@@ -143,7 +143,7 @@ export class Import {
   }
 }
 
-/** A row with these two fields among others would lose the others. */
+/** The default `convert` function. Rejects extra fields instead of silently dropping them. */
 function toEntry(line: Record<string, unknown>): { key: unknown; value: unknown } {
   const { key, value, ...others } = line
   if (key !== undefined && value !== undefined && Object.keys(others).length === 0)

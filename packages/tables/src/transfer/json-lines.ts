@@ -1,20 +1,26 @@
-/** Writes and reads JSON lines, and refuses what would silently arrive as something else. */
+/** JSON Lines encoding and parsing. Rejects input that cannot be parsed losslessly. */
 import { isUtf8 } from 'node:buffer'
 import { formatError } from '../base/errors.ts'
 import { isPlainObject } from '../format/json.ts'
 import type { ImportSource } from './definition.ts'
 
 const NEWLINE = 0x0a
-/** Twice the largest row of an embedded server. A file without line feeds must not fill the memory. */
+/** Limits memory use for input without newlines. Twice an embedded server's maximum row size. */
 const MAX_LINE_BYTES = 32 << 20
-/** With fewer digits in a row and a shorter exponent, a number is never rounded. */
+/** Quick test for numbers that might lose precision. */
 const MANY_DIGITS = /[\d.]{16}|\de-\d{3}/i
 const ESCAPE = /\\./g
-/** In JSON without escapes. */
+/** Matches JSON string and number tokens. Escapes must be removed first. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
-/** Programs print a double with up to so many digits, where JavaScript takes as few as it can. */
+/**
+ * Maximum significant digits that other programs print for a double. JavaScript prints the shortest
+ * form.
+ */
 const DOUBLE_DIGITS = 17
-/** JSON allows these in a string, but Python's `splitlines` and newer versions of `readline` end a line there. */
+/**
+ * Characters that are valid in JSON strings, but that Python's `splitlines` and newer `readline`
+ * versions treat as line breaks.
+ */
 const OTHER_LINE_ENDS = /[\u0085\u2028\u2029]/g
 
 export function formatLine(value: unknown): string {
@@ -23,8 +29,8 @@ export function formatLine(value: unknown): string {
 }
 
 /**
- * Each line is valid only until the next is asked for. Throws a RangeError for one that is too long. Those
- * before `fromLine` come empty, whatever they have.
+ * Splits input into lines. Each buffer is valid only until the next iteration. Lines before
+ * `fromLine` are yielded as empty. Throws a RangeError if a line is too long.
  */
 export async function* splitLines(
   source: ImportSource,
@@ -42,7 +48,7 @@ export async function* splitLines(
       begunBytes = 0
     }
     if (line < fromLine) continue
-    // A copy, since a source may fill the same memory again.
+    // Copy the bytes, because the source may reuse its buffer.
     begun.push(Buffer.from(bytes.subarray(from)))
     begunBytes += bytes.length - from
     if (begunBytes > MAX_LINE_BYTES)
@@ -51,7 +57,10 @@ export async function* splitLines(
   if (begunBytes > 0) yield Buffer.concat(begun)
 }
 
-/** Null for an empty line. Throws a TypeError that says what is wrong with any other that is no object. */
+/**
+ * Parses a line as a JSON object. Returns null for a blank line, and throws a TypeError for invalid
+ * input.
+ */
 export function parseLine(bytes: Buffer): Record<string, unknown> | null {
   if (!isUtf8(bytes)) throw new TypeError('it is not UTF-8; unpack or convert the file')
   // This also removes a byte order mark.
@@ -86,12 +95,12 @@ function isRounded(token: string): boolean {
   return digits !== toDigits(number.toPrecision(digits.length))
 }
 
-/** The significant ones. */
+/** Returns the significant digits. */
 function toDigits(number: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(number.replace(/\.|e.*/gi, ''))?.[0] ?? ''
 }
 
-/** A text may be cut between the two halves of a character, each of which alone would become U+FFFD. */
+/** Converts chunks to buffers, preserving surrogate pairs that are split across chunks. */
 async function* toBuffers(source: ImportSource): AsyncGenerator<Buffer, void> {
   let half = ''
   for await (const piece of source) {

@@ -1,8 +1,8 @@
-/** Detects imported data that the schema of the table drops or changes. */
+/** Detects imported data that the table's schema strips or transforms. */
 import type { Store } from '../commit/store.ts'
 import { isPlainObject } from '../format/json.ts'
 
-/** Field names come from the file, so their number has no other bound. */
+/** Caps the warnings, because the input can contain any number of distinct field names. */
 const MAX_WARNINGS = 100
 
 export class SchemaCheck {
@@ -42,7 +42,10 @@ export class SchemaCheck {
       )
   }
 
-  /** The store would remember the warnings indefinitely, and hide them from later imports. */
+  /**
+   * Deduplicates warnings per import. `store.warn` would retain them indefinitely and suppress them
+   * in later imports.
+   */
   #rejectOrWarn(message: string): void {
     if (this.#store.strict) throw new TypeError(message)
     if (this.#warnings.has(message) || this.#warnings.size === MAX_WARNINGS) return

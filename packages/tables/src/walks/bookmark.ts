@@ -1,4 +1,4 @@
-/** The key in which a named walk keeps its position. Its value is a stored format. */
+/** The persistent checkpoint of a named scan. Its value is part of the storage format. */
 import { TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -8,10 +8,13 @@ import { compareKeys, encodeKey, encodeParts, SEPARATOR } from '../format/keys.t
 import type { EachOptions } from './definition.ts'
 
 export interface Position {
-  /** Of the next page; undefined at the beginning and at the end. */
+  /** Cursor for the next page. Undefined before the first page and after the last. */
   readonly cursor: string | undefined
   readonly isDone: boolean
-  /** The value of the bookmark, as the walk has last read or written it. It is behind in a full database. */
+  /**
+   * The checkpoint value last read or written. It lags behind the cursor while the database is
+   * full.
+   */
   readonly stored?: string | undefined
 }
 
@@ -20,7 +23,7 @@ export const BEGINNING: Position = { cursor: undefined, isDone: false }
 type ScanBounds = Pick<EachOptions, 'from' | 'to'>
 
 interface BookmarkOptions {
-  /** The name of the table or index, and the prefix. */
+  /** The table or index name, followed by the prefix. */
   readonly over: readonly unknown[]
   readonly bounds: ScanBounds
   /** Undefined for a scan that only deletes. */
@@ -28,9 +31,15 @@ interface BookmarkOptions {
 }
 
 export class Bookmark {
-  /** The name of the lock through which the calls take turns. A slash would make it a part of another. */
+  /**
+   * Name of the lock that serialises scans with this name. Slashes are escaped, because lock names
+   * cannot contain them.
+   */
   readonly lock: string
-  /** The prefix of the markers of visited rows. An encoded name contains no separator. */
+  /**
+   * Key prefix for visited-row markers. It is unambiguous because encoded names contain no
+   * separator.
+   */
   readonly markers: string
   readonly #store: Store
   readonly #key: string
@@ -61,14 +70,20 @@ export class Bookmark {
     await persist(clock, clear, signal)
   }
 
-  /** Where the walk goes on: at its own position, unless another process or a restore has moved the bookmark. */
+  /**
+   * Returns the position to resume from. The stored checkpoint wins if another process or a restore
+   * changed it.
+   */
   async read(draft: Draft, own: Position): Promise<Position> {
     const stored = await draft.get(this.#key)
     if (stored === own.stored) return own
     return stored === undefined ? BEGINNING : this.#parse(stored)
   }
 
-  /** Returns the position with what is stored now. Forgetting the name needs no put. */
+  /**
+   * Saves or deletes the checkpoint and returns the updated position. Deleting works even when the
+   * database is full.
+   */
   write(draft: Draft, position: Position, { mayPut }: { readonly mayPut: boolean }): Position {
     const { cursor, isDone } = position
     const isForgotten = isDone && this.#once !== true
@@ -89,20 +104,21 @@ export class Bookmark {
         'UNREADABLE',
         `the value of the key ${key} is not the position of a walk`,
       )
-    // With the position of another walk, this one would silently leave rows out.
+    // Resuming from a different scan's checkpoint would silently skip rows.
     if (JSON.stringify(over) !== JSON.stringify(this.#over))
       throw new TablesError(
         'INCOMPATIBLE',
         `${key} belongs to a walk over ${JSON.stringify(over)}, and this one is over ${JSON.stringify(this.#over)}: give it another name`,
       )
-    // A bookmark of format version 5 has no bounds.
+    // Checkpoints written by format version 5 have no bounds.
     if (isPlainObject(bounds)) this.#checkBounds(bounds, done)
     return { cursor: cursor as string | undefined, isDone: done, stored }
   }
 
   /**
-   * A correct program may have bounds that advance with the clock. A cleanup may also be resumed by a process
-   * that computed an earlier `to`, which skips no row of that process. No other change can resume a scan.
+   * Checks whether a scan can resume with different bounds. Bounds may move forward, as time-based
+   * bounds do. Delete-only scans may also use an earlier `to`, which skips no requested rows. Other
+   * changes are rejected.
    */
   #checkBounds(stored: ScanBounds, isDone: boolean): void {
     const given = this.#bounds

@@ -1,30 +1,40 @@
-/** The options and results of the calls that go through a whole table or index. */
+/** Public types for bulk operations on tables and indexes. */
 import type { Key, Scalar } from '../format/keys.ts'
 import type { Entry, TableDefinition } from '../tables/definition.ts'
 import type { Check, CheckIndexRange, CheckKeyRange, IndexFields } from '../tables/index-types.ts'
 
 export interface EachOptions {
-  /** On a table, as for `list`. On an index, the values of its first fields. If it is given, it must not be undefined. */
+  /**
+   * For a table, a key prefix as in `list`. For an index, the values of its leading fields. Must
+   * not be explicitly undefined.
+   */
   readonly prefix?: Scalar | readonly Scalar[]
   /** The lower bound, inclusive, as for `list`. */
   readonly from?: Key | Scalar | undefined
   /** The upper bound, exclusive. */
   readonly to?: Key | Scalar | undefined
   /**
-   * Each transaction stores under this name how far the walk has come, and a call with the name continues
-   * there, and must have the same prefix and bounds. Calls with the same name take turns, in all processes. When the walk ends, the name is free again.
+   * Makes the scan resumable by checkpointing its progress under this name. A later call with the
+   * same name resumes from the checkpoint, and must use the same prefix and bounds. Scans with the
+   * same name run one at a time across all processes. The name can be reused once the scan
+   * completes.
    */
   readonly name?: string | undefined
   /**
-   * With true, the name is kept for ever when the walk ends, and later calls with it do nothing, as a migration
-   * needs. A walk with a name whose body puts or adds anything must say true or false.
+   * If true, completion is recorded permanently and later scans with the same name are no-ops,
+   * which suits migrations. Required for named scans that put rows or add jobs.
    */
   readonly once?: boolean | undefined
-  /** Stops the walk, and rejects with its reason. A commit that was sent may still be applied. */
+  /**
+   * Cancels the scan and rejects with the abort reason. An in-flight commit may still be applied.
+   */
   readonly signal?: AbortSignal | undefined
 }
 
-/** Any type if the options are known, and the table or index can have their prefix and bounds. */
+/**
+ * Checks at compile time that all options are known and that the prefix and bounds match the table
+ * or index.
+ */
 export type EachSelection<Tables, Name, Options> = Check<
   MaySelect<Tables, Name, Options>,
   'known options, with a prefix and bounds that match the types of the key or index'
@@ -69,26 +79,26 @@ type CheckSelection<Tables, Name, Prefix, From, To> = [Name] extends [never]
 export interface CheckIndexOptions {
   /** Deletes the stale entries, and adds the missing ones. Default false. */
   readonly repair?: boolean | undefined
-  /** Stops the check, and rejects with its reason. */
+  /** Cancels the check and rejects with the abort reason. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** What a check of an index has found. */
+/** The result of `checkIndex`. */
 export interface IndexReport {
-  /** The entries whose rows are gone or have other values. `count` includes them. */
+  /** Number of index entries whose row was deleted or changed. These entries inflate `count`. */
   readonly stale: number
-  /** The entries that rows should have. The index does not find those rows. */
+  /** Number of missing index entries. Index queries do not return the affected rows. */
   readonly missing: number
 }
 
-/** The names of the tables, and of their indexes as `table.index`. */
+/** The union of table names and qualified index names (`table.index`). */
 export type WalkName<Tables> = {
   [Name in keyof Tables & string]: Tables[Name] extends TableDefinition<infer Types>
     ? Name | `${Name}.${keyof Types['indexes'] & string}`
     : never
 }[keyof Tables & string]
 
-/** A row of the table or index with this name. */
+/** The entry type of the named table or index. */
 export type WalkEntry<Tables, Name> = Name extends `${infer Table}.${string}`
   ? WalkEntry<Tables, Table>
   : Tables[Name & keyof Tables] extends TableDefinition<infer Types>

@@ -1,8 +1,8 @@
 /**
- * Compares an index with its rows, which another tool may have written.
+ * Verifies an index against its table, to detect writes by external tools.
  *
- * Each step compares some entries or rows with their counterparts at one revision. Transactions keep the two
- * in agreement, so they can go on meanwhile, and cause no false finding.
+ * Each batch is checked at a single revision. Transactions update rows and indexes atomically, so
+ * concurrent writes cause no false positives.
  */
 import { notReady } from '../base/errors.ts'
 import type { Found } from '../commit/attempt.ts'
@@ -18,12 +18,12 @@ import type { IndexReport } from './definition.ts'
 import { findOwners } from './owners.ts'
 import type { Walker } from './walker.ts'
 
-/** Returns the number of faults among the keys. */
+/** Returns the number of inconsistencies in a batch. */
 type Inspect = (draft: Draft, index: StoredIndex, found: readonly Found[]) => Promise<number>
 
 export class IndexCheck {
   readonly #walker: Walker
-  /** As `table.index`. */
+  /** The qualified name, `table.index`. */
   readonly #name: string
   readonly #mayRepair: boolean
 

@@ -1,4 +1,4 @@
-/** Tells the entries of an index that stand for a row from those that another tool has left behind. */
+/** Distinguishes valid index entries from stale entries left by external tools. */
 import { isTablesError } from '../base/errors.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -6,7 +6,7 @@ import type { StoredIndex } from '../format/catalog.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { findOldEntries, parseOwner } from '../tables/entries.ts'
 
-/** For each entry, the stored key of its row; undefined unless it names a row that has its values. */
+/** Returns the row's storage key for each index entry, or undefined if the entry is stale. */
 export async function findOwners(
   draft: Draft,
   index: StoredIndex,

@@ -1,9 +1,9 @@
 /**
  * Builds the requests that delete expired rows.
  *
- * Each row is a nested `txn` with its own comparisons. A row that was extended therefore fails no other row,
- * and requests can be sent concurrently or twice. Servers apply `maxTxnOps` to the sum of the list lengths
- * along each nesting path, so nesting also deletes rows atomically that are too large for a transaction.
+ * Each row gets a nested `txn` with its own comparisons, so a renewed row does not fail the others,
+ * and requests are idempotent and can run concurrently. Servers apply `maxTxnOps` per nesting path,
+ * so nesting can also atomically delete rows with too many index entries for a flat transaction.
  */
 import type { Condition, Operation, Txn } from '@coracle/etcd-client'
 import type { Attempt, Found } from '../commit/attempt.ts'
@@ -14,21 +14,24 @@ import { type Catalog, findIndexesOf, type StoredIndex } from '../format/catalog
 import { findOldEntries, parseRowKey } from '../tables/entries.ts'
 import { findOwners } from './owners.ts'
 
-/** Keeps an embedded member from blocking the event loop. A single row may exceed it. */
+/**
+ * Limits request size so that an embedded member does not block the event loop. A single row may
+ * exceed the limit.
+ */
 const MAX_KEYS_PER_REQUEST = 500
 const MAX_FLAT_OPERATIONS = 4
 
 /** The deletion of one row with its index entries, or of one stale expiry entry. */
 export interface Deletion {
-  /** The row comes first. */
+  /** The keys to delete, starting with the row key. */
   readonly keys: readonly string[]
   readonly txn: Txn
-  /** Its share of `maxTxnOps`. */
+  /** Number of operations counted towards `maxTxnOps`. */
   readonly operations: number
   readonly bytes: number
 }
 
-/** `due` are entries of the expiry index. */
+/** Plans a deletion for each expiry index entry in `due`. */
 export async function planDeletions(
   attempt: Attempt,
   catalog: Catalog,
@@ -46,7 +49,7 @@ export async function planDeletions(
     const keys = new Map<string, string | null>([[row, null]])
     for (const index of indexes)
       for (const each of findOldEntries(store.layout, index, key, attempt.peek(row)))
-        // Until a unique index is filled, the entry may belong to another row with the same values.
+        // During a unique index backfill, the entry may belong to another row with the same values.
         keys.set(each, index.unique && !index.ready ? owner : null)
     return toDeletion(store, compare, keys)
   })
@@ -79,7 +82,10 @@ export class SweepRequest {
     return true
   }
 
-  /** A full database accepts no put. There the deletion markers are deleted, as in a commit. */
+  /**
+   * A full database rejects puts, so with `mayPut: false` the deletion markers are deleted instead
+   * of updated.
+   */
   toTxn({ mayPut }: { readonly mayPut: boolean }): Txn {
     const markers = Array.from(this.#markers, (key) =>
       mayPut ? { put: key, value: '' } : { delete: key },

@@ -1,10 +1,11 @@
 /**
- * Deletes the expired rows of a table with their entries. Reads do not wait for this: they leave such rows out.
+ * Deletes expired rows and their index entries in the background. Reads filter out expired rows
+ * independently.
  *
- * The process that holds the table's lock does it for all. A full database gives no lock, and needs the
- * deletions most, so there each process that has none yet sweeps by itself.
+ * Only the process that holds the table's lock sweeps. A full database cannot grant locks, so
+ * processes then sweep without the lock to free space.
  *
- * It bypasses the scheduler: with one commit at a time, it could not keep up with several writing processes.
+ * The sweeper bypasses the scheduler, whose serial commits could not keep up with multiple writers.
  */
 import { Code } from '@coracle/etcd-client'
 import {
@@ -34,7 +35,10 @@ import { readCatalog } from '../tables/values.ts'
 import { type Deletion, planDeletions, SweepRequest } from './sweep-requests.ts'
 
 const SWEEP_MS = 1_000
-/** After a failure that will probably recur, such as a missing permission. Another process takes over meanwhile. */
+/**
+ * Backoff after a persistent error, such as a missing permission. Another process can take over
+ * during the delay.
+ */
 const PAUSE_MS = 10_000
 const MAX_REQUESTS_IN_FLIGHT = 10
 
@@ -48,7 +52,7 @@ export class Sweeper {
   readonly #turns: Turns
   readonly #reservations = new PublishedReservations()
   readonly #table: string
-  /** Of the index by which the rows expire. */
+  /** The qualified name of the expiry index. */
   readonly #name: string
   #reported: string | null = null
   /** The first row that the current sweep skipped because of its size. */
@@ -100,7 +104,10 @@ export class Sweeper {
     this.#reportOversized()
   }
 
-  /** Returns the next page, if there is one. Rows that remain are left to the next sweep. */
+  /**
+   * Deletes a page of expired rows and returns the next page, if any. Skipped rows are retried in
+   * the next sweep.
+   */
   async #deletePage({ range, limit }: Page, signal: AbortSignal): Promise<Page | null> {
     const store = this.#store
     const attempt = new Attempt(store, new Snapshot(store, { isForCommit: true }))
@@ -133,7 +140,7 @@ export class Sweeper {
     return requests
   }
 
-  /** Queues for the contention lock as a commit does, so that a long sweep starves no transaction. */
+  /** Respects the contention lock, so that a long sweep does not starve transactions. */
   async #sendAll(
     { snapshot }: Attempt,
     requests: SweepRequest[],
@@ -166,7 +173,10 @@ export class Sweeper {
     }
   }
 
-  /** The server may have lower limits than this process assumes: etcd does not report them. Rethrows other errors. */
+  /**
+   * Halves the request size after a size error, because etcd's limits may be lower than assumed.
+   * Rethrows other errors.
+   */
   #shrink({ deletions }: SweepRequest, error: unknown): void {
     if (!isTooLarge(error)) throw error
     if (deletions.length === 1) this.#oversized ??= deletions[0]?.keys[0]

@@ -1,22 +1,26 @@
 /**
- * The rows that a scan of an index has visited. A row can have several entries, and a write can move it ahead
- * of the scan, so the position alone would not prevent a second visit.
+ * Tracks the rows visited by an index scan. A cursor alone cannot prevent duplicates, because a row
+ * can have several entries or be moved ahead of the cursor.
  *
- * A named scan stores a marker for each row together with its bookmark, so that another process can resume it.
+ * Named scans persist a marker per row along with the checkpoint, so that another process can
+ * resume them.
  */
 import type { Draft } from '../commit/draft.ts'
 
 export class VisitedRows {
-  /** The prefix of the markers; null for a scan without a name. */
+  /** Key prefix for markers, or null for an unnamed scan. */
   readonly #prefix: string | null
-  /** The encoded keys of the visited rows that have no marker. */
+  /** Encoded keys of visited rows that are tracked only in memory. */
   readonly #unmarked = new Set<string>()
 
   constructor(prefix: string | null) {
     this.#prefix = prefix
   }
 
-  /** The keys that earlier steps visited. Markers change only with the bookmark, so they need no validation. */
+  /**
+   * Returns the keys already visited. Markers need no read validation, because they change only
+   * with the checkpoint.
+   */
   async filter({ attempt }: Draft, keys: readonly string[]): Promise<string[]> {
     const prefix = this.#prefix
     if (prefix !== null) await attempt.load(keys.map((key) => prefix + key))

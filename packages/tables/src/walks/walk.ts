@@ -1,6 +1,6 @@
 /**
- * One call of `each`. A step is a transaction that reads a page, calls the body for its rows, and moves the
- * bookmark. So the writes for a row commit exactly once, wherever the process dies.
+ * Implements `each`. Each batch reads a page, runs the callback and advances the checkpoint in one
+ * transaction, so a row's writes commit exactly once even after a crash.
  */
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isFull } from '../base/errors.ts'
@@ -27,7 +27,7 @@ export interface Route {
   readonly table: string
   readonly index: string | undefined
   readonly options: EachOptions
-  /** The bounds among the options that are defined. */
+  /** The `from` and `to` options, omitting undefined values. */
   readonly bounds: Pick<EachOptions, 'from' | 'to'>
   readonly visit: Visit
 }
@@ -77,7 +77,7 @@ export class Walk {
   readonly #route: Route
   readonly #bookmark: Bookmark | null
   readonly #stride: Stride
-  /** Null for a table, whose rows cannot move. */
+  /** Null for table scans, which cannot encounter a row twice. */
   readonly #visited: VisitedRows | null
 
   constructor(walker: Walker, bodies: Bodies, route: Route) {
@@ -93,7 +93,7 @@ export class Walk {
     this.#stride = new Stride(walker.store)
   }
 
-  /** Resolves with the number of rows that it has visited. */
+  /** Returns the number of rows visited. */
   run(): Promise<number> {
     const { store, signal } = this.#walker
     if (this.#bookmark === null) return this.#walk()
@@ -102,7 +102,7 @@ export class Walk {
 
   async #walk(): Promise<number> {
     let total = 0
-    // The previous scan may have crashed between its last step and its cleanup.
+    // The previous scan may have crashed after its last batch but before cleanup.
     await this.#clearMarkers()
     for (let from = BEGINNING; !from.isDone;) {
       const { position, visited, unmarked } = await this.#advance(from)
@@ -110,7 +110,7 @@ export class Walk {
       from = position
       total += visited
     }
-    // The scan is complete. A rejection would make the caller run it again.
+    // Only report cleanup errors, because rejecting would make the caller repeat a completed scan.
     await this.#clearMarkers().catch((error: unknown) =>
       this.#walker.store.report(
         'each completed, but its markers remain until its name is used again',
@@ -124,7 +124,10 @@ export class Walk {
     if (this.#visited !== null) await this.#bookmark?.clearMarkers(this.#walker.signal)
   }
 
-  /** A full database takes no bookmark, but it takes the step without one if the body only deletes. */
+  /**
+   * Runs the next batch. If the database is full, retries without a checkpoint so that delete-only
+   * scans can proceed.
+   */
   async #advance(from: Position): Promise<Progress> {
     const step = (mayPut: boolean): Promise<Progress> =>
       this.#stride.step((begin) =>
@@ -135,7 +138,7 @@ export class Walk {
     } catch (error) {
       if (!isFull(error) || this.#bookmark === null) throw error
       const progress = await step(false)
-      // The caller must not believe that this will never run again.
+      // Fail a `once` scan if its completion could not be recorded.
       if (progress.position.isDone && this.#route.options.once) throw error
       return progress
     }
@@ -176,7 +179,7 @@ export class Walk {
     const handle = tables[table] as TableHandle
     const part = { ...bounds, cursor, limit } as Parameters<IndexHandle['page']>[1]
     if (index !== undefined) return (Reflect.get(handle, index) as IndexHandle).page(prefix, part)
-    // An index may hide the method.
+    // Call through the prototype, because an index named `page` would shadow the method.
     return TableHandle.prototype.page.call(handle, { ...part, prefix } as TablePageOptions)
   }
 
@@ -198,7 +201,10 @@ export class Walk {
     return [...visited]
   }
 
-  /** Undefined if the row is gone, or has left the part of the index that the walk goes through. */
+  /**
+   * Re-reads a row. Returns undefined if it was deleted or no longer matches the scanned index
+   * range.
+   */
   async #readAgain(tables: Handles, { key }: Entry): Promise<Entry | undefined> {
     const { table, index, options, bounds } = this.#route
     const { prefix = [] } = options

@@ -1,11 +1,11 @@
-/** What a call that makes many transactions needs of its database. */
+/** Dependencies of a multi-transaction bulk operation. */
 import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
 
 export interface Walker {
   readonly store: Store
-  /** Aborts when the caller gives up, or the database begins to close. */
+  /** Aborts when the caller cancels or the database starts closing. */
   readonly signal: AbortSignal
-  /** Runs a transaction without a time limit. Rejects at once if the signal has aborted. */
+  /** Runs a transaction with no timeout. Rejects immediately if the signal is aborted. */
   readonly transact: <Result>(run: (context: Context) => Promise<Result>) => Promise<Result>
 }
