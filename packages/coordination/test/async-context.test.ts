@@ -1,4 +1,4 @@
-/** What the calls of a process share has the `AsyncLocalStorage` context of none of them. */
+/** Shared work must not inherit any caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'

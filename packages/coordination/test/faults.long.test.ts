@@ -1,4 +1,4 @@
-/** Locks while members and the network fail, the history is compacted and logins are voided. */
+/** Tests locks under member failures, network faults, compaction and auth token invalidation. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import { type Fault, TARGETS } from '@coracle/tooling-targets'
 import { eventually, until } from '@coracle/tooling-test-support'
@@ -12,8 +12,8 @@ function tolerate(error: unknown): undefined {
 }
 
 /**
- * The watch shares the connection of a client that takes locks, and is not read. Its backlog is more than
- * the connection's window of 16 MiB.
+ * Opens an unread watch on a lock client's connection. Its backlog exceeds the 16 MiB flow-control
+ * window.
  */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {
@@ -28,7 +28,7 @@ function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   }
 }
 
-/** Repeats a write, since an election on a busy machine may leave its outcome unknown. */
+/** Retries a write, because a leader election on a busy machine can leave its outcome unknown. */
 function surely(write: () => Promise<void>): Promise<void> {
   return eventually(() =>
     write().catch((error: Error) => {
@@ -37,7 +37,7 @@ function surely(write: () => Promise<void>): Promise<void> {
   )
 }
 
-/** It comes last, since the other faults are injected without a login. */
+/** Must run last, because the other faults are injected without authentication. */
 function voidLogins(admin: EtcdClient): Fault {
   return {
     name: 'logins are voided',
@@ -58,7 +58,7 @@ test.for(TARGETS)(
     skip(!target.canRun)
     await using cluster = await target.start(3)
     const writes: { readonly token: number; readonly before: number }[] = []
-    /** When the callbacks began and ended whose calls resolved. */
+    /** Start and end times of the successful critical sections. */
     const spans: (readonly [number, number])[] = []
     const stop = new AbortController()
 

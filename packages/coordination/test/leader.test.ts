@@ -1,4 +1,4 @@
-/** Following a leader, and what the page "Coming from etcd3" says of that package beside ours. */
+/** Tests observeLeader, and the documented interoperability with the etcd3 package. */
 import { once } from 'node:events'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
@@ -17,7 +17,10 @@ beforeAll(async () => {
 beforeEach(() => server.reset())
 afterAll(() => server.close())
 
-/** Each call resolves with the value of the next leader, null for nobody, or undefined at the end. */
+/**
+ * Returns a function that reads the next leader's value: null if there is no leader, or undefined
+ * when done.
+ */
 function observe(client: EtcdClient, options?: ObserveOptions) {
   const leaders = observeLeader(client, 'a', options)[Symbol.asyncIterator]()
   return async () => {

@@ -38,7 +38,7 @@ const LOST_ANSWER = new ClientError(
   { outcome: 'unknown' },
 )
 
-/** Over a client with some methods replaced. */
+/** Creates a coordination instance with some client methods stubbed. */
 function over(replaced: Partial<EtcdClient>): Coordination {
   return coordination(
     { ...etcd, ...replaced },
@@ -46,7 +46,7 @@ function over(replaced: Partial<EtcdClient>): Coordination {
   )
 }
 
-/** Every other transaction is applied, and its answer lost. */
+/** Applies every transaction, but drops every second response. */
 function losingAnswers(): Coordination {
   let count = 0
   return over({
@@ -62,7 +62,7 @@ function queued(count: number) {
   })
 }
 
-/** Resolves, once it holds the lock, with the function that releases it. */
+/** Acquires the lock and returns a release function. */
 function take(): Promise<() => Promise<void>> {
   return new Promise((resolve) => {
     const done: Promise<void> = locks.lock(
@@ -72,7 +72,7 @@ function take(): Promise<() => Promise<void>> {
   })
 }
 
-/** Reads of the own key and releases get no answer. */
+/** Makes lock key reads and lease revocations hang. */
 function unableToRelease(): Coordination {
   const silence = new Promise<never>(() => {})
   return over({
@@ -346,7 +346,7 @@ describe('lead', () => {
 })
 
 describe('schedule', () => {
-  /** Ticks 1, 2 and 3 of the epoch, all of them overdue. */
+  /** Creates a schedule with overdue ticks at 1, 2 and 3 ms after the epoch. */
   async function overdue(runs: ScheduleOptions['runs']): Promise<ScheduleOptions> {
     await etcd.put('a.cursor', `${new Date(0).toISOString()} passed 1`)
     return { runs, missed: 'all', next: (after) => (+after < 3 ? new Date(+after + 1) : null) }

@@ -1,4 +1,4 @@
-/** Stops itself while it holds the lock, and writes when it is continued. */
+/** Suspends itself with SIGSTOP while holding the lock, then attempts a write when resumed. */
 import { writeSync } from 'node:fs'
 import { etcdClient } from '@coracle/etcd-client'
 import { coordination } from '../src/index.ts'

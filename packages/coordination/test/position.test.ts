@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { formatPosition, parsePosition, type Position } from '../src/position.ts'
 import { fingerprint } from '../src/ticks.ts'
 
-/** How version 0.2.0 reads a cursor. Its processes stop at anything else. */
+/** The cursor format that version 0.2.0 accepts. Any other format stops its scheduler. */
 const RELEASED = /^(\S+) (pending|passed) \d+$/
 
 test.each<[Position, string]>([
