@@ -31,7 +31,7 @@ const batch = (sequence: number, floor: number, call: Call = ['add', null]): Ent
 })
 const UPGRADE: Entry = { type: 'upgrade', version: 2 }
 
-/** Applies the entries from index 2 on, after member a has registered session 1. */
+/** Registers session 1 for member `a`, then applies the entries starting at index 2. */
 function replay(...entries: Entry[]) {
   const interpreter = new Interpreter(new Versions(v2), {
     ran() {},

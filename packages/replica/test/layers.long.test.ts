@@ -16,9 +16,9 @@ const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
-// Without TLS, which the tests of @coracle/cluster cover. Every request between members has its own
-// handshake, and here all members share one event loop. On a slow machine, the handshakes of members
-// that look for a leader would outlast the short election timeout, and so depose each one they elect.
+// TLS is disabled here and covered by the @coracle/cluster tests. All members share one event loop,
+// so on a slow machine the per-request handshakes would exceed the election timeout and prevent a
+// stable leader.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
   TCP: () => ({ insecure: true, transport: tcpTransport }),

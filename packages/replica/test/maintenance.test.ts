@@ -1,4 +1,4 @@
-/** The entries of a leader, on a clock that the test moves, and a log that commits at once. */
+/** Tests the leader's background tasks with a manual clock and a log that commits immediately. */
 import { setImmediate as settled } from 'node:timers/promises'
 import { type NodeStatus, type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { describe, expect, test } from 'vitest'
@@ -23,7 +23,7 @@ const START: Entry = {
   calls: [['start', null]],
 }
 
-/** The member a, which leads. */
+/** Creates member `a` as the leader. */
 function leaderOf(machine: Machine) {
   let nowMs = 0
   let index = 0
@@ -96,7 +96,7 @@ test('a long timer is not late because short ones tick the clock', async () => {
   expect(replicated.state).toEqual({ isOver: true })
 })
 
-/** A leader whose timer of 3 s has begun to run. */
+/** Creates a leader with a running 3-second timer. */
 async function leaderWithTimer() {
   const leader = leaderOf(
     defineMachine({
@@ -147,7 +147,7 @@ test('a measurement that is under way at a tick is not repeated', async () => {
   await register('a', 1)
   await append(START)
   await Promise.all([local.slices.run(local.measure()), tick(2_000)])
-  // This waits for all earlier work.
+  // Wait for all queued work to finish.
   await local.apply([])
   expect(encodings).toBe(1)
 })

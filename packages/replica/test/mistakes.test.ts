@@ -1,4 +1,4 @@
-/** What developers do to a running service, and how its replicas come out of it. */
+/** Tests how replicas recover from common development and deployment mistakes. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inProcessNetwork } from '@coracle/cluster'
@@ -23,7 +23,7 @@ const count = (replica: Pick<Replica<Count, unknown>, 'read'>) => replica.read((
 const THREE = ['a', 'b', 'c']
 
 describe('a single replica with edited code', () => {
-  /** The second call takes the receipt of the first along. */
+  /** The second call piggybacks the first call's outcome checksum. */
   async function crashAfterCalls(machine: ReturnType<typeof withAdd>) {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const { commands } = await run('a', machine)
@@ -87,7 +87,7 @@ describe('a single replica with edited code', () => {
     const edited = withAdd(({ state }, by) => void (state.count += by + by))
     const refactored = withAdd(({ state }, by) => void (state.count = by + state.count))
 
-    /** The entry after the call is its receipt, with a seal. */
+    /** Waits for the checksum entry that follows the call, then crashes the replica. */
     async function crashAtRest() {
       const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
       const { commands, read, status } = await run('a', silent(1))
@@ -212,7 +212,7 @@ describe('a default that is missing from the state', () => {
   const flagged = defineMachine({ initial: (): Flags => ({ beta: true }), commands })
   const next = { version: 2, previous: plain }
 
-  /** Deploys each machine to one of two members, and resolves with the last state. */
+  /** Deploys each machine in turn to one of two members, and returns the final state. */
   async function deploy(...steps: (Machine<Flags, typeof commands> | 'drop')[]) {
     const run = clusterOf(['a', 'b'])
     let [a] = await Promise.all([run('a', plain), run('b', plain)])

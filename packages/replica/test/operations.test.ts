@@ -46,7 +46,7 @@ test('the work of a leader ends with a close, before its calls are refused', asy
   await expect(leading).resolves.toBeUndefined()
 })
 
-/** Three voters, the leader first, and a learner. */
+/** Starts three voters and a learner. */
 async function startFour() {
   const shared = { network: virtualNetwork(), founders: ['a', 'b', 'c'] }
   const startAt = (address: string) =>

@@ -1,4 +1,7 @@
-/** The directories of every release open in this version. They replay these machines, so only add to them. */
+/**
+ * Checks that data directories from every release still open. Their logs replay against these
+ * machines, so do not change existing commands.
+ */
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -34,7 +37,7 @@ const notebook = defineMachine({
     },
     countSoon: ({ timers }) => timers.set('soon', 1),
     hasTimer: ({ timers }, name: string) => timers.has(name),
-    // Only format 2 keeps an object that inherits nothing.
+    // Only format 2 preserves null-prototype objects.
     addBare: ({ state }) => Reflect.set(state, 'bare', Object.create(null)),
     hasBare: ({ state }) => Object.getPrototypeOf(Reflect.get(state, 'bare')) === null,
   },
@@ -71,7 +74,10 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
   await Promise.all(replicas.map((replica) => replica.close()))
 }
 
-/** Version 0.2.0 left the second note in the log. Later ones take a snapshot when they close. */
+/**
+ * Writes the fixture. Version 0.2.0 left the second note in the log, while later versions snapshot
+ * on close.
+ */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)
   await first[0]!.commands.add(10)
@@ -90,7 +96,7 @@ async function write(parent: string): Promise<void> {
   }
 }
 
-/** Checks what every release has written, and resolves with what differs between them. */
+/** Verifies the data common to all fixtures, and returns the fixture-specific values. */
 async function open(parent: string): Promise<object> {
   const replicas = await startAll(notebook, parent)
   const inventory = []
@@ -127,7 +133,10 @@ test.each(released.releases())(
   },
 )
 
-/** Waits until the log of every replica has the words in this order. Entries have their names as text. */
+/**
+ * Waits until every replica's log contains the strings in order. Entry types are stored as plain
+ * text.
+ */
 async function untilLogged(parent: string, ...words: string[]): Promise<void> {
   const pattern = new RegExp(words.join('.*'), 's')
   const readLog = (location: string): string =>
@@ -140,16 +149,19 @@ async function untilLogged(parent: string, ...words: string[]): Promise<void> {
   )
 }
 
-/** The directories as a crash would leave them: no replica takes a step during the copy. */
+/** Simulates a crash by copying the directories synchronously while the replicas are running. */
 async function copyAsCrashed(parent: string): Promise<string> {
   const copy = await directory()
-  // A lock is a socket, and an unfinished file may be renamed at any moment.
+  // Skip lock sockets, and temporary files that could be renamed during the copy.
   const filter = (path: string): boolean => !/^lock-|\.new$/.test(basename(path))
   cpSync(parent, copy, { recursive: true, filter })
   return copy
 }
 
-/** `a` has closed, with a snapshot. `b` and `c` have crashed, with all calls only in their logs. */
+/**
+ * Writes a fixture in which `a` shut down with a snapshot, while `b` and `c` crashed with only
+ * their logs.
+ */
 async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   const running = await directory()
   const options = { checkIntervalMs: 1, snapshotAgeMs: 0 }
@@ -161,7 +173,8 @@ async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   await commands.addBare()
   await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })
   await untilLogged(running, 'last call', 'check', 'report')
-  // By the seal, a replay is accepted even if a later compiler gives the commands another text.
+  // Wait for the state checksum, so that replay succeeds even if a future compiler emits different
+  // source.
   await untilLogged(running, 'last call', 'receipt', 'seal')
   await writeFile(join(running, 'backup'), backup())
   const stamps = await read((state) => state.stamps)

@@ -1,4 +1,4 @@
-/** What a member with edited code concludes from the log that the others wrote. */
+/** Tests replay verification when a member restarts with changed code. */
 import { expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
 import { LocalState } from '../src/local/local-state.ts'
@@ -52,7 +52,7 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
   )
 }
 
-/** The member a starts from a snapshot that it took at rest, or as it closed. */
+/** Restarts member `a` from an idle or shutdown snapshot, and returns the verification result. */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]
   await apply(before, 1, FOUNDING)

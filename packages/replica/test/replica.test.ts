@@ -187,7 +187,7 @@ test('a migration that changes its argument leaves the state of the running vers
   })
   const { commands, read } = await run('a', inPlace)
   await commands.add(1)
-  // Until b has the new version, too, a read at a migrates the state anew.
+  // Until `b` is upgraded, reads on `a` use a migrated copy of the state.
   expect(await read((state) => state.total)).toBe(11n)
   expect(await commands.add(1)).toBe(2)
 })

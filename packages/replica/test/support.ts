@@ -36,11 +36,11 @@ export function virtualNetwork(): Network {
   return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
 }
 
-/** Starts a replica on virtual time, which ends with the test. */
+/** Starts a replica on virtual time and closes it after the test. */
 export const start: Start = (machine, options) =>
   startOwned(machine, { environment: virtualTime(), handOver: true, ...options })
 
-/** For a replica with sockets or files, for which virtual time would not wait. */
+/** Use for replicas with sockets or files, because virtual time does not wait for real I/O. */
 export const startInRealTime: Start = (machine, options) =>
   startOwned(machine, { ...REAL_TICKS, ...options })
 
@@ -57,15 +57,15 @@ export async function directory(): Promise<string> {
 }
 
 export interface Cluster {
-  /** Starts a founder, after closing it if it runs. */
+  /** Starts or restarts a member. */
   <State extends object, Own>(
     address: string,
     machine: Machine<State, Own>,
     options?: ReplicaOptions,
   ): Promise<Replica<State, Own>>
-  /** Nothing that the founder does from now on reaches its disk. */
+  /** Simulates a crash by discarding the member's subsequent disk writes. */
   crash(address: string): void
-  /** The messages of all founders with this type. */
+  /** Returns all members' log messages of the given type. */
   logged(type: string): readonly string[]
 }
 
