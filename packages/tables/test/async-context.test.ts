@@ -1,4 +1,4 @@
-/** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
+/** Each callback must run in the `AsyncLocalStorage` context of the call that received it. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** How calls share commits, wait, and end. */
+/** Tests batching, fairness, timeouts and shutdown. */
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient, type Txn } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
@@ -24,7 +24,7 @@ function increment(db: Db, key: string, meanwhile?: () => Promise<unknown>): Pro
 
 const read = (db: Db, key: string) => db.read(({ counts }) => counts.get(key))
 
-/** A database whose requests with writes go through `send`. */
+/** Opens a database whose write requests are intercepted by `send`. */
 function openSending(send: EtcdClient['txn']): Db {
   return server.open(TABLES, {
     txn: (txn, options) => (isWrite(txn) ? send : server.etcd.txn)(txn, options),
@@ -35,7 +35,7 @@ test('transactions that arrive together share their requests', async () => {
   const txn = vi.fn(server.etcd.txn)
   const db = server.open(TABLES, { txn })
   await Promise.all(Array.from({ length: 100 }, (_, at) => increment(db, `k${at}`)))
-  // Two, unless the machine is so busy that a round gives up waiting.
+  // Normally two requests, but a busy machine may split the batch.
   expect(txn.mock.calls.length).toBeLessThan(10)
 })
 
@@ -184,7 +184,7 @@ test('a live query misses nothing while its consumer is busy, or when its histor
   await server.etcd.compact((await server.etcd.put('other', '')).revision)
   expect((await a.next()).value).toBe(1)
   await Promise.all([a.next(), increment(db, 'a')])
-  // The shared watch has passed the change of b by now.
+  // The shared watch is now past the revision that changed `b`.
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 

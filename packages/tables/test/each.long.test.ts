@@ -27,7 +27,7 @@ async function fill(bench: Bench, tenant: string, count: number) {
   return db
 }
 
-/** The distinct numbers of visits that the rows have had. */
+/** Returns the distinct visit counts across all rows. */
 async function readVisits(bench: Bench): Promise<number[]> {
   const all = await bench.open(TABLES).read(({ rows }) => rows.list())
   return [...new Set(all.map(({ value }) => value.visits))]
@@ -110,7 +110,7 @@ test('transactions stay short if the body is slow, and get through a table that 
   await db.each('rows', {}, (tables, row) => (visit(tables, row), bench.clock.sleep(10)))
   expect((await countCommits(bench)) - before).toBeGreaterThan(18)
 
-  // Each commit of a walk that is wider than 3 rows is overtaken in the fourth.
+  // Make every batch of more than three rows conflict on its fourth row.
   const other = bench.open(TABLES)
   let keys: number[] = []
   const overtake = async () => {

@@ -6,7 +6,7 @@ import { testTables } from './suite.ts'
 
 testTables(async () => {
   const location = await mkdtemp(join(tmpdir(), 'coracle-test-'))
-  // The suite expects the limits of etcd.
+  // The suite expects etcd's default limits.
   const limits = { maxTxnOps: 128, maxRequestBytes: 1_572_864 }
   const server = await startEmbedded({ location, limits, auth: { bcryptCost: 4 }, log() {} })
   return {

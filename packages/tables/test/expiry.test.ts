@@ -7,7 +7,9 @@ import { type Bench, startBench } from './virtual.ts'
 const schema = typed<{ user?: string; token?: string; until?: number | string | null }>()
 const indexes = { byUser: { on: ['user'] }, byToken: { on: ['token'], unique: true } } as const
 const TABLES = { sessions: table({ schema, indexes, expiresAt: 'until' }) }
-/** Its process learns of the expiry from the catalog, and deletes nothing by itself. */
+/**
+ * Omits `expiresAt`, so the process reads the expiry field from the catalog and runs no sweeper.
+ */
 const EARLIER = { sessions: table({ schema, indexes }) }
 
 async function listKeys({ cluster }: Bench, prefix = 'db/sessions'): Promise<string[]> {
@@ -107,7 +109,7 @@ test('one process deletes the expired rows, and another takes over when it dies'
   await bench.cluster.admin.client.put('db/sessions._expiry/#a1 gone', '"late"')
   await bench.clock.sleep(7_000)
   expect(await listKeys(bench)).toEqual(['sessions._expiry/#e10000 late', 'sessions/late'])
-  // A process has a key there from its first commit on.
+  // A process creates its session key on its first commit.
   expect(await listKeys(bench, 'db/.sessions/')).toHaveLength(1)
   first.link.isAlive = false
   await bench.clock.sleep(15_000)

@@ -1,4 +1,4 @@
-/** Histories of transactions while members are killed and cut off, answers are lost and history is compacted. */
+/** Checks transaction histories under member crashes, partitions, lost responses and compaction. */
 import { PARTITIONED_TARGETS } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
@@ -36,7 +36,7 @@ test.for(PARTITIONED_TARGETS)(
       await Promise.race([load, until('transactions end', () => history.operations.length >= goal)])
     }
     try {
-      // The clients here delay their requests themselves.
+      // Skip the latency fault, because these clients already inject delays.
       for (const fault of cluster.faults.filter(({ name }) => name !== 'the network is slow')) {
         const heal = await fault.inject()
         await progress()

@@ -1,4 +1,4 @@
-/** Old code keeps the fields that new code has added, and new code can remove one. */
+/** Tests preservation and removal of fields that the schema does not define. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { table, typed } from '../src/index.ts'

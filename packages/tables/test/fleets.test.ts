@@ -1,4 +1,4 @@
-/** The cost of a job does not grow with the number of workers, and what saves it loses no job. */
+/** Tests that per-job cost is independent of the worker count, and that no jobs are lost. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-/** The requests and pairs for each of some jobs, beside workers of which each has one that hangs. */
+/** Measures requests and pairs read per job, with one hanging job per worker. */
 async function measure(workers: number, group: string | undefined): Promise<number> {
   const { open, clock } = await startBench()
   const producer = open(TABLES)
@@ -76,7 +76,7 @@ test.each([
     const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
     db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
   }
-  // A worker that is alone does not line up, so another must have a job.
+  // Workers join the idle queue only after seeing another worker's claim.
   await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
   for (const db of [producer, first, ...others]) {
     work(db, db === first ? stop.signal : undefined)
@@ -98,7 +98,7 @@ test('two workers that see different jobs of a group as its first do not both st
     db.work('jobs', (name) => (started.push(name), NEVER), { concurrencyPerGroup: 1 })
   await near.transaction(({ jobs }) => jobs.add('later', { group: 'a' }))
   const working = [work(far)]
-  // The far worker has its lease and its revision, and has several reads to go.
+  // By now the slow worker has its lease and snapshot, but is still reading.
   await clock.sleep(500)
   await near.transaction(({ jobs }) => jobs.add('earlier', { group: 'a', delayMs: -10_000 }))
   working.push(work(near))

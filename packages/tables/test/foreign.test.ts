@@ -1,4 +1,4 @@
-/** What another program writes under the prefix is named in an error, and stops no worker. */
+/** Malformed keys from external tools must be identified in errors and must not stop workers. */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { queue, table, type WorkOptions } from '../src/index.ts'
@@ -11,7 +11,7 @@ const TABLES = {
 }
 const JOB = '{"id":"x","payload":"foreign","attempts":0}'
 
-/** Each character is one byte, so `\x80` is not UTF-8. */
+/** Writes Latin-1 bytes, so `\x80` produces invalid UTF-8. */
 async function putBytes(key: string, value: string): Promise<void> {
   await server.etcd.put(Buffer.from(key, 'latin1'), Buffer.from(value, 'latin1'))
 }
@@ -20,7 +20,7 @@ function naming(key: string): object {
   return { code: 'UNREADABLE', message: expect.stringContaining(`key ${key} `) }
 }
 
-/** Adds a job, and resolves with the payloads that a worker has handled when the queue is empty. */
+/** Adds a job, drains the queue and returns the processed payloads. */
 async function drain(options: WorkOptions = {}): Promise<string[]> {
   await using db = server.open(TABLES)
   const handled: string[] = []

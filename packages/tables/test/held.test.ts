@@ -6,7 +6,7 @@ import { useServer } from './support.ts'
 const server = useServer()
 const tables = { rows: table<number>() }
 
-/** As a grant of `lock` has it. */
+/** Simulates a lock grant. */
 async function grant(): Promise<Pick<Grant, 'held'>> {
   const { revision } = await server.etcd.put('lock', '')
   return { held: { key: 'lock', createRevision: revision } }

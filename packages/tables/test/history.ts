@@ -1,6 +1,6 @@
 /**
- * Records random transactions and checks them. A history is strictly serializable exactly if it is
- * linearizable with the whole database as one object, so the checker only needs a model of that.
+ * Records and checks transaction histories. Strict serializability is equivalent to linearizability
+ * with the whole database as one object, so the linearizability checker is reused.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { checkLinearizability, type Model, type Operation } from '@coracle/linearizability'
@@ -27,7 +27,7 @@ const MODEL: Model<Rows, readonly Step[], Output> = {
 }
 
 export interface Process extends AsyncDisposable {
-  /** Runs and records a transaction. `pause` is what a step of that type waits for. */
+  /** Runs and records a transaction. `pause` implements its pause steps. */
   run(steps: readonly Step[], pause?: () => Promise<void>): Promise<void>
 }
 
@@ -47,12 +47,12 @@ export class History {
       prefix: this.#prefix,
       tables: { rows: ROWS },
       timeoutMs: 120_000,
-      // These tests cause outages.
+      // Outage reports are expected in these tests.
       onError() {},
     })
     const run: Process['run'] = async (input, pause = tick) => {
       const calledAt = this.#clock++
-      // No call may end without a known outcome, since a majority is always in reach.
+      // Every call must have a known outcome, because a quorum is always reachable.
       const output = await db
         .transaction((tables) => runSteps(tables, input, { db, pause }))
         .catch(toOutput)
@@ -61,7 +61,7 @@ export class History {
     return { run, [Symbol.asyncDispose]: db.close }
   }
 
-  /** Null if the history is strictly serializable, else why it is not. */
+  /** Describes a strict serializability violation, or returns null if there is none. */
   findAnomaly(): string | null {
     const verdict = checkLinearizability(MODEL, this.operations)
     if (verdict.linearizable === 'unknown') throw new Error('the checker gave up')
@@ -74,7 +74,10 @@ export const LOST_ANSWER: ClientError = new ClientError(
   { outcome: 'unknown' },
 )
 
-/** A client that loses one request in ten, or its answer, or delivers it after it has reported it lost. */
+/**
+ * Wraps a client so that 10% of requests fail: the request is dropped, delivered late, or loses its
+ * response.
+ */
 export function unreliable(etcd: EtcdClient, below: (bound: number) => number): EtcdClient {
   const delayed: (() => Promise<unknown>)[] = []
   return {

@@ -1,4 +1,4 @@
-/** Imported data that the schema drops or changes. */
+/** Tests imports whose data is stripped or transformed by the schema. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { table } from '../src/index.ts'

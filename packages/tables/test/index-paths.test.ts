@@ -1,4 +1,4 @@
-/** Index declarations of untyped tables that miss the value of a row. */
+/** Tests index paths that do not match the rows of an untyped table. */
 import { expect, test } from 'vitest'
 import { table } from '../src/index.ts'
 import { startBench } from './virtual.ts'

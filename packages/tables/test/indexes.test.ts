@@ -1,4 +1,4 @@
-/** Indexes and lists do what their neighbours have taught a user to expect. */
+/** Tests index maintenance, list bounds and their types. */
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
 import {

@@ -1,4 +1,4 @@
-/** What the console does with a database, without the declarations of its service. */
+/** Tests the console's inspection and editing API, which works without table definitions. */
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
@@ -45,7 +45,7 @@ async function open() {
   return db
 }
 
-/** Over the row as it is now, unless a revision is given. */
+/** Edits a row, expecting its current revision by default. */
 async function edit(key: string, row: object | string | null, modRevision?: number) {
   modRevision ??= (await server.etcd.get(`db/users/${key}`))?.modRevision ?? 0
   const text = typeof row === 'object' && row !== null ? JSON.stringify(row) : row

@@ -1,4 +1,4 @@
-/** Keyed jobs after a failure, and the selection of jobs to cancel. */
+/** Tests deduplication and cancellation of keyed jobs. */
 import { describe, expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
 import { range } from './support.ts'

@@ -1,11 +1,11 @@
-/** All keys of a server as a file, for the tests of released data. */
+/** Saves and loads key dumps for backward compatibility tests. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { afterEach, beforeEach, vi } from 'vitest'
 
-/** Jobs are due and rows expire by the wall clock, so it stands still at this time. */
+/** The frozen wall-clock time, which keeps job due times and row expiry deterministic. */
 export const NOW = 1_000_000_000_000
 export const HOUR_MS = 3_600_000
 
@@ -13,11 +13,11 @@ export const HOUR_MS = 3_600_000
 type Sample = [string, string, boolean][]
 
 export interface SampleFolder {
-  /** A new one for each test. */
+  /** A fresh temporary directory for each test. */
   readonly directory: string
-  /** Resolves with the keys. */
+  /** Dumps the server's data to a file and returns the keys. */
   save(etcd: EtcdClient): Promise<string[]>
-  /** Resolves with a function that ends the leases of the sample. */
+  /** Loads the dump and returns a function that revokes its leases. */
   load(etcd: EtcdClient): Promise<() => Promise<unknown>>
 }
 

@@ -1,4 +1,4 @@
-/** A live query costs nothing for the writes that do not concern it. */
+/** Tests that unrelated writes add little overhead to live queries. */
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { until } from '@coracle/tooling-virtual-time'
 import { expect, onTestFinished, test, vi } from 'vitest'

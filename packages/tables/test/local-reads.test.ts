@@ -13,7 +13,7 @@ const tables = {
 }
 const LOCAL = { consistency: 'local' } as const
 
-/** A copy with a method of its own has no shortcut. */
+/** Overriding a client method disables direct reads. */
 const byRequests = (client: EtcdClient): EtcdClient => ({
   ...client,
   txn: (txn, options) => client.txn(txn, options),

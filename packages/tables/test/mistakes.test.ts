@@ -1,4 +1,4 @@
-/** A mistake in one body or handler loses no work, and spoils no other call. */
+/** A bug in one callback or handler must not lose data or affect other calls. */
 import { setImmediate } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
@@ -47,7 +47,7 @@ test('a body may leave a read unused, and its throw is not hidden by a late writ
 
 test('long keys fail no neighbour that shares their request', async () => {
   const db = server.open(TABLES, {
-    // As over a socket; within the process, a read may have any size.
+    // Simulate the gRPC message size limit, which in-process reads do not have.
     async txn(txn, options) {
       if (JSON.stringify(txn).length > 2 ** 21) throw new Error('the message is larger than max')
       return await server.etcd.txn(txn, options)

@@ -1,4 +1,6 @@
-/** Random programs run on the public API. Some serial order of their concurrent calls must explain the results. */
+/**
+ * Runs random programs against the public API and checks that the results match some serial order.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
@@ -30,7 +32,7 @@ interface Operation {
 }
 
 interface Program {
-  /** An array stands for concurrent nested transactions. */
+  /** An array represents concurrent nested transactions. */
   readonly steps: readonly (Operation | Program[])[]
   readonly throws: boolean
 }
@@ -75,7 +77,7 @@ function randomWrite(below: Random): Operation {
   }
 }
 
-/** Concurrent programs often share a read, since write skew needs each to change the result of the other. */
+/** Generates concurrent programs that often share a read, to provoke write skew. */
 function randomPrograms(below: Random, depth: number): Program[] {
   const shared = randomRead(below)
   return range(1 + below(3)).map(() => ({
@@ -110,7 +112,7 @@ function runAll(db: Db, programs: readonly Program[], within?: Tx): Promise<unkn
   )
 }
 
-/** The states after the serial orders that produce these results. */
+/** Returns the final states of all serial orders consistent with the results. */
 function explainAll(state: State, programs: readonly Program[], results: unknown[][]): State[] {
   if (programs.length === 0) return [state]
   const states = programs.flatMap((program, at) =>

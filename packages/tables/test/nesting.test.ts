@@ -1,4 +1,4 @@
-/** A helper that calls the database from inside a body is a part of that transaction. */
+/** Tests implicit nesting, where calls made inside a callback join its transaction. */
 import { setImmediate } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

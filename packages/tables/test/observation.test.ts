@@ -1,4 +1,4 @@
-/** Metrics and traces, on virtual time. */
+/** Tests metrics and tracing with virtual time. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { expect, onTestFinished, test } from 'vitest'
@@ -13,7 +13,7 @@ const TABLES = {
   jobs: queue<string>(),
 }
 
-/** By the name without its prefix, and the values of the labels after the database: `calls_total read ok`. */
+/** Returns samples keyed by short metric name and label values, such as `calls_total read ok`. */
 async function scrape(db: Pick<OpenDatabase, 'metrics'>): Promise<Record<string, number>> {
   const samples = (await db.metrics()).matchAll(/^coracle_tables_(\w+){database="db\/"(.*)} (.*)/gm)
   return Object.fromEntries(

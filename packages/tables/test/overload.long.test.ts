@@ -1,4 +1,4 @@
-/** At ten times its capacity, a process commits as much as it can, whatever its bodies and callers do. */
+/** Tests that throughput holds at ten times capacity under different workloads. */
 import { expect, test } from 'vitest'
 import { order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'

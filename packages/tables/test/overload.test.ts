@@ -1,4 +1,4 @@
-/** A process that is offered more than it can commit goes on committing, and refuses the rest early. */
+/** An overloaded process must keep committing and shed excess load early. */
 import { expect, test } from 'vitest'
 import { CAPACITY, order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'
@@ -61,7 +61,7 @@ test('a backlog for one row gets time to run again, in proportion to its first r
   let runs = 0
   const increment = () =>
     db.transaction(async ({ rows }) => {
-      // A key that nobody has read yet makes each run take a round trip.
+      // Read an uncached key so that each attempt needs a round trip.
       const [count = 0] = await Promise.all([rows.get(0), rows.get(++runs)])
       rows.put(0, count + 1)
     })

@@ -1,4 +1,4 @@
-/** A process of a small capacity, and more orders than it can commit. */
+/** Load generator for overload tests. */
 import {
   type Database,
   queue,
@@ -36,7 +36,10 @@ export function order(
   }, options)
 }
 
-/** Offers ten times the capacity. Returns the outcomes of two seconds, after two for settling. */
+/**
+ * Applies load at ten times capacity. Returns the outcomes for two seconds after a two-second
+ * warm-up.
+ */
 export async function overload(
   { clock }: Bench,
   call: () => Promise<unknown>,

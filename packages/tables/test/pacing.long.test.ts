@@ -1,4 +1,4 @@
-/** A long call leaves turns of the event loop to others, such as a member in the same process. */
+/** Long calls must yield to the event loop, so that an embedded member can keep running. */
 import { startServer } from '@coracle/etcd-api'
 import { expect, test, vi } from 'vitest'
 import { database, table, type View } from '../src/index.ts'
@@ -13,7 +13,7 @@ test.for<[string, (tables: View<typeof TABLES>) => Promise<unknown[]>]>([
   ['the list of an index', ({ rows }) => rows.byGroup.list()],
   ['many gets at once', ({ rows }) => Promise.all(range(ROWS).map((at) => rows.get(`r${at}`)))],
 ])('%s parses only some of its rows in one turn', async ([, query]) => {
-  // Time passes only while rows are parsed, so the outcome is the same on any machine.
+  // The fake clock advances only when rows are parsed, which makes the test deterministic.
   let [parsed, inTurn, most] = [0, 0, 0]
   const { parse } = JSON
   const environment = {

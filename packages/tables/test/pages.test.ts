@@ -11,7 +11,7 @@ const TABLES = {
   }),
 }
 
-/** Tenants `a` and `b` have 30 tickets each, of which every third is closed. */
+/** Creates 30 tickets each for tenants `a` and `b`. Every third ticket is closed. */
 async function openFilled() {
   const db = server.open(TABLES)
   for (const tenant of ['a', 'b'])

@@ -1,6 +1,6 @@
 /**
- * The keys of every release are read, and written on, by this version. All samples are checked against
- * the values here, so change none of them.
+ * Checks that this version can read and modify data from every release. The fixtures depend on
+ * these values, so do not change them.
  */
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
@@ -14,21 +14,21 @@ const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()
 const sample = useSampleFolder()
 
-/** In their order. */
+/** Sorted in key order. */
 const KEYS: readonly Key[] = [
   [-1e30, -42, -0.5, 0, 1e-7, 7, [7, -1], [7, 'a b', ''], 42.5, 2 ** 53, 1e30],
   ['', '\0 !"#$%', ['a', 1], 'a/b.c', 'ключ', '\ufffd', '😀'],
 ].flat()
 const VALUES = [null, true, -0.1, 1e21, '', '"\n\ud800鍵', [], [1, [null]], {}, { a: { b: 'c' } }]
 const ROWS = KEYS.map((key, at) => ({ key, value: VALUES[at % VALUES.length] }))
-/** In the order of `byRank`. The last one is in no index. */
+/** Sorted in `byRank` order. The last user is not indexed. */
 const USERS = [
   { key: 'ada', value: { email: 'ada@example.com', isAdmin: false, rank: -1.5 } },
   { key: 7, value: { email: 'a b', isAdmin: false, rank: 10 } },
   { key: ['x', 1], value: { email: '', isAdmin: true, rank: 2 } },
   { key: 'nobody', value: { email: null } },
 ]
-/** More than one commit enters into a new index. */
+/** Enough rows for a backfill to need several commits. */
 const TAGS = Array.from({ length: 60 }, (_, key) => ({ key, value: { name: `tag ${key}` } }))
 
 const TABLES = {
@@ -46,7 +46,7 @@ const INDEXED_TAGS = {
 
 type Db = Database<typeof TABLES>
 
-/** Saves the keys while the database is open and a handler runs, as a crash leaves them. */
+/** Simulates a crash by dumping the keys while a job is running. */
 async function write(): Promise<string[]> {
   await using db = server.open(TABLES)
   await db.transaction(({ rows, users, tags }) => {
@@ -59,7 +59,7 @@ async function write(): Promise<string[]> {
   await db.transaction(({ rows }) => (rows.delete('deleted'), ['result']), {
     idempotencyKey: 'call 1',
   })
-  // The duplicate at the end leaves the index half filled.
+  // The duplicate in the last row leaves the backfill incomplete.
   await using indexing = server.open(INDEXED_TAGS)
   await expect(indexing.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
 
@@ -90,7 +90,7 @@ async function failOnce(db: Db, fate: string, options: object): Promise<void> {
   await working
 }
 
-/** Checks the sample on an empty server. */
+/** Loads the fixture into an empty server and verifies it. */
 async function check(): Promise<void> {
   const endLeases = await sample.load(server.etcd)
   await checkInspection()
@@ -138,7 +138,7 @@ async function checkIndexes(db: Db): Promise<void> {
     expect(await users.byRank.list(false, { from: 0 })).toEqual([USERS[1]])
     for (const user of indexed) expect(await users.byEmail.get(user.value.email!)).toEqual(user)
   })
-  // Code that does not declare the indexes learns of them from the catalog.
+  // A process without the index declarations must maintain the indexes from the catalog.
   await using unaware = server.open({ users: table<unknown, Key>() })
   const duplicate = unaware.transaction(({ users }) => users.put('eve', { email: 'a b' }))
   await expect(duplicate).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
@@ -157,7 +157,7 @@ async function checkJobs(db: Db, endClaims: () => Promise<unknown>): Promise<voi
     [{ fate: 'delayed' }, 0, undefined],
     [{ fate: 'dead' }, 1, 'refused'],
   ])
-  /** Runs a worker at a time, until it has finished all but some jobs. */
+  /** Sets the clock to `at` and runs a worker until only `left` jobs remain. */
   const work = async (at: number, left: number): Promise<string[]> => {
     vi.setSystemTime(at)
     const handled: string[] = []

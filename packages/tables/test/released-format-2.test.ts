@@ -1,6 +1,6 @@
 /**
- * What came with format 2 of the catalog: indexes on paths, expiry, keys and groups of jobs, named walks and
- * cursors. All samples are checked against the values here, so change none of them.
+ * Compatibility tests for catalog format 2: path indexes, expiry, job keys and groups, named scans
+ * and cursors. The fixtures depend on these values, so do not change them.
  */
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
@@ -17,7 +17,7 @@ const USERS = [
   { key: 'ada', value: { contact: { mail: 'Ada@example.com' }, tags: ['a', 'b'] } },
   { key: 'bob', value: { contact: { mail: 'bob@example.com' }, tags: ['b'] } },
 ]
-/** More than one transaction of a walk takes. */
+/** Enough rows for a scan to need several batches. */
 const COUNTERS = 200
 
 const TABLES = {
@@ -33,7 +33,9 @@ const TABLES = {
 }
 type Db = OpenDatabase<typeof TABLES>
 
-/** Saves the keys while a handler runs, as a crash leaves them. Resolves with them, and with a cursor. */
+/**
+ * Simulates a crash by dumping the keys while a job is running. Returns the keys and a page cursor.
+ */
 async function write(): Promise<{ keys: string[]; cursor: string }> {
   await using db = server.open(TABLES)
   await db.transaction(({ users, visits, counters }) => {
@@ -75,7 +77,7 @@ function countUp(db: Db, name: string, stopAt?: number): Promise<number> {
   })
 }
 
-/** Checks the sample on an empty server. */
+/** Loads the fixture into an empty server and verifies it. */
 async function check(cursor: string): Promise<void> {
   const endLeases = await sample.load(server.etcd)
   await using db = server.open(TABLES)
@@ -91,7 +93,7 @@ async function checkIndexes(db: Db, cursor: string): Promise<void> {
     expect(await users.byTag.list('b')).toEqual(USERS)
     expect((await users.byTag.page('b', { cursor })).rows).toEqual([USERS[1]])
   })
-  // Code that does not declare the indexes learns of them from the catalog.
+  // A process without the index declarations must maintain the indexes from the catalog.
   await using unaware = server.open({ users: table() })
   await unaware.transaction(({ users }) => USERS.forEach(({ key }) => users.delete(key)))
   expect((await server.etcd.range({ prefix: 'db/users' })).pairs).toEqual([])
@@ -129,7 +131,7 @@ async function checkExpiry(db: Db): Promise<void> {
   vi.setSystemTime(NOW + HOUR_MS + 1)
   expect(await listKeys()).toEqual(['lasting', 'text'])
   vi.setSystemTime(NOW + 2 * HOUR_MS + 1)
-  // A database deletes expired rows when it is opened.
+  // Opening a database triggers an immediate expiry sweep.
   await using _ = server.open(TABLES)
   await until(async () => (await server.etcd.range({ prefix: 'db/visits' })).count === 1)
   expect(await listKeys()).toEqual(['lasting'])

@@ -1,4 +1,4 @@
-/** Programs for release 0.3 still compile. The type check is what fails here. */
+/** Checks that code written for release 0.3 still compiles. Regressions show up as type errors. */
 import { expectTypeOf, test } from 'vitest'
 import {
   type Database,

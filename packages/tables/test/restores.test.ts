@@ -1,4 +1,7 @@
-/** An index that a process declares holds, whatever happens to the database under it. */
+/**
+ * Declared indexes must stay correct when the database is restored or reset under a running
+ * process.
+ */
 import { pretendFull } from '@coracle/tooling-tables'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'
@@ -8,7 +11,7 @@ import { type Bench, startBench } from './virtual.ts'
 const BEFORE = { users: table(), notes: table() }
 const TABLES = { ...BEFORE, users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) }
 
-/** A process that relies on the index, and a backup that is older than the index. */
+/** Takes a backup, then opens a database that adds a unique index. */
 async function start({ open, cluster }: Bench, mails = range(100)) {
   const old = open(BEFORE)
   await old.transaction(({ users }) => mails.forEach((mail, at) => users.put(`u${at}`, { mail })))

@@ -1,4 +1,4 @@
-/** A bulk operation changes only the intended rows, and each of them once. */
+/** A bulk operation must modify only the intended rows, exactly once each. */
 import { expect, test } from 'vitest'
 import {
   type Definitions,

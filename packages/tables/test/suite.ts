@@ -1,4 +1,4 @@
-/** What tables do wherever they run. Each test has its own prefix within `app/`. */
+/** Shared test suite for all server types. Each test uses its own prefix under `app/`. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Cluster } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
@@ -49,7 +49,7 @@ function times<Result>(count: number, action: (at: number) => Promise<Result>): 
 
 const keysOf = (entries: readonly { key: unknown }[]): unknown[] => entries.map(({ key }) => key)
 
-/** The server has its default limits, and the client's user has rights to one prefix. */
+/** Runs against a server with default limits, as a user restricted to one prefix. */
 export function testTables(start: () => Promise<Server>): void {
   let cluster: Server
   let prefix: string
@@ -148,7 +148,7 @@ export function testTables(start: () => Promise<Server>): void {
     await expect(
       db.transaction(({ seats }) => times(3, async (at) => seats.put(`k${at}`, big))),
     ).rejects.toThrow('maxRequestBytes is 1572864')
-    // Neither a list nor a transaction that only reads counts its rows against the limit.
+    // Rows read by a list or a read-only transaction do not count towards the limit.
     await db.transaction(async ({ counts }) => counts.put('all', (await counts.list()).length))
     expect(
       await db.transaction(({ counts }) => times(300, (at) => counts.get(`k${at}`))),
@@ -240,7 +240,7 @@ export function testTables(start: () => Promise<Server>): void {
     await old.dropIndex('seats.byBuyer')
     await sell(0, 'eve')
     expect((await connect().range({ prefix: `${prefix}seats.byBuyer/` })).count).toBe(0)
-    // It was dropped too early, since this process still declares it.
+    // This process still declares the dropped index, so it rebuilds it.
     expect(await db.read(({ seats }) => seats.byBuyer.list('eve'))).toMatchObject([{ key: 's0' }])
     expect(reported).toEqual([expect.stringContaining('seats.byBuyer was gone')])
   })

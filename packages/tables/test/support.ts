@@ -10,16 +10,18 @@ import {
 
 export interface Fixture {
   readonly etcd: EtcdClient
-  /** What `onError` has received in this test. */
+  /** Errors passed to `onError` during this test. */
   readonly reported: Error[]
-  /** A database under `db/` that is closed with the test, over a client with some methods replaced. */
+  /**
+   * Opens a database under `db/`, optionally stubbing client methods. It is closed after the test.
+   */
   open<Tables extends Definitions>(
     tables: Tables,
     replaced?: Partial<EtcdClient>,
   ): OpenDatabase<Tables>
 }
 
-/** One server for the tests of a file, which is empty before each. */
+/** Starts one server per test file and resets it before each test. */
 export function useServer(options: Partial<DatabaseOptions> = {}): Fixture {
   let server: EmbeddedServer
   let direct: EtcdClient
@@ -51,7 +53,7 @@ export function range(length: number): number[] {
   return Array.from({ length }, (_, at) => at)
 }
 
-/** `resolved`, or the code of the error. */
+/** Returns the rejection's error code, or `resolved` on success. */
 export function toCode(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => 'resolved',

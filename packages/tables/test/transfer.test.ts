@@ -1,4 +1,4 @@
-/** `exportRows` and `importRows`. */
+/** Tests for `exportRows` and `importRows`. */
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
 import { z } from 'zod'

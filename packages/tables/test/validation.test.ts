@@ -1,4 +1,6 @@
-/** Each rule of validation is needed: without it, the checker finds an anomaly that it does not find with it. */
+/**
+ * Shows that each commit validation rule is necessary, by disabling it and observing an anomaly.
+ */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -31,7 +33,7 @@ function withoutComparing(pattern: RegExp | 'ranges'): Sabotage {
 const isCommit = ({ success = [] }: Txn): boolean =>
   success.some((each) => 'put' in each && String(each.put).includes('/rows/'))
 
-/** A client that waits for `before` ahead of its next commit. */
+/** Wraps a client to run the `before` hook ahead of its next commit. */
 function interrupted(
   etcd: EtcdClient,
   hook: { before?: (() => Promise<unknown>) | undefined },
@@ -47,7 +49,7 @@ function interrupted(
   }
 }
 
-/** Another process commits between the reads of a transaction and its commit. */
+/** Commits from a second process between a transaction's reads and its commit. */
 async function race(
   sabotage: Sabotage,
   first: readonly Step[],
@@ -59,7 +61,7 @@ async function race(
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  // This creates the marker even if deletions should fail to write it.
+  // Ensure the deletion marker exists, even if deletes fail to write it.
   await b.run([list(0), put(23, 100)])
   hook.before = async () => {
     await using _ = isFull ? await pretendFull(cluster.client) : null
@@ -106,7 +108,8 @@ test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
 const append = (key: number): Step => ({ type: 'append', key, item: 1 })
 const transfer: Step = { type: 'transfer', key: 5, to: 20 }
 
-// These rules are kept before a request is made, so no sabotage of the client can take them out.
+// These rules are enforced before a request is sent, so they cannot be disabled by wrapping the
+// client.
 test.for<[string, Step[], Step[], Step[]]>([
   ['sees a row that its neighbour writes', [append(0)], [append(0)], []],
   [
@@ -278,7 +281,7 @@ test('the first read must be linearizable, or a member that is cut off answers w
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(follower.client)
     let onAnswer = (): void => {}
-    // The partition heals when the member has answered or refused.
+    // Heal the partition once the first request succeeds or fails.
     const answered = (): Promise<void> => new Promise((resolve) => (onAnswer = resolve))
     const txn: EtcdClient['txn'] = (each, options) =>
       etcd

@@ -1,4 +1,4 @@
-/** Tests about time run on a virtual clock, so they are exact on any machine, and wait for nothing. */
+/** A virtual-time test harness that makes timing tests fast and deterministic. */
 import { VirtualCluster, VirtualLink } from '@coracle/tooling-tables'
 import { virtualWorld } from '@coracle/tooling-virtual-time'
 import { onTestFinished } from 'vitest'
@@ -12,16 +12,16 @@ import {
 export interface Bench {
   readonly clock: ReturnType<typeof virtualWorld>['clock']
   readonly cluster: VirtualCluster
-  /** What `onError` has received. */
+  /** Messages passed to `onError`. */
   readonly reported: string[]
-  /** A process with a database under `db/`, whose requests take `delayMs` each way. */
+  /** Opens a database under `db/` in a simulated process with one-way latency `delayMs`. */
   readonly open: <Tables extends Definitions>(
     tables: Tables,
     options?: Partial<DatabaseOptions> & { readonly delayMs?: number },
   ) => OpenDatabase<Tables> & { readonly link: VirtualLink }
 }
 
-/** A cluster of one member, which ends with the test. */
+/** Starts a single-member cluster that is stopped after the test. */
 export async function startBench(): Promise<Bench> {
   const world = virtualWorld()
   const cluster = await VirtualCluster.start(world)
