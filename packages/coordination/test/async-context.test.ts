@@ -9,7 +9,7 @@ import { locksOf } from '../src/options.ts'
 const user = new AsyncLocalStorage<string>()
 const etcd = { txn() {} } as unknown as EtcdClient
 
-test('a request that a call leaves to the next one belongs to neither', async () => {
+test("runs an inherited lock request outside both callers' async contexts", async () => {
   const lock = locksOf(etcd, {})('a')
   const request = () => setImmediate().then(() => user.getStore())
   const left = new AbortController()
@@ -23,7 +23,7 @@ test('a request that a call leaves to the next one belongs to neither', async ()
   expect(await second).toEqual([undefined, 'bob'])
 })
 
-test('onError has the context of coordination', () => {
+test('calls onError in the async context of the coordination() call', () => {
   const seen: unknown[] = []
   const onError = (): void => void seen.push(user.getStore())
   const lockOf = user.run('service', () => locksOf(etcd, { onError }))

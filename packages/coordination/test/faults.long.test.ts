@@ -40,7 +40,7 @@ function surely(write: () => Promise<void>): Promise<void> {
 /** Must run last, because the other faults are injected without authentication. */
 function voidLogins(admin: EtcdClient): Fault {
   return {
-    name: 'logins are voided',
+    name: 'auth tokens are invalidated',
     async inject() {
       await surely(() => admin.users.add(ROOT))
       await surely(() => admin.roles.add('root'))
@@ -52,7 +52,7 @@ function voidLogins(admin: EtcdClient): Fault {
 }
 
 test.for(TARGETS)(
-  '$name: the tokens of lock holders only grow',
+  '$name: fencing tokens increase monotonically under faults',
   { timeout: 180_000 },
   async (target, { skip }) => {
     skip(!target.canRun)

@@ -30,7 +30,7 @@ function observe(client: EtcdClient, options?: ObserveOptions) {
 }
 
 describe('observeLeader', () => {
-  test('tells the leader at once, and then each change, but no candidate', async () => {
+  test('yields the current leader and each change, ignoring other candidates', async () => {
     const next = observe(etcd)
     expect(await next()).toBeNull()
     const [first] = await Promise.all([next(), etcd.put('a/2', 'first')])
@@ -46,7 +46,7 @@ describe('observeLeader', () => {
     expect(await next()).toBeNull()
   })
 
-  test('goes on after a compaction and an outage', async () => {
+  test('resumes after a compaction and an outage', async () => {
     const down = new ClientError({ code: Code.UNAVAILABLE, message: 'down' })
     let reads = 0
     const range: EtcdClient['range'] = (...call) =>
@@ -58,7 +58,7 @@ describe('observeLeader', () => {
     expect(await next()).toBe('leader')
   })
 
-  test('ends when its signal aborts, and throws what the cluster refuses', async () => {
+  test('stops on abort and throws permanent errors', async () => {
     const stop = new AbortController()
     const next = observe(etcd, { signal: stop.signal })
     await next()
@@ -73,21 +73,21 @@ describe('observeLeader', () => {
   })
 })
 
-describe('beside the npm package etcd3', () => {
+describe('interoperability with the etcd3 package', () => {
   function connectOld(): Etcd3 {
     const old = new Etcd3({ hosts: `http://${server.addresses[0]}` })
     onTestFinished(() => old.close())
     return old
   }
 
-  test('locks of the same name do not exclude each other', async () => {
+  test('locks with the same name are not mutually exclusive', async () => {
     const old = connectOld()
     const { lock, tryLock } = coordination(etcd)
     expect(await old.lock('a').do(() => tryLock('a', () => {}))).toMatchObject({ acquired: true })
     expect(await lock('a', () => old.lock('a').do(() => 'both'))).toBe('both')
   })
 
-  test('elections below election/ have one leader', async () => {
+  test('both clients agree on the leader under the election/ prefix', async () => {
     const election = connectOld().election('a')
     const next = observe(etcd, { prefix: 'election/' })
     const first = await election.campaign('old').wait()

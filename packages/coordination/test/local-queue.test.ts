@@ -2,7 +2,7 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { LocalQueue } from '../src/local-queue.ts'
 
-test('a call past the limit of the queue is refused, until another has left', async () => {
+test('rejects new waiters while the queue is full', async () => {
   const queue = new LocalQueue(1)
   const first = queue.wait('a', { terms: '' })
   await expect(queue.wait('a', { terms: '' })).rejects.toMatchObject({

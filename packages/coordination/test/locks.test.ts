@@ -29,7 +29,7 @@ beforeEach(async () => {
   await server.reset()
 })
 afterEach(() =>
-  until('all leases are given back', async () => (await etcd.leases.list()).length === 0 || null),
+  until('all leases are revoked', async () => (await etcd.leases.list()).length === 0 || null),
 )
 afterAll(() => server.close())
 
@@ -56,7 +56,7 @@ function losingAnswers(): Coordination {
 }
 
 function queued(count: number) {
-  return until(`${count} are in the queue`, async () => {
+  return until(`${count} requests are queued`, async () => {
     const { pairs } = await etcd.range({ prefix: 'a/' }, { sortBy: 'createRevision' })
     return pairs.length === count ? pairs : null
   })
@@ -89,7 +89,7 @@ function lose({ key, signal }: Grant): Promise<unknown> {
 }
 
 describe('lock', () => {
-  test('runs the callbacks of one client one at a time, with growing tokens', async () => {
+  test('serialises callbacks from one client and issues increasing tokens', async () => {
     const { signal } = new AbortController()
     const tokens: number[] = []
     const increment = async ({ token }: Grant): Promise<void> => {
@@ -104,7 +104,7 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test('calls that wait in one client cost the cluster one place, and keep their order', async () => {
+  test("queues a client's waiters in FIFO order behind a single cluster request", async () => {
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
     const client = { ...etcd, lease }
     const release = await take()
@@ -125,7 +125,7 @@ describe('lock', () => {
     expect(lease).toHaveBeenCalledTimes(4)
   })
 
-  test('a call that gives up leaves its place to the next one of its client', async () => {
+  test("passes an aborted call's queue position to the client's next waiter", async () => {
     const release = await take()
     const giveUp = new AbortController()
     const order: string[] = []
@@ -140,7 +140,7 @@ describe('lock', () => {
     expect(order).toEqual(['second', 'other'])
   })
 
-  test('a place is not left to a call with another value', async () => {
+  test('does not pass a queue position to a call with a different value', async () => {
     const release = await take()
     const giveUp = new AbortController()
     let shown: string | undefined
@@ -154,7 +154,7 @@ describe('lock', () => {
     expect(shown).toBe('second')
   })
 
-  test('calls that wait in one client learn of an outage together', async () => {
+  test("rejects all of a client's waiters together during an outage", async () => {
     const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_ANSWER)
     const { lock } = over({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
@@ -164,7 +164,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('a holder that has lost the lock and works on does not hold up its own client', async () => {
+  test('unblocks local waiters when a running callback loses the lock', async () => {
     const outer = locks.lock('a', async (grant) => {
       const inner = locks.lock('a', () => etcd.put('inner', ''))
       await lose(grant)
@@ -174,7 +174,7 @@ describe('lock', () => {
     expect(await etcd.get('inner')).not.toBeNull()
   })
 
-  test('settles as its callback does; tryLock does not wait', async () => {
+  test('propagates callback errors, and tryLock returns without waiting', async () => {
     await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
     expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
     expect(await locks.lock('ab', () => locks.tryLock('a', () => 1))).toEqual({
@@ -183,23 +183,28 @@ describe('lock', () => {
     })
   })
 
-  test('a waiter that gives up does not pass the lock to the one behind it', async () => {
+  test('does not grant the lock when a preceding waiter aborts', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
     await queued(2)
     const watch = vi.fn<EtcdClient['watch']>(etcd.watch)
     const third = over({ watch }).lock('a', () => 'third')
-    await until('it watches itself and the second', async () => watch.mock.calls[1] ?? null)
+    await until(
+      'the third waiter watches its own key and its predecessor',
+      async () => watch.mock.calls[1] ?? null,
+    )
     giveUp.abort(new Error('enough'))
     await expect(second).rejects.toThrow('enough')
-    const waits = until('it watches the holder', async () => (watch.mock.calls[2] ? 'waits' : null))
+    const waits = until('the third waiter watches the holder', async () =>
+      watch.mock.calls[2] ? 'waits' : null,
+    )
     expect(await Promise.race([third, waits])).toBe('waits')
     await release()
     await third
   })
 
-  test('a waiter whose lease ends queues again', async () => {
+  test('requeues a waiter whose lease is revoked', async () => {
     const release = await take()
     const waiting = locks.lock('a', ({ token }) => token)
     const [, own] = await queued(2)
@@ -209,7 +214,7 @@ describe('lock', () => {
     expect(await waiting).toBe(again!.createRevision)
   })
 
-  test('a waiter looks again when the cluster went back to an earlier revision', async () => {
+  test('re-reads the queue after the cluster is restored to an earlier revision', async () => {
     const release = await take()
     const [holder] = await queued(1)
     const { lock } = over({
@@ -222,7 +227,7 @@ describe('lock', () => {
     expect(await lock('a', ({ token }) => token)).toBeGreaterThan(holder!.createRevision)
   })
 
-  test('a silent cluster holds up neither an aborted wait nor the news of a loss', async () => {
+  test('reports aborts and lock loss even if the cluster is unresponsive', async () => {
     const { lock } = unableToRelease()
     const release = await take()
     const giveUp = new AbortController()
@@ -236,7 +241,7 @@ describe('lock', () => {
     await release()
   })
 
-  test('a release is noticed although its revision is compacted', async () => {
+  test('detects a release whose revision was compacted', async () => {
     const release = await take()
     let compacted: Promise<unknown> | undefined
     const { lock } = over({
@@ -250,7 +255,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('a loss rejects, even if only the check at the end sees it', async () => {
+  test('rejects with LOCK_LOST even if the watch misses the deletion', async () => {
     await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
     const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
     await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
@@ -261,19 +266,19 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('the late write of a holder that was paused by SIGSTOP is refused', async () => {
+  test('fences a late write from a holder paused by SIGSTOP', async () => {
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')
     await server.advanceTime(700_000)
     await locks.lock('a', () => etcd.put('data', 'new'))
-    await until('it goes on', async () => (holder.child.kill('SIGCONT') ? null : true))
+    await until('the holder resumes', async () => (holder.child.kill('SIGCONT') ? null : true))
     expect((await holder.ended).stdout).toBe('holds\naborted: false\nwritten: false\nLOCK_LOST\n')
     expect((await etcd.get('data'))?.text).toBe('new')
   })
 
   test.runIf(isInstalled('etcdctl')).each(['lock a', 'elect a go'])(
-    'and etcdctl %s exclude each other',
+    'is mutually exclusive with etcdctl %s',
     async (line) => {
       const release = await take()
       const other = startProgram('etcdctl', line.split(' '), {
@@ -289,7 +294,7 @@ describe('lock', () => {
     },
   )
 
-  test('refuses misuse', async () => {
+  test('rejects invalid arguments', async () => {
     await expect(locks.lock('a/b', () => {})).rejects.toThrow(RangeError)
     await expect(locks.lock('a', {} as never)).rejects.toThrow('callback must be a function')
     await expect(locks.lock('a', { steal: true } as never, () => {})).rejects.toThrow(
@@ -306,7 +311,7 @@ describe('lock', () => {
 })
 
 describe('lead', () => {
-  test('campaigns again after a loss, once its callback has settled', async () => {
+  test('campaigns again after losing leadership, once the callback settles', async () => {
     const leaders: unknown[] = []
     await locks.lead('a', { value: 'me' }, async (grant) => {
       if (leaders.length === 0) await lose(grant)
@@ -316,7 +321,7 @@ describe('lead', () => {
     expect(reported).toEqual([expect.stringContaining('no longer leads')])
   })
 
-  test('outlasts an outage, and resolves when its signal aborts', async () => {
+  test('retries after an outage and resolves on abort', async () => {
     const stop = new AbortController()
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_ANSWER)
     await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
@@ -326,13 +331,13 @@ describe('lead', () => {
     expect(reported).toEqual(['a: the campaign failed, and is repeated: lost'])
   })
 
-  test('resolves when its signal aborts, although the cluster is silent', async () => {
+  test('resolves on abort even if the cluster is unresponsive', async () => {
     const stop = new AbortController()
     await unableToRelease().lead('a', { signal: stop.signal }, () => stop.abort())
     expect(reported).toEqual([])
   })
 
-  test('rejects with the loss of another lock that its callback took', async () => {
+  test('propagates LOCK_LOST from a lock acquired inside the callback', async () => {
     await expect(locks.lead('a', () => locks.lock('b', lose))).rejects.toThrow('the lock b is lost')
   })
 
@@ -355,7 +360,7 @@ describe('schedule', () => {
   test.each([
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
-  ] as const)('%s, with leadership lost during tick 2, runs %j', async (runs, expected) => {
+  ] as const)('%s runs ticks %j when leadership is lost during tick 2', async (runs, expected) => {
     const options = await overdue(runs)
     const ticks: number[] = []
     const start = () =>
@@ -367,30 +372,30 @@ describe('schedule', () => {
   const revoke = async (key: string) => etcd.leases.revoke((await etcd.get(key))!.lease)
 
   test.each<[string, string, (run: ScheduledRun, stop: () => void) => unknown]>([
-    ['returns after the signal', 'counts', (_, stop) => stop()],
-    ['returns after a loss', 'counts', ({ key }) => revoke(key)],
+    ['returns after an abort', 'counts', (_, stop) => stop()],
+    ['returns after losing leadership', 'counts', ({ key }) => revoke(key)],
     [
-      'writes under held after the signal',
+      'makes a fenced write after an abort',
       'counts',
       ({ held }, stop) => (stop(), etcd.txn({ compare: [held] })),
     ],
     [
-      'writes under held after a loss',
+      'makes a fenced write after losing leadership',
       'is repeated',
       ({ key, held }) => revoke(key).then(() => etcd.txn({ compare: [held] })),
     ],
     [
-      'writes with its token after a loss',
+      'uses its token after losing leadership',
       'is repeated',
       ({ key, token }) => revoke(key).then(() => token),
     ],
     [
-      'returns because of its signal',
+      'observes an abort and returns',
       'is repeated',
       ({ signal }, stop) => (stop(), signal.aborted),
     ],
     [
-      'throws after the signal',
+      'throws after an abort',
       'is repeated',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
@@ -405,7 +410,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', ...(verdict === 'counts' ? [] : ['1.2']), '2.1', '3.1'])
   })
 
-  test('the late end of a run does not undo what a successor has done', async () => {
+  test("a late completion does not overwrite the new leader's progress", async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
@@ -417,7 +422,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
   })
 
-  test('the late end of a run counts while a successor repeats it', async () => {
+  test('records a late completion while the new leader is retrying the tick', async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     let successor: Promise<void> | undefined
@@ -435,7 +440,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.2', '2.1', '3.1'])
   })
 
-  test('a silent cluster does not hold up a shutdown for the record of a run', async () => {
+  test('shuts down even if recording a completed run hangs', async () => {
     const stop = new AbortController()
     const { schedule } = over({
       txn: (txn, options) =>
@@ -446,7 +451,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('has finished, but may be repeated')])
   })
 
-  test('a tick that is interrupted each time is given up, with a report', async () => {
+  test('abandons and reports a tick after maxAttempts interruptions', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []
     await locks.schedule('a', options, (run) => {
@@ -468,7 +473,7 @@ describe('schedule', () => {
     return first
   }
 
-  test('a changed expression runs no tick of the past', async () => {
+  test('does not run past ticks after the cron expression changes', async () => {
     await overdue('at-least-once')
     expect(await firstTick('@daily')).toBe(86_400_000)
     expect(await firstTick('@daily')).toBe(2 * 86_400_000)
@@ -476,14 +481,14 @@ describe('schedule', () => {
     expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('a cursor in the future is reported, and the schedule goes on', async () => {
+  test('reports a cursor in the future and resumes from the current time', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
     expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
     expect(reported).toEqual([expect.stringContaining(`its cursor is in the future, at ${future}`)])
   })
 
-  test('a leader whose clock is set back does not wait for the time that it had', async () => {
+  test("reschedules when the leader's clock jumps backwards", async () => {
     const stop = new AbortController()
     const { now } = Date
     using clock = vi.spyOn(Date, 'now').mockReturnValue(now() + 86_400_000)
@@ -496,7 +501,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('its cursor is in the future')])
   })
 
-  test('a full database is waited out, by the leader and by a candidate', async () => {
+  test('leaders and candidates retry while the database is full', async () => {
     const options = await overdue('at-least-once')
     const ticks: number[] = []
     let candidate: Promise<void> | undefined
@@ -516,7 +521,7 @@ describe('schedule', () => {
     )
   })
 
-  test('neither lost answers nor a job that throws drop or repeat a tick', async () => {
+  test('runs each tick once despite lost responses and job errors', async () => {
     await losingAnswers().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )
@@ -525,7 +530,7 @@ describe('schedule', () => {
     )
   })
 
-  test('a new schedule begins now, and runs no tick early', async () => {
+  test('starts a new schedule from the current time and never runs early', async () => {
     const stop = new AbortController()
     const times = [Date.now() + 100]
     const next = (after: Date): Date => new Date(+after + 100)
@@ -541,7 +546,7 @@ describe('schedule', () => {
     expect(times).toEqual(times.toSorted((a, b) => a - b))
   })
 
-  test('leaves a key alone that is no cursor', async () => {
+  test('rejects if the cursor key holds unrelated data', async () => {
     await etcd.put('a.cursor', 'mine')
     await expect(
       locks.schedule('a', { cron: '@daily', runs: 'at-most-once' }, () => {}),

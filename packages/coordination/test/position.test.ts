@@ -9,13 +9,13 @@ test.each<[Position, string]>([
   [{ tick: 5, attempts: 0, timetable: 0 }, 'passed'],
   [{ tick: 5, attempts: 12, timetable: 2 ** 32 - 1 }, 'pending'],
   [{ tick: 5, attempts: 0, timetable: null }, 'passed'],
-])('%j is read back, and version 0.2.0 reads it as %s', (position, state) => {
+])('%j round-trips, and version 0.2.0 parses it as %s', (position, state) => {
   const text = formatPosition(position, 17)
   expect(parsePosition(text)).toEqual(position)
   expect(RELEASED.exec(text)?.slice(1)).toEqual(['1970-01-01T00:00:00.005Z', state])
 })
 
-test('a run that version 0.2.0 has begun is the first attempt, whatever its token', () => {
+test('parses a pending 0.2.0 cursor as attempt 1, regardless of its token', () => {
   expect(parsePosition(`1970-01-01T00:00:00.005Z pending ${Number.MAX_SAFE_INTEGER}`)).toEqual({
     tick: 5,
     attempts: 1,
@@ -23,7 +23,7 @@ test('a run that version 0.2.0 has begun is the first attempt, whatever its toke
   })
 })
 
-test('a cursor of version 0.3.0 keeps its attempts, and belongs to the same timetable', () => {
+test('parses the attempt count and timetable fingerprint from a 0.3.0 cursor', () => {
   expect(parsePosition('1970-01-01T00:00:00.005Z pending 0148394567700001217')).toEqual({
     tick: 5,
     attempts: 12,

@@ -17,19 +17,27 @@ const at = (tick: number, attempts: number, timetable: number | null): Position 
 
 test.each<[string, Position, object]>([
   [
-    'a cursor of version 0.2.0 keeps its missed ticks',
+    'preserves missed ticks from a 0.2.0 cursor',
     at(10, 0, null),
     { type: 'move', to: at(10, 0, NEW) },
   ],
-  ['another timetable begins now', at(10, 0, OLD), { type: 'move', to: at(NOW, 0, NEW) }],
-  ['another timetable does not go back', at(70, 0, OLD), { type: 'move', to: at(70, 0, NEW) }],
   [
-    'an interrupted run comes before the change of timetable',
+    'starts a changed timetable at the current time',
+    at(10, 0, OLD),
+    { type: 'move', to: at(NOW, 0, NEW) },
+  ],
+  [
+    'does not rewind the cursor when the timetable changes',
+    at(70, 0, OLD),
+    { type: 'move', to: at(70, 0, NEW) },
+  ],
+  [
+    'retries an interrupted run before switching timetables',
     at(10, 2, OLD),
     { type: 'run', tick: 10, attempt: 3, timetable: OLD },
   ],
   [
-    'a clock that is a little behind waits',
+    'waits for the next tick if the clock is slightly behind',
     at(MAX_SKEW_MS, 0, NEW),
     { type: 'run', tick: MAX_SKEW_MS + 10, attempt: 1, timetable: NEW },
   ],

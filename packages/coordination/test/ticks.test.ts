@@ -7,7 +7,7 @@ function following(timetable: Timetable, start: string, count: number): readonly
   return Array.from({ length: count }, () => new Date((at = ticks(at))).toISOString().slice(5, 16))
 }
 
-test('a cron expression is in UTC unless it has a time zone', () => {
+test('evaluates cron expressions in UTC by default', () => {
   const cron = '0 9 * * *'
   expect(following({ cron }, '2025-01-01T01:00Z', 1)).toEqual(['01-01T09:00'])
   expect(following({ cron, timeZone: 'Asia/Tokyo' }, '2025-01-01T01:00Z', 1)).toEqual([
@@ -15,7 +15,7 @@ test('a cron expression is in UTC unless it has a time zone', () => {
   ])
 })
 
-test('a daily job runs once on the days on which its hour is skipped or repeated', () => {
+test('runs a daily job exactly once on DST transition days', () => {
   const daily = { cron: '30 2 * * *', timeZone: 'Europe/Berlin' }
   const days = (start: string) => following(daily, start, 3).map((tick) => tick.slice(3, 5))
   expect(days('2025-03-29')).toEqual(['29', '30', '31'])
@@ -26,12 +26,12 @@ test.each([
   ['2025-03-29T20:00Z', ['03-30T01:00', '03-30T12:30', '03-31T00:30']],
   ['2025-10-25T20:00Z', ['10-26T00:30', '10-26T13:30', '10-27T01:30']],
   ['2025-10-26T01:10Z', ['10-26T13:30']],
-])('so does each of several fixed times, after %s', (start, expected) => {
+])('runs each fixed time once across the DST transition near %s', (start, expected) => {
   const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
   expect(following(twice, start, expected.length)).toEqual(expected)
 })
 
-test('the fingerprint follows the expression and its zone, but not their spacing', () => {
+test('the fingerprint depends on the expression and time zone, but ignores whitespace', () => {
   const daily = fingerprint({ cron: '0 9 * * *' })
   expect(fingerprint({ cron: ' 0  9 * * *', timeZone: 'UTC' })).toBe(daily)
   expect(fingerprint({ cron: '0 8 * * *' })).not.toBe(daily)
@@ -43,7 +43,7 @@ test.each([
   ['Europe/Berlin', '2025-03-29T23:00Z'],
   ['America/New_York', '2025-11-02T04:00Z'],
   ['America/New_York', '2025-03-09T05:00Z'],
-])('every moment of a change of clocks has a later tick: %s, %s', (timeZone, start) => {
+])('always returns a future tick during a DST transition: %s, %s', (timeZone, start) => {
   const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
   for (let minutes = 0; minutes < 240; minutes += 7) {
     const at = Date.parse(start) + minutes * 60_000
@@ -60,7 +60,7 @@ test.each<[Missed, number, number]>([
   ['skip', 55, 60],
   ['skip', 15, 20],
   ['skip', 0, 20],
-])('after tick 10, with missed: %s at time %d, tick %d is due', (missed, now, due) => {
+])('with last tick 10 and missed=%s, the next tick at time %d is %d', (missed, now, due) => {
   const everyTen = (after: number): number => after - (after % 10) + 10
   expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
 })
@@ -73,6 +73,6 @@ test.each([
   [{ cron: '@daily', next: () => null }, 'next excludes cron'],
   [{ next: (after: Date) => after }, 'next must return null or a Date after'],
   [{ next: () => 5 }, 'next must return null or a Date after'],
-])('%j is refused', (timetable, message) => {
+])('rejects the invalid timetable %j', (timetable, message) => {
   expect(() => ticksOf(timetable as Timetable)(0)).toThrow(message)
 })
