@@ -12,7 +12,7 @@ function asEach<Result>(action: () => Result): Result[] {
   return USERS.map((name) => user.run(name, action))
 }
 
-test('commands and the wall clock have the context of the start', async () => {
+test('runs commands and wallClock in the async context of startReplica', async () => {
   const seen = new Set<unknown>()
   const note = (): number => seen.add(user.getStore()).size
   const machine = defineMachine({ initial: () => ({}), commands: { note } })
@@ -23,7 +23,7 @@ test('commands and the wall clock have the context of the start', async () => {
   expect([...seen]).toEqual(['service'])
 })
 
-test('a migration for a read has the context of the start, and the selector that of the read', async () => {
+test("runs migrations in the startup async context and selectors in the reader's context", async () => {
   const seen = new Set<unknown>()
   const next = defineMachine({
     version: 2,
@@ -40,7 +40,7 @@ test('a migration for a read has the context of the start, and the selector that
   expect([...seen]).toEqual(['service'])
 })
 
-test('a selector has the context of its watch, also if other watches have the same one', async () => {
+test("runs a shared selector in each watcher's own async context", async () => {
   const replica = await start(counter, { storage: memoryStorage() })
   const selector = ({ count }: Count): string => `${user.getStore()} ${count}`
   const watches = asEach(() => replica.watch(selector)[Symbol.asyncIterator]())

@@ -32,14 +32,14 @@ test.each<[string, unknown]>([
   ['d90102820201', new Set([2, 1])],
   ['84d81ca0d81cd9010280d81d01d81d00', [first, second, second, first]],
   ['d81c81d81d00', cycle],
-])('the format is fixed: %s', (bytes, value) => {
+])('has a stable encoding: %s', (bytes, value) => {
   expect(hex(value)).toBe(bytes)
   const decoded = decode(Buffer.from(bytes, 'hex'))
   expect(decoded).toStrictEqual(value)
   expect(hex(decoded)).toBe(bytes)
 })
 
-test('any value survives', () => {
+test('round-trips arbitrary values', () => {
   const anything = fc.anything({
     withBigInt: true,
     withDate: true,
@@ -63,7 +63,7 @@ test('any value survives', () => {
   )
 })
 
-test('depth and the realm do not matter', () => {
+test('encodes deeply nested and cross-realm values', () => {
   let list = {}
   const end = list
   for (let length = 0; length < 30_000; length++) list = { list }
@@ -76,7 +76,7 @@ test('depth and the realm do not matter', () => {
   expect(hex(foreign)).toBe(hex(structuredClone(foreign)))
 })
 
-test('encoded bytes share no memory with their value, nor with later ones', () => {
+test('encoded bytes do not alias the input or later encodings', () => {
   const value = Buffer.alloc(100, 1)
   const bytes = encode(value, 'value')
   encode(value.fill(2), 'value')
@@ -93,12 +93,12 @@ test.each<[string, unknown]>([
   ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
   ['value is an object with another prototype', Object.assign({}, JSON.parse('{"__proto__":{}}'))],
   ['value is an object with a symbol as key', { [Symbol()]: 1 }],
-])('%s', (message, value) => {
+])('throws a TypeError: %s', (message, value) => {
   expect(() => hex(value)).toThrow(TypeError)
   expect(() => hex(value)).toThrow(message)
 })
 
-test('an object that inherits nothing becomes a plain one, unless it is to be kept', () => {
+test('preserves null prototypes only when requested', () => {
   const [query, params] = [Object.create(null), Object.create(Object.create(null))]
   for (const bare of [query, params]) {
     bare.id = '7'
@@ -107,7 +107,7 @@ test('an object that inherits nothing becomes a plain one, unless it is to be ke
   }
 })
 
-test('a large value is encoded and decoded in slices, and keeps what it shares', () => {
+test('encodes and decodes large values incrementally, preserving shared references', () => {
   const inSlices = <Value>(work: Work<Value>): Value => {
     for (let slices = 0; slices < 10; slices++) expect(work.next().done).toBe(false)
     return finish(work)
@@ -118,7 +118,7 @@ test('a large value is encoded and decoded in slices, and keeps what it shares',
   expect([list.length, list[0] === head, list.at(-1) === tail]).toEqual([70_000, true, true])
 })
 
-test('an encoding with a limit reads no more than that', () => {
+test('stops encoding as soon as maxBytes is exceeded', () => {
   let reads = 0
   const value = Array.from({ length: 90 }, () => ({
     get text() {

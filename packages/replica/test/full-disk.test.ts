@@ -4,7 +4,7 @@ import { counter, directory, startInRealTime } from './support.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 
-test('a replica with a full disk closes without its last snapshot, and has lost nothing', async () => {
+test('skips the shutdown snapshot on a full disk without losing data', async () => {
   const location = await directory()
   const replica = await startInRealTime(counter, { location })
   await replica.commands.add(5)

@@ -51,7 +51,7 @@ test('before the first entry, selectors see the initial state', () => {
   expect(finish(interpreter.view())).toEqual({ count: 0 })
 })
 
-test('a session keeps only the outcomes that are awaited', () => {
+test('evicts acknowledged outcomes from the session cache', () => {
   const { interpreter, results } = replay(
     batch(1, 0),
     batch(0, 0),
@@ -63,7 +63,7 @@ test('a session keeps only the outcomes that are awaited', () => {
   expect(interpreter.replicated.sessions.get(1)!.outcomes.size).toBe(1)
 })
 
-test('delayed entries of an earlier process are void', () => {
+test('ignores delayed entries from a previous process', () => {
   expect(replay(register('a', 1, 1), batch(0, 0), register('a', 0, 1)).results).toEqual([
     true,
     false,
@@ -71,7 +71,7 @@ test('delayed entries of an earlier process are void', () => {
   ])
 })
 
-test('an upgrade is void after a rollback, and after itself', () => {
+test('ignores an upgrade entry after a rollback or a completed upgrade', () => {
   const { results } = replay(
     register('b', 0, 2),
     register('c', 0, 2),
@@ -85,7 +85,7 @@ test('an upgrade is void after a rollback, and after itself', () => {
   expect([results[2], ...results.slice(-2)]).toEqual([false, true, false])
 })
 
-test('a digest counts only for its own check', () => {
+test('ignores digests from a superseded consistency check', () => {
   const check: Entry = { type: 'check', voters: ['a'] }
   const report = (index: number): Entry => ({
     type: 'report',
@@ -96,7 +96,7 @@ test('a digest counts only for its own check', () => {
   expect(replay(check, check, report(2), report(3)).results).toEqual([true, true, false, true])
 })
 
-test('a full table of keys refuses new ones until old ones expire', () => {
+test('rejects new idempotency keys at the size limit until old keys expire', () => {
   const tick = (after: number): Entry => ({
     type: 'tick',
     after,
@@ -117,7 +117,7 @@ test('a full table of keys refuses new ones until old ones expire', () => {
   expect(results).toMatchObject([[1], [{ code: 'UNAVAILABLE' }], [1], true, true, [2]])
 })
 
-test('a tick looks only at the keys that expire, and at the next', () => {
+test('stops scanning idempotency keys at the first unexpired key', () => {
   const tick = (after: number, elapsedMs: number): Entry => ({
     type: 'tick',
     after,
@@ -150,7 +150,7 @@ test('a tick looks only at the keys that expire, and at the next', () => {
   expect([calls.size, seen, interpreter.nextTickInMs]).toEqual([100, 2, 5])
 })
 
-test('the same entries give the same snapshot in every release', () => {
+test('the snapshot encoding is stable across releases', () => {
   const { interpreter } = replay(batch(0, 0), batch(1, 1, ['roll', null, 'k']))
   expect(
     Buffer.concat(finish(interpreter.snapshot()).chunks).toString('base64'),
@@ -165,12 +165,12 @@ const reformat = (...sessions: number[]): Entry => ({
   releases: new Map(sessions.map((id) => [id, release])),
 })
 
-test('format 2 begins only with the sessions that were seen, and admits no older process', () => {
+test('switches to format 2 only if all sessions support it, then rejects older processes', () => {
   const { results } = replay(register('b', 0, 1), reformat(1), reformat(1, 2), register('c', 0, 1))
   expect(results).toEqual([true, false, true, false])
 })
 
-test('a call is refused while the code of any member lacks its command', () => {
+test('rejects a command until every member supports it', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -182,7 +182,7 @@ test('a call is refused while the code of any member lacks its command', () => {
   expect([results[2], results[4]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('a check has one result: that of a majority, or the first ruling', () => {
+test('resolves a consistency check only once, by majority or by leader tie-break', () => {
   const check: Entry = { type: 'check', voters: ['a'] }
   const report = (index: number): Entry => ({
     type: 'report',
@@ -195,12 +195,12 @@ test('a check has one result: that of a majority, or the first ruling', () => {
   expect(replay(check, ruling(2), report(2)).results).toEqual([true, true, false])
 })
 
-test('the same outcomes have the same checksum in every release', () => {
+test('outcome checksums are stable across releases', () => {
   const outcomes = [1.5, 'a', Uint8Array.of(0x80), { code: 'COMMAND_THREW', message: '' } as const]
   expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
 })
 
-test('after a transfer, its receiver and the others store a constant alike', () => {
+test('module constants do not cause divergence after a state transfer', () => {
   const constant = Object.freeze({})
   const versions = new Versions(
     defineMachine({
@@ -220,7 +220,7 @@ test('after a transfer, its receiver and the others store a constant alike', () 
   expect(received).toEqual(sent)
 })
 
-test('a member that has departed no longer holds up a command, but one that has closed does', () => {
+test('a stopped member blocks a new command until it is marked as departed', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -233,7 +233,7 @@ test('a member that has departed no longer holds up a command, but one that has 
   expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('an upgrade takes the state of its dry run, unless a call or a selector came between', () => {
+test('reuses the migration dry run unless a command or selector ran afterwards', () => {
   const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
     let runs = 0
     const migrate = (state: { count: number }) => (++runs, state)

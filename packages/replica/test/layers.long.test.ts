@@ -27,7 +27,7 @@ const NETWORKS = {
 
 describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
   test.each(Object.entries(NETWORKS))(
-    'and %s transport, calls count once through restarts and a lost disk',
+    'applies calls exactly once across restarts and disk loss with the %s transport',
     async (_, network) => {
       const founders = await freeAddresses(3)
       const options = { ...network(), founders, snapshotEntries: 20, keepEntries: 2 }

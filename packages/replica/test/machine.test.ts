@@ -32,7 +32,7 @@ const running = (run: (context: Context<Box>) => unknown) =>
     defineMachine({ initial: (): Box => ({ box: new Map([['a', 0]]) }), commands: { run } }),
   ).commands.run
 
-test('types are inferred', async () => {
+test('infers state and command types', async () => {
   const { commands, read } = testReplicas(jobs)
   expectTypeOf<keyof typeof commands>().toEqualTypeOf<'start' | 'finish' | 'roll'>()
   expectTypeOf(commands.finish).parameter(0).toEqualTypeOf<string>()
@@ -44,7 +44,7 @@ test('types are inferred', async () => {
   defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
-test('a version that reuses the functions of the previous one has the type of its own state', async () => {
+test("infers the new state type when a version reuses the previous version's functions", async () => {
   const counted = defineMachine({
     ...jobs,
     version: 2,
@@ -59,7 +59,7 @@ test('a version that reuses the functions of the previous one has the type of it
   defineMachine({ ...third, migrate: undefined })
 })
 
-test('timers fire at their time, unless they are canceled or set anew', async () => {
+test('fires timers on schedule unless they are cancelled or reset', async () => {
   const { commands, advance, read } = testReplicas(jobs, { now: 1_000 })
   for (const [job, ms] of Object.entries({ a: 30, 'after a': 30, b: 10, c: 20, d: 20 }))
     await commands.start({ job, ms })
@@ -71,7 +71,7 @@ test('timers fire at their time, unless they are canceled or set anew', async ()
   await expect(commands.start({ job: 'e', ms: Number.NaN })).rejects.toThrow('finite number')
 })
 
-test('an idempotency key is remembered for five minutes, with its call', async () => {
+test('retains an idempotency key for five minutes and rejects reuse with another command', async () => {
   const { commands, advance } = testReplicas(jobs)
   const key = { idempotencyKey: 'k' }
   const rolled = await commands.roll(undefined, key)
@@ -84,7 +84,7 @@ test('an idempotency key is remembered for five minutes, with its call', async (
   await expect(commands.finish('a', 'b' as never)).rejects.toThrow('takes one argument')
 })
 
-test('migrations run one after the other', async () => {
+test('runs chained migrations in order', async () => {
   const v2 = defineMachine({
     version: 2,
     previous: jobs,
@@ -128,7 +128,7 @@ test.each<[string, (context: Context<Box>) => unknown]>([
   expect([Date, Math.random]).toEqual(globals)
 })
 
-test('testReplicas reports what a snapshot loses, and a selector that writes', async () => {
+test('testReplicas detects divergence after a snapshot restore, and mutating selectors', async () => {
   const constant = {}
   const run = running(
     ({ state }) => state.box.get('a') === constant || void state.box.set('a', constant),
@@ -140,7 +140,7 @@ test('testReplicas reports what a snapshot loses, and a selector that writes', a
   )
 })
 
-test('the caller gets the fields of a thrown error', async () => {
+test("passes a thrown error's properties to the caller", async () => {
   const run = running(() => {
     throw Object.assign(new RangeError('sold out'), { status: 409, retry() {} })
   })
@@ -160,18 +160,18 @@ test.each<[string, object]>([
   ['version must be 2', { previous: jobs, migrate() {} }],
   ['migrate must be', { version: 2, previous: jobs, migrate: 1 }],
   ['must return an object', { initial: () => 0 }],
-])('an invalid machine is refused: %s', (message, fields) => {
+])('rejects an invalid machine: %s', (message, fields) => {
   expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)
 })
 
-test('an error keeps its plain fields, also those that it hides', async () => {
+test('preserves non-enumerable error properties', async () => {
   const run = running(() => z.object({ seat: z.number() }).parse({ seat: 'a' }))
   await expect(run()).rejects.toMatchObject({
     cause: { name: 'ZodError', issues: [{ path: ['seat'], expected: 'number' }] },
   })
 })
 
-test('a result has one limit, whatever its type', async () => {
+test('applies the same size limit to all result types', async () => {
   const fill = (bytes: number) => running(({ state }) => state.box.set('a', 'x'.repeat(bytes)))()
   expect(await fill(2_000_000)).toBeInstanceOf(Map)
   await expect(fill(2_100_000)).rejects.toMatchObject({
@@ -183,7 +183,7 @@ test('a result has one limit, whatever its type', async () => {
   await expect(running(() => 'é'.repeat(1_100_000))()).rejects.toThrow('raise maxResultBytes')
 })
 
-test('an argument is checked by its schema, and the command gets the output', async () => {
+test("validates arguments and passes the schema's output to the command", async () => {
   const order = z.object({ name: z.string().trim() })
   const { commands, read } = testReplicas(
     defineMachine({
@@ -204,7 +204,7 @@ test('an argument is checked by its schema, and the command gets the output', as
   expect(await read(({ names }) => names)).toEqual(['ada', 'bob'])
 })
 
-test('the compiler refuses an async command and a schema of another type', () => {
+test('async commands and mismatched schemas are compile errors', () => {
   const initial = () => ({})
   // @ts-expect-error -- a command must be synchronous
   expect(() => defineMachine({ initial, commands: { a: async () => 1 } })).toThrow('synchronous')
@@ -235,7 +235,7 @@ test('generic code can define a machine', async () => {
   expect(await testReplicas(listOf<string>()).commands.add('a')).toBe('a')
 })
 
-test('a replica is named by its machine, or by its state and commands', () => {
+test('the Replica type accepts a machine type, or state and command types', () => {
   type State = ReturnType<typeof jobs.initial>
   type Started = Awaited<ReturnType<typeof startReplica<State, typeof jobs.commands>>>
   const named = (replica: Started): Replica<typeof jobs> => replica

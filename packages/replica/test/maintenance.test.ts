@@ -71,7 +71,7 @@ function leaderOf(machine: Machine) {
   return { local, replicated: local.interpreter.replicated, learners, append, register, tick }
 }
 
-test('a long timer is not late because short ones tick the clock', async () => {
+test('frequent short timers do not cause a long timer to drift', async () => {
   const { replicated, append, register, tick } = leaderOf(
     defineMachine({
       initial: () => ({ isOver: false }),
@@ -112,7 +112,7 @@ async function leaderWithTimer() {
   return { ...leader, isRunning }
 }
 
-test('the time before a snapshot is restored does not count again', async () => {
+test('does not count elapsed time twice after restoring a snapshot', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], 'b')
   await local.prepareSnapshot()
@@ -121,7 +121,7 @@ test('the time before a snapshot is restored does not count again', async () => 
   expect(isRunning()).toBe(true)
 })
 
-test('time stands still without a leader, and in a suspended process', async () => {
+test('pauses timers while there is no leader or the process is suspended', async () => {
   const { tick, isRunning } = await leaderWithTimer()
   for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], null)
   await tick(100)
@@ -131,7 +131,7 @@ test('time stands still without a leader, and in a suspended process', async () 
   expect(isRunning()).toBe(false)
 })
 
-test('a measurement that is under way at a tick is not repeated', async () => {
+test('does not start a size measurement while another is in progress', async () => {
   let encodings = 0
   const probe = {
     get value() {
@@ -152,7 +152,7 @@ test('a measurement that is under way at a tick is not repeated', async () => {
   expect(encodings).toBe(1)
 })
 
-test('a leader whose start may be refused fires no timer until it has healed', async () => {
+test('a leader with a replay mismatch fires no timers until its state is repaired', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   local.standing.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
@@ -177,7 +177,7 @@ test('an upgrade waits for a member that has not announced its version', async (
   expect(replicated.version).toBe(2)
 })
 
-test('a leader of old code that is leaving does not attempt the upgrade of the others', async () => {
+test('an outdated leader that is leaving the cluster does not propose an upgrade', async () => {
   const { replicated, append, register, tick } = leaderOf(counter)
   await register('a', 1)
   await register('b', 2)
@@ -186,7 +186,7 @@ test('a leader of old code that is leaving does not attempt the upgrade of the o
   expect(replicated.version).toBe(1)
 })
 
-test('an upgrade stops waiting for a member that has closed and stays without a vote', async () => {
+test('an upgrade stops waiting for a stopped learner after a timeout', async () => {
   const next = defineMachine({ ...counter, version: 2, previous: counter })
   const { replicated, learners, append, register, tick } = leaderOf(next)
   await register('b', 1)
@@ -205,7 +205,7 @@ test('an upgrade stops waiting for a member that has closed and stays without a 
   expect(await versionAfter(1)).toBe(2)
 })
 
-describe('a member that holds up new code is named after a minute', () => {
+describe('upgrade-waiting alarm', () => {
   async function warningsOf(machine: Machine, others: Record<string, Machine | '0.2' | 'refused'>) {
     const { local, append, register, tick } = leaderOf(machine)
     const all: typeof others = { ...others, a: machine }
@@ -225,19 +225,19 @@ describe('a member that holds up new code is named after a minute', () => {
   }
   const added = defineMachine({ ...counter, commands: { ...counter.commands, reset() {} } })
 
-  test('for a format', async () => {
+  test('lists the members blocking a format upgrade', async () => {
     expect(await warningsOf(counter, { b: counter, c: '0.2', d: 'refused' })).toMatch(
       /^the new format .* is waiting for c \(c\), d \(d\): .*remove\(id\)/,
     )
   })
 
-  test('for a version', async () => {
+  test('lists the members blocking a version upgrade', async () => {
     expect(await warningsOf(next, { c: counter, b: next })).toMatch(
       /^version 2 is waiting for c \(c\): .*remove\(id\)/,
     )
   })
 
-  test('for a command, by the members that have it', async () => {
+  test('reports a blocked command only on members that define it', async () => {
     expect(await warningsOf(added, { b: added, c: counter })).toMatch(
       /^the command reset is waiting for c \(c\): .*remove\(id\)/,
     )

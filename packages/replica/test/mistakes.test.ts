@@ -22,7 +22,7 @@ const renamed = defineMachine({
 const count = (replica: Pick<Replica<Count, unknown>, 'read'>) => replica.read((it) => it.count)
 const THREE = ['a', 'b', 'c']
 
-describe('a single replica with edited code', () => {
+describe('a single replica restarted with changed code', () => {
   /** The second call piggybacks the first call's outcome checksum. */
   async function crashAfterCalls(machine: ReturnType<typeof withAdd>) {
     const run = clusterOf(['a'], { electionTicks: 2 })
@@ -33,14 +33,14 @@ describe('a single replica with edited code', () => {
     return run
   }
 
-  test('keeps its state after a clean close', async () => {
+  test('keeps its state after a clean shutdown', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(100)
     expect(await count(await run('a', doubling))).toBe(100)
     expect(await count(await run('a', renamed))).toBe(100)
   })
 
-  test('keeps its state after a crash, if that had come to rest', async () => {
+  test('keeps its state if it crashed after an idle snapshot', async () => {
     let snapshots = 0
     const run = clusterOf(['a'], {
       electionTicks: 2,
@@ -55,7 +55,7 @@ describe('a single replica with edited code', () => {
     expect(await count(await run('a', doubling))).toBe(100)
   })
 
-  test('is refused after a crash, while the previous code starts', async () => {
+  test('fails to start after a crash, but can be rolled back', async () => {
     const run = await crashAfterCalls(scaling(1))
     for (let attempt = 0; attempt < 2; attempt++)
       await expect(run('a', scaling(2))).rejects.toThrow('replaying add gives another outcome')
@@ -63,26 +63,26 @@ describe('a single replica with edited code', () => {
     expect(await count(await run('a', scaling(1)))).toBe(100)
   })
 
-  test('takes the changed outcomes if it is told so once', async () => {
+  test("accepts changed outcomes after one start with onDivergence: 'alarm'", async () => {
     const run = await crashAfterCalls(scaling(1))
     const accepted = await count(await run('a', scaling(2), { onDivergence: 'alarm' }))
     run.crash('a')
     expect([accepted, await count(await run('a', scaling(2)))]).toEqual([200, 200])
   })
 
-  test('is refused if the crash came before the receipt of a call', async () => {
+  test('fails to start if it crashed before logging an outcome checksum', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(100)
     run.crash('a')
     await expect(run('a', doubling)).rejects.toThrow('add has changed')
   })
 
-  test('is not told to delete the only copy of its data', async () => {
+  test('suggests a rollback instead of deleting the data', async () => {
     const run = await crashAfterCalls(counter)
     await expect(run('a', doubling)).rejects.toThrow(/^(?!.*delete).*start the previous code/)
   })
 
-  describe('whose command returns nothing', () => {
+  describe('when the changed command returns nothing', () => {
     const silent = (factor: number) => withAdd(({ state }, by) => void (state.count += factor * by))
     const edited = withAdd(({ state }, by) => void (state.count += by + by))
     const refactored = withAdd(({ state }, by) => void (state.count = by + state.count))
@@ -97,13 +97,13 @@ describe('a single replica with edited code', () => {
       return run
     }
 
-    test('is refused if the state differs, while the previous code starts', async () => {
+    test('fails to start if the replayed state differs, but can be rolled back', async () => {
       const run = await crashAtRest()
       await expect(run('a', edited)).rejects.toThrow(/gives another state: start the previous code/)
       expect(await count(await run('a', silent(1)))).toBe(100)
     })
 
-    test('starts if the state is the same, also after the next crash', async () => {
+    test('starts if the replayed state matches, even after a second crash', async () => {
       const run = await crashAtRest()
       await (await run('a', refactored)).commands.add(1)
       run.crash('a')
@@ -111,14 +111,14 @@ describe('a single replica with edited code', () => {
       expect(run.logged('state-unverified')).toEqual([])
     })
 
-    test('warns if the state differs although its text is the same', async () => {
+    test('warns if the replayed state differs but the source code is unchanged', async () => {
       const run = await crashAtRest()
       await run('a', silent(2))
       expect(run.logged('state-unverified')).toEqual([expect.stringContaining('another state')])
     })
   })
 
-  test('starts with a warning if a result has the date of the day', async () => {
+  test('starts with a warning if a result depends on the current date', async () => {
     const dated = withAdd(() => new Date().toDateString())
     const run = await crashAfterCalls(dated)
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3 * 86_400_000 })
@@ -127,7 +127,7 @@ describe('a single replica with edited code', () => {
     expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
-  test('replays with the Date of the process', async () => {
+  test('does not replace the global Date during replay', async () => {
     const seen = new Set<unknown>()
     const watching = (factor: number) => withAdd((_, by) => (seen.add(Date), factor * by))
     const run = await crashAfterCalls(watching(1))
@@ -135,14 +135,14 @@ describe('a single replica with edited code', () => {
     expect([seen.size, seen.has(Date)]).toEqual([1, true])
   })
 
-  test('starts with a warning if no code could give the outcomes again', async () => {
+  test('starts with a warning if a command is nondeterministic', async () => {
     const rolling = withAdd(({ state }) => (state.count += Math.random()))
     const run = await crashAfterCalls(rolling)
     await run('a', rolling)
     expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
-  test('starts although a snapshot has thawed a frozen constant', async () => {
+  test('starts even if restoring a snapshot unfroze a frozen object', async () => {
     const constant = Object.freeze({ count: 0 })
     const machine = defineMachine({
       initial: () => ({ box: { count: 0 } }),
@@ -166,7 +166,7 @@ describe('a single replica with edited code', () => {
     expect(run.logged('state-unverified')).toHaveLength(1)
   })
 
-  test('gets the fields that are new in initial, but not those that it has deleted', async () => {
+  test('adds new initial fields without restoring deleted fields', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const commands = { drop: ({ state }: Context<{ old?: number }>) => delete state.old }
     const before = defineMachine({ initial: () => ({ old: 1, limits: { a: 1 } }), commands })
@@ -176,7 +176,7 @@ describe('a single replica with edited code', () => {
     expect(await read((state) => state)).toEqual({ limits: { a: 1, b: 2 }, tags: new Set(['new']) })
   })
 
-  test('gets the new fields of a version that has no migration', async () => {
+  test('adds new initial fields when upgrading without a migration', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(1)
     const initial = (): Count & { tags?: string[] } => ({ count: 0, tags: [] })
@@ -184,7 +184,7 @@ describe('a single replica with edited code', () => {
     expect(await (await run('a', next)).read((state) => state)).toEqual({ count: 1, tags: [] })
   })
 
-  test('mends by a migration a state that cannot be encoded', async () => {
+  test('repairs an unencodable state with a migration', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const previous = defineMachine({
       initial: () => ({ users: {} as Record<string, object> }),
@@ -205,7 +205,7 @@ describe('a single replica with edited code', () => {
   })
 })
 
-describe('a default that is missing from the state', () => {
+describe('an initial field that is missing from the state', () => {
   type Flags = { beta?: boolean }
   const commands = { drop: ({ state }: Context<Flags>) => delete state.beta }
   const plain = defineMachine({ initial: (): Flags => ({}), commands })
@@ -222,19 +222,19 @@ describe('a default that is missing from the state', () => {
     return a.read((state) => state)
   }
 
-  test('stays deleted through a rollback and a new deployment', async () => {
+  test('stays deleted after a rollback and redeployment', async () => {
     expect(await deploy(flagged, 'drop', plain, plain, flagged)).toEqual({})
     expect(await deploy(flagged, plain, 'drop', flagged)).toEqual({})
     const versioned = defineMachine({ ...flagged, ...next })
     expect(await deploy(versioned, 'drop', plain, versioned)).toEqual({})
   })
 
-  test('is added if only a migration that never ran has had it', async () => {
+  test('is added after rolling back a release whose migration never ran', async () => {
     const migrating = defineMachine({ ...flagged, ...next, migrate: flagged.initial })
     expect(await deploy(migrating, plain, flagged)).toEqual({ beta: true })
   })
 
-  test('is added again after a migration has dropped it', async () => {
+  test('is added again after a migration removed it', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await run('a', flagged)
     await run('a', defineMachine({ ...plain, ...next, migrate: plain.initial }))
@@ -243,7 +243,7 @@ describe('a default that is missing from the state', () => {
   })
 })
 
-test('an added command is refused until all members have it', async () => {
+test('rejects a new command until it is deployed to all members', async () => {
   const run = clusterOf(THREE)
   await Promise.all(THREE.map((address) => run(address, counter)))
   const added = defineMachine({
@@ -257,7 +257,7 @@ test('an added command is refused until all members have it', async () => {
   expect(await a.commands.plus(1)).toBe(1)
 })
 
-test('a command that returns its Map works, is reported, and costs a bounded copy', async () => {
+test('warns and limits copying when a command returns a large Map', async () => {
   const machine = defineMachine({
     initial: () => ({ map: new Map(Array.from({ length: 2_000 }, (_, at) => [at, at])) }),
     commands: { set: ({ state }, key: number) => state.map.set(key, key) },
@@ -274,7 +274,7 @@ test('a command that returns its Map works, is reported, and costs a bounded cop
   expect(await read(({ map }) => map.size)).toBe(2_100)
 })
 
-test('a member that cannot replay its log takes the state of the others', async () => {
+test('a member with a replay mismatch recovers its state from its peers', async () => {
   const run = clusterOf(THREE)
   const [a] = await Promise.all(THREE.map((address) => run(address, counter)))
   await a!.commands.add(100)
@@ -286,7 +286,7 @@ test('a member that cannot replay its log takes the state of the others', async 
   expect(run.logged('code-differs').join()).toContain('other code for add')
 })
 
-test('a replica that diverges keeps a copy, serves nothing until it has healed, and goes on', async () => {
+test('a diverged replica saves its old state and blocks reads until it is repaired', async () => {
   const location = await directory()
   const shared = { founders: THREE, network: inProcessNetwork(memoryNetwork()) }
   const reads: Promise<number>[] = []
@@ -321,7 +321,7 @@ test('a replica that diverges keeps a copy, serves nothing until it has healed, 
     .toMatchObject({ state: { count: 200 } })
 })
 
-test('the event loop turns between a command with a large argument and its caller', async () => {
+test('yields to the event loop after applying a command with a large argument', async () => {
   let hasTurned = false
   const machine = defineMachine({
     initial: counter.initial,
@@ -334,7 +334,7 @@ test('the event loop turns between a command with a large argument and its calle
   expect(hasTurned).toBe(true)
 })
 
-test('a full state refuses calls but those that shrink it, and opens at any size', async () => {
+test('accepts only shrinking calls above maxStateBytes, even after a restart', async () => {
   const list = defineMachine({
     initial: () => ({ items: [] as string[] }),
     commands: {
@@ -355,7 +355,7 @@ test('a full state refuses calls but those that shrink it, and opens at any size
   expect(await add(second)).toBe(1)
 })
 
-test('a caller reads its own write at another member, and a timer that throws has a stack', async () => {
+test('supports read-your-writes on another member, and logs stack traces for timer errors', async () => {
   const run = clusterOf(['a', 'b'])
   const machine = defineMachine({
     initial: counter.initial,

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { readBackup, type ReplicaOptions, restoreBackup } from '../src/index.ts'
 import { counter, directory, start, startInRealTime, virtualNetwork } from './support.ts'
 
-test('a backup is read without a cluster, and restored with its idempotency keys', async () => {
+test('reads a backup offline, and restores it with its idempotency keys', async () => {
   const original = await startInRealTime(counter, { location: await directory() })
   const key = { idempotencyKey: 'first' }
   await original.commands.add(5, key)
@@ -18,7 +18,7 @@ test('a backup is read without a cluster, and restored with its idempotency keys
   expect([await commands.add(5, key), await commands.add(1)]).toEqual([5, 6])
 })
 
-test('the backup of a key-value server is refused by name', async () => {
+test('rejects a key-value server backup with a descriptive error', async () => {
   const stateMachine = {
     durableIndex: 0,
     apply: (commands: readonly unknown[]) => commands,
@@ -36,7 +36,7 @@ test('the backup of a key-value server is refused by name', async () => {
   }
 })
 
-test('the work of a leader ends with a close, before its calls are refused', async () => {
+test('stops leader-only tasks cleanly on close', async () => {
   const replica = await start(counter, { storage: memoryDisk().open() })
   const leading = replica.lead(async () => {
     for (;;) await replica.commands.add(1)
@@ -58,7 +58,7 @@ async function startFour() {
   return { leader: leader!, follower: follower!, learner }
 }
 
-test('no vote goes to a replica that is draining', async () => {
+test('does not promote a draining replica to voter', async () => {
   const { leader, follower, learner } = await startFour()
   const { id } = learner.status()
   const reading = learner.read(() => 0, { consistency: { atLeast: 1e9 } }).catch(() => {})
@@ -67,7 +67,7 @@ test('no vote goes to a replica that is draining', async () => {
   expect(leader.status().members.find((each) => each.id === id)).toMatchObject({ isVoter: false })
 })
 
-test('without a majority, a replica can start for local reads, and its calls wait', async () => {
+test('without a quorum, serves local reads at startup and queues commands', async () => {
   const shared = { network: virtualNetwork(), founders: ['a', 'b'] }
   const disks = { a: memoryDisk(), b: memoryDisk() }
   const startAt = (address: 'a' | 'b', options: ReplicaOptions = {}) => {
@@ -83,17 +83,17 @@ test('without a majority, a replica can start for local reads, and its calls wai
   expect(a.health().isReady).toBe(false)
   const [count] = await Promise.all([a.commands.add(1), startAt('b')])
   expect(count).toBe(6)
-  await until('it is ready', () => a.health().isReady)
+  await until('the replica is ready', () => a.health().isReady)
 })
 
-test('a replica that could not leave can lead again', async () => {
+test('runs leader-only tasks after a failed leave()', async () => {
   const replica = await start(counter, { storage: memoryDisk().open() })
   await expect(replica.leave()).rejects.toThrow('the last member')
   await replica.lead(() => replica.commands.add(1))
   expect(await replica.read(({ count }) => count)).toBe(1)
 })
 
-test('a misspelt option is a TypeError', async () => {
+test('rejects an unknown option', async () => {
   const options = { location: await directory(), timeout: 1 }
   await expect(start(counter, options)).rejects.toThrow('unknown option timeout')
 })

@@ -116,7 +116,7 @@ async function open(parent: string): Promise<object> {
   return inventory
 }
 
-test('this version writes directories for the tests of later versions', async () => {
+test('writes a data directory fixture for future compatibility tests', async () => {
   const parent = await directory()
   await write(parent)
   const inventory = await open(parent)
@@ -125,7 +125,7 @@ test('this version writes directories for the tests of later versions', async ()
 })
 
 test.each(released.releases())(
-  'replicas of %s keep their ids, state, timers and idempotency keys',
+  'preserves ids, state, timers and idempotency keys from release %s',
   async (release) => {
     const parent = await directory()
     const written = await released.unpack(release, { into: parent })
@@ -207,14 +207,14 @@ async function checkCrashed(parent: string, stamps: unknown): Promise<void> {
   await closeAll(replicas)
 }
 
-test('this version writes logs and a backup for the tests of later versions', async () => {
+test('writes crash and backup fixtures for future compatibility tests', async () => {
   const { parent, stamps } = await writeAndCrash()
   await crashed.maybeRecord(parent, stamps)
   await checkCrashed(parent, stamps)
 })
 
 test.each(crashed.releases())(
-  'replicas of %s replay their logs after a crash, and their backup is restored',
+  'recovers crashed replicas and restores a backup from release %s',
   async (release) => {
     const parent = await directory()
     await checkCrashed(parent, await crashed.unpack(release, { into: parent }))

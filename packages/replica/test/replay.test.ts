@@ -64,16 +64,16 @@ async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   return after.standing.finding?.doubt
 }
 
-test('a member that has closed may replay a call that nobody was answered', async () => {
+test('allows changed code to replay an unacknowledged call after a clean shutdown', async () => {
   expect(await doubtAfter('final', CALL)).toBe('unverified')
   expect(await doubtAfter('at rest', CLOSE, CALL)).toBe('unverified')
 })
 
-test('a member that has crashed may not', async () => {
+test('does not allow changed code to replay a call after a crash', async () => {
   expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
 })
 
-test('a member that has closed does not vouch for what the others answered since', async () => {
+test('does not allow changed code to replay a call that another member acknowledged', async () => {
   expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
   expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
 })
@@ -110,6 +110,6 @@ test.each<[Partial<Facts>, Finding['doubt'] | undefined]>([
   [{ ...EDITED, wasDivided: true }, 'unverified'],
   [{ wasTransferred: true, isSealed: true }, 'unverified'],
   [{ isSealed: false }, 'unverified'],
-])('the verdict on %o is %s', (facts, doubt) => {
+])('classifies a replay with %o as %s', (facts, doubt) => {
   expect(judgeReplay({ ...FAITHFUL, ...facts })?.doubt).toBe(doubt)
 })

@@ -27,7 +27,7 @@ const upgrade = defineMachine({
   migrate: ({ count }) => ({ total: BigInt(count) }),
 })
 
-test('one replica needs only a location, and close lets pending calls finish', async () => {
+test('starts a single replica with only a location, and drains pending calls on close', async () => {
   const location = await directory()
   const first = await startReplica(counter, { location })
   const [count] = await Promise.all([first.commands.add(2), first.close(), first.close()])
@@ -37,7 +37,7 @@ test('one replica needs only a location, and close lets pending calls finish', a
   expect(await second.commands.add(3)).toBe(5)
 })
 
-test('arguments, results and selections are copies', async () => {
+test('copies arguments, command results and selector results', async () => {
   const { commands, read } = await start(box, { storage: memoryStorage() })
   const argument = [1]
   const result = commands.set(argument)
@@ -46,7 +46,7 @@ test('arguments, results and selections are copies', async () => {
   expect(await read((state) => state.value)).toEqual([1])
 })
 
-test('a call that is invalid, too large, aborted or one too many fails alone', async () => {
+test('an invalid, oversized, aborted or over-limit call does not affect other calls', async () => {
   const { commands } = await start(box, { storage: memoryStorage(), maxPendingCalls: 4 })
   const stop = new AbortController()
   const calls = [
@@ -69,7 +69,7 @@ test('a call that is invalid, too large, aborted or one too many fails alone', a
   expect(await commands.set(5)).toBe(5)
 })
 
-test('watch yields what differs, until it is aborted or the replica is closed', async () => {
+test('watch yields changed values until it is aborted or the replica closes', async () => {
   const replica = await start(counter, { storage: memoryStorage() })
   const stop = new AbortController()
   const follow = (options = {}) =>
@@ -87,19 +87,19 @@ test('watch yields what differs, until it is aborted or the replica is closed', 
   expect((await Promise.all([values.next(), replica.close()]))[0].done).toBe(true)
 })
 
-test('a read without a majority ends after timeoutMs, and further ones are refused', async () => {
+test('without a quorum, reads time out and excess reads are rejected', async () => {
   const run = clusterOf(['a', 'b'], { requestTimeoutTicks: 1_000, maxPendingReads: 2 })
   const [a, b] = await Promise.all([run('a', counter, { timeoutMs: 50 }), run('b', counter)])
   await b.close()
   const reads = [1, 2, 3].map(() => a.read(({ count }) => count).catch((error) => error))
   const [first, , third] = await Promise.all(reads)
   expect(first).toMatchObject({ code: 'UNAVAILABLE', message: 'no majority replied within 50 ms' })
-  expect(first.cause, 'the node has not given up yet').toBeUndefined()
+  expect(first.cause, 'the Raft read is still pending').toBeUndefined()
   expect(third.message).toContain('2 reads are already pending')
   expect(await a.read(({ count }) => count, { consistency: { atLeast: 0 } })).toBe(0)
 })
 
-test('a state that is invalid or large raises an alarm, and stops no replica', async () => {
+test('an invalid or large state raises an alarm without stopping the replica', async () => {
   const run = clusterOf(['a'], { snapshotEntries: 1, electionTicks: 2, warnStateBytes: 5_000 })
   await (await run('a', box)).commands.spoil()
   const replica = await run('a', box)
@@ -110,7 +110,7 @@ test('a state that is invalid or large raises an alarm, and stops no replica', a
   await eventually(() => expect(replica.status().alarms).toEqual([]))
 })
 
-test('a start does not log the alarms that have ended in its log', async () => {
+test('does not log already cleared alarms during replay', async () => {
   const run = clusterOf(['a'], { electionTicks: 2, warnStateBytes: 5_000 })
   const first = await run('a', box)
   await first.commands.set('x'.repeat(5_000))
@@ -125,7 +125,7 @@ test('a start does not log the alarms that have ended in its log', async () => {
   expect(logged).toContain('state-large')
 })
 
-test('a call that fails after its command has run says so by its code', async () => {
+test("rejects with INVALID_RESULT if an applied command's result cannot be returned", async () => {
   const results = {
     url: () => new URL('https://example.com'),
     getter: () => Object.defineProperty({}, 'a', { enumerable: true, get: () => JSON.parse('') }),
@@ -145,7 +145,7 @@ test('a call that fails after its command has run says so by its code', async ()
   expect(await read(({ count }) => count)).toBe(3)
 })
 
-test('an upgrade waits for all members, while new code reads and calls the old version', async () => {
+test('keeps serving the old version until all members are upgraded', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
   await run('b', upgrade)
@@ -160,7 +160,7 @@ test('an upgrade waits for all members, while new code reads and calls the old v
   await expect(run('c', counter)).rejects.toMatchObject({ code: 'VERSION_MISSING' })
 })
 
-test('a migration that fails changes nothing, and can be corrected', async () => {
+test('a failed migration leaves the state unchanged and can be fixed', async () => {
   const run = clusterOf(['a'], { electionTicks: 2 })
   await (await run('a', counter)).commands.add(1)
   await expect(run('a', total)).rejects.toThrow('keep it as `previous`')
@@ -177,7 +177,7 @@ test('a migration that fails changes nothing, and can be corrected', async () =>
   expect(await (await run('a', total)).commands.double()).toBe(4n)
 })
 
-test('a migration that changes its argument leaves the state of the running version alone', async () => {
+test('a migration that mutates its argument does not affect the live state', async () => {
   const run = clusterOf(['a', 'b'])
   await Promise.all([run('a', counter), run('b', counter)])
   const inPlace = defineMachine({
@@ -192,7 +192,7 @@ test('a migration that changes its argument leaves the state of the running vers
   expect(await commands.add(1)).toBe(2)
 })
 
-test('a migration that begins to fail during the rollout leaves the old version running', async () => {
+test('keeps the old version running if a migration starts failing mid-rollout', async () => {
   const run = clusterOf(['a', 'b'])
   await Promise.all([run('a', counter), run('b', counter)])
   const a = await run('a', upgrade)
@@ -203,7 +203,7 @@ test('a migration that begins to fail during the rollout leaves the old version 
   expect((await run('b', upgrade)).status().version).toBe(2)
 })
 
-test('a replica whose code has changed stops or only raises an alarm, if told so', async () => {
+test('onDivergence controls whether a diverged replica stops or raises an alarm', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   const [a] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
   const changed = defineMachine({
@@ -219,7 +219,7 @@ test('a replica whose code has changed stops or only raises an alarm, if told so
   expect(await a!.commands.add(1)).toBe(2)
 })
 
-test("replicas that differ without a majority take the leader's state, and raise an alarm", async () => {
+test("diverged replicas adopt the leader's state and raise an alarm if no majority agrees", async () => {
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()
@@ -229,7 +229,7 @@ test("replicas that differ without a majority take the leader's state, and raise
   expect(first).toBe(second)
 })
 
-test('a signal that is null or invalid leaves the other calls of its turn their own results', async () => {
+test('a null or invalid signal does not affect other calls in the batch', async () => {
   const { commands } = await start(counter, { storage: memoryStorage() })
   const signals = [null, { throwIfAborted() {} }, undefined] as never[]
   const calls = signals.map((signal, at) => commands.add(10 ** at, { signal }))
@@ -240,7 +240,7 @@ test('a signal that is null or invalid leaves the other calls of its turn their 
   ])
 })
 
-test.each(['wallClock', 'log'])('a %s that is no function fails the start', async (name) => {
+test.each(['wallClock', 'log'])('fails to start if %s is not a function', async (name) => {
   await expect(start(counter, { storage: memoryStorage(), [name]: 1 })).rejects.toThrow(
     `${name} must be a function`,
   )

@@ -50,7 +50,7 @@ test.each<[string, Selector]>([
     'calls state.admins.add()',
     ({ admins, users }) => [admins.add(users.get('ada')!).size, admins.delete(users.get('ada')!)],
   ],
-])('a selector that %s gives its result, with one warning and no change', (change, selector) => {
+])('warns once and leaves the state unchanged when a selector %s', (change, selector) => {
   const warnings: string[] = []
   const [readOnly, state] = [new ReadOnly(({ message }) => warnings.push(message)), createState()]
   for (let read = 0; read < 2; read++)
@@ -62,7 +62,7 @@ test.each<[string, Selector]>([
 test.each<(state: { items: { tags: number[] }[] }) => unknown>([
   ({ items }) => items.reverse().forEach(({ tags }) => tags.reverse()),
   ({ items }) => [...items, ...items.reverse()].forEach(({ tags }) => tags.push(0)),
-])('selector %# writes to many records, and changes none', (selector) => {
+])('protects a large state from mutating selector %#', (selector) => {
   const create = () => ({ items: Array.from({ length: 11_000 }, () => ({ tags: [2, 1] })) })
   const [readOnly, state] = [createReadOnly(), create()]
   for (let read = 0; read < 3; read++) readOnly.select(state, selector)
@@ -98,13 +98,13 @@ test.each<Selector>([
       return null
     }
   },
-])('selector %# gives what it would on the state itself', (selector) => {
+])('selector %# returns the same result as on the raw state', (selector) => {
   const state = createState()
   assert.deepEqual(select(createReadOnly(), state, selector), selector(createState()))
   assert.deepEqual(state, createState())
 })
 
-test('a selector runs once, also if it reads much or throws', () => {
+test('runs a selector only once, even if it reads many values or throws', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   const seen: number[] = []
   const sum: Selector = ({ scores }) => scores.forEach((score) => seen.push(score))
@@ -115,7 +115,7 @@ test('a selector runs once, also if it reads much or throws', () => {
   expect(seen).toHaveLength(40_001)
 })
 
-test('only the first run of a selector that needs the state itself is repeated', () => {
+test('retries a proxy-incompatible selector only on first use', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   let runs = 0
   for (let read = 0; read < 3; read++)
@@ -123,7 +123,7 @@ test('only the first run of a selector that needs the state itself is repeated',
   expect(runs).toBe(4)
 })
 
-test('objects keep their identity in a selector that reads much', () => {
+test('preserves object identity when a selector reads many values', () => {
   const owners = [{}, {}]
   const items = Array.from({ length: 20_000 }, (_, at) => ({ owner: owners[at % 2] }))
   const state = { first: owners[0], last: owners[1], items }
@@ -136,7 +136,7 @@ test('objects keep their identity in a selector that reads much', () => {
   expect(value).toEqual([10_000, 10_000])
 })
 
-test('the event loop turns while the copy for the selectors of a new version is made', async () => {
+test('yields to the event loop while migrating the state for a read', async () => {
   const previous = defineMachine({
     initial: () => ({ items: Array.from({ length: 20_000 }, () => 0) }),
     commands: { add: ({ state }) => state.items.push(0) },
@@ -157,7 +157,7 @@ test('the event loop turns while the copy for the selectors of a new version is 
   expect((await watch.next()).value).toEqual([20_002, true])
 })
 
-test('watches that select the same each get their own copy', async () => {
+test('gives each watcher its own copy of a shared result', async () => {
   const flags = defineMachine({
     initial: () => ({ flags: ['a'] }),
     commands: { add: ({ state }, flag: string) => state.flags.push(flag) },
@@ -171,7 +171,7 @@ test('watches that select the same each get their own copy', async () => {
   expect([new Set(values).size, values[49]]).toEqual([50, ['a', 'b']])
 })
 
-test('a read that sorts in place runs once, and other reads do not see its order', async () => {
+test('isolates an in-place sort from other reads without re-running the selector', async () => {
   const machine = defineMachine({ initial: () => ({ scores: [2, 1] }), commands: {} })
   const run = clusterOf(['a'], { electionTicks: 2 })
   const { read } = await run('a', machine)
