@@ -14,7 +14,7 @@ function asEach<Result>(action: (name: string) => Promise<Result>): Promise<Resu
   return Promise.all(USERS.map((name) => user.run(name, action, name)))
 }
 
-test('a body has the context of its caller, also when it runs again', async () => {
+test("runs a transaction callback in the caller's async context, including on retries", async () => {
   const db = server.open(TABLES)
   const seen: [string, unknown][] = []
   await asEach((name) =>
@@ -28,7 +28,7 @@ test('a body has the context of its caller, also when it runs again', async () =
   expect(seen.filter(([name, stored]) => name !== stored)).toEqual([])
 })
 
-test('a query has the context of its caller, whoever asks a live one for its results', async () => {
+test('runs reads and live queries in the async context that created them', async () => {
   const db = server.open(TABLES)
   const query = (): unknown => user.getStore()
   expect(await asEach(() => db.read(query))).toEqual(USERS)
@@ -36,7 +36,7 @@ test('a query has the context of its caller, whoever asks a live one for its res
   expect((await user.run('bob', () => results.next())).value).toBe('ada')
 })
 
-test('a handler has the context of work, and the body of finish that of finish', async () => {
+test("runs job handlers and finish callbacks in their callers' async contexts", async () => {
   const db = server.open(TABLES)
   const seen: string[] = []
   const working = user.run('worker', () =>
@@ -56,7 +56,7 @@ test('a handler has the context of work, and the body of finish that of finish',
   await Promise.all([db.close(), working])
 })
 
-test('commits belong to no caller, and onError has the context of database', async () => {
+test("does not leak a caller's async context into commits or onError", async () => {
   const [commits, errors] = [new Set<unknown>(), new Set<unknown>()]
   const txn: typeof server.etcd.txn = (request, options) => {
     if (request.compare?.length) commits.add(user.getStore())

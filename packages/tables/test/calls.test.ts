@@ -31,7 +31,7 @@ function openSending(send: EtcdClient['txn']): Db {
   })
 }
 
-test('transactions that arrive together share their requests', async () => {
+test('batches requests from concurrent transactions', async () => {
   const txn = vi.fn(server.etcd.txn)
   const db = server.open(TABLES, { txn })
   await Promise.all(Array.from({ length: 100 }, (_, at) => increment(db, `k${at}`)))
@@ -39,7 +39,7 @@ test('transactions that arrive together share their requests', async () => {
   expect(txn.mock.calls.length).toBeLessThan(10)
 })
 
-test('a body that waits delays no neighbour, and does not run again unless its reads have changed', async () => {
+test('a slow transaction does not block others and is retried only on conflict', async () => {
   const db = server.open(TABLES)
   const gate = deferred()
   const wait = vi.fn(() => gate.promise)
@@ -51,7 +51,7 @@ test('a body that waits delays no neighbour, and does not run again unless its r
 })
 
 test.for(['its own', 'another'])(
-  'a slow body gets through the quick ones of %s process',
+  'a slow transaction is not starved by fast transactions in %s process',
   async (which) => {
     const db = server.open(TABLES)
     const rival = which === 'another' ? server.open(TABLES) : db
@@ -68,7 +68,7 @@ test.for(['its own', 'another'])(
   },
 )
 
-test('a slow body holds up another process for as long as it runs, and only where it has read', async () => {
+test('a reservation blocks other processes only from writing the reserved rows', async () => {
   const [db, rival] = [server.open(TABLES), server.open(TABLES)]
   const countReservations = async () =>
     (await server.etcd.range({ prefix: 'db/.reservations/' })).count
@@ -84,7 +84,7 @@ test('a slow body holds up another process for as long as it runs, and only wher
 })
 
 test.for(['its own', 'other'])(
-  'a quick body gets through an endless series of slow ones in %s processes',
+  'a fast transaction is not starved by slow transactions in %s processes',
   async (which) => {
     const db = server.open(TABLES)
     const stop = new AbortController()
@@ -101,9 +101,9 @@ test.for(['its own', 'other'])(
 
 test.for([
   ['has no lease', '[{"from":"db/","to":"db0"}]', false],
-  ['is no JSON', 'odd', true],
+  ['is not valid JSON', 'odd', true],
   ['lists no ranges', '[null]', true],
-] as const)('a reservation that %s holds nobody up', async ([, text, isLeased]) => {
+] as const)('ignores a reservation that %s', async ([, text, isLeased]) => {
   await using lease = await server.etcd.lease(600)
   await server.etcd.put('db/.reservations/odd', text, isLeased ? { lease } : {})
   const db = server.open(TABLES)
@@ -111,14 +111,14 @@ test.for([
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('the place of a dead process in the queue holds a commit up only for a moment', async () => {
+test('a stale contention lock delays a commit only briefly', async () => {
   await server.etcd.put('db/.locks/turn/dead', '')
   const db = server.open(TABLES)
   await increment(db, 'a')
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('a compacted revision means another attempt, even if the body catches the error', async () => {
+test('retries after a compaction error, even if the callback catches it', async () => {
   const db = server.open(TABLES)
   let attempts = 0
   const result = await db.transaction(async ({ counts }) => {
@@ -130,7 +130,7 @@ test('a compacted revision means another attempt, even if the body catches the e
   expect([result, attempts]).toEqual([5, 2])
 })
 
-test('a call that has timed out or was aborted before its commit never writes', async () => {
+test('writes nothing if a call times out or aborts before its commit', async () => {
   const db = server.open(TABLES)
   const gate = deferred()
   const stop = new AbortController()
@@ -146,7 +146,7 @@ test('a call that has timed out or was aborted before its commit never writes', 
   expect(await read(db, 'a')).toBeUndefined()
 })
 
-test('an outcome is unknown if its evidence is gone, and the next transaction works', async () => {
+test('reports OUTCOME_UNKNOWN if the response and session are both lost, then recovers', async () => {
   let isFirst = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -163,7 +163,7 @@ test('an outcome is unknown if its evidence is gone, and the next transaction wo
 })
 
 test.for([true, false])(
-  'a full database is asked whether it has applied the commit: %s',
+  'determines the commit outcome after a quota error (applied: %s)',
   async (isApplied) => {
     const message = 'etcdserver: mvcc: database space exceeded'
     const db = openSending(async (txn) => {
@@ -175,7 +175,7 @@ test.for([true, false])(
   },
 )
 
-test('a live query misses nothing while its consumer is busy, or when its history is compacted', async () => {
+test('a live query sees changes despite a slow consumer or compaction', async () => {
   const db = server.open(TABLES)
   const follow = (key: string) => db.watch(({ counts }) => counts.get(key))[Symbol.asyncIterator]()
   const [a, b, c] = [follow('a'), follow('b'), follow('c')]
@@ -188,7 +188,7 @@ test('a live query misses nothing while its consumer is busy, or when its histor
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 
-test('close waits for calls and handlers, and gives an interrupted job back', async () => {
+test('close drains calls and handlers, and requeues an interrupted job', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('long'))
   const started = deferred()
@@ -211,7 +211,7 @@ test('close waits for calls and handlers, and gives an interrupted job back', as
   expect([await server.etcd.leases.list(), server.reported]).toEqual([[], []])
 })
 
-test('a worker runs a job whose claim was applied without an answer', async () => {
+test('runs a job even if the claim response is lost', async () => {
   let isLost = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -226,7 +226,7 @@ test('a worker runs a job whose claim was applied without an answer', async () =
   await Promise.all([db.close(), working])
 })
 
-test('a job that has killed all its workers is dead without another attempt', async () => {
+test('dead-letters a job that exhausted its attempts by crashing workers', async () => {
   await server.etcd.put('db/jobs/#a0 poison', '{"id":"poison","payload":"x","attempts":2}')
   const db = server.open(TABLES)
   const handler = vi.fn()
@@ -243,7 +243,7 @@ test.for([
   ['#a0 odd', 'no JSON'],
   ['#a0 odd', '{"payload":"no id"}'],
   ['#0 no time', '{"id":"odd","payload":"x","attempts":0}'],
-])('what is no job, as %s with %s, goes to the dead and stops no worker', async ([key, text]) => {
+])('dead-letters the malformed entry %s = %s and keeps working', async ([key, text]) => {
   await server.etcd.put(`db/jobs/${key}`, text!)
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('sound'))
@@ -260,7 +260,7 @@ test.for([
 test.for<[string, unknown]>([
   ['has no prototype', Object.create(null)],
   ['has no message', Object.assign(new Error('gone'), { message: undefined })],
-])('a job fails as usual if what its handler throws %s', async ([, error]) => {
+])('fails a job normally if the thrown value %s', async ([, error]) => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('odd'))
   const working = db.work('jobs', () => Promise.reject(error), { maxAttempts: 1 })
@@ -269,7 +269,7 @@ test.for<[string, unknown]>([
   expect(server.reported.map(({ cause }) => cause === error)).toEqual([true])
 })
 
-test('a job is refused if it could not be written again with an error', async () => {
+test('rejects a job that is too large to store with error details', async () => {
   const add = server.open(TABLES).transaction(({ jobs }) => jobs.add('x'.repeat(1_571_000)))
   await expect(add).rejects.toMatchObject({ code: 'TOO_LARGE' })
 })

@@ -35,7 +35,7 @@ async function readVisits(bench: Bench): Promise<number[]> {
 
 const countCommits = async ({ cluster }: Bench) => (await cluster.readHistory()).length
 
-test('a tenant is deleted in few transactions, and again when its name is used again', async () => {
+test("deletes a tenant's rows in batches and allows the scan name to be reused", async () => {
   const bench = await startBench()
   await fill(bench, 'b', 3)
   for (const count of [300, 2]) {
@@ -47,7 +47,7 @@ test('a tenant is deleted in few transactions, and again when its name is used a
   }
 })
 
-test('an index is walked in order, and a row is given as earlier calls have left it', async () => {
+test('scans an index in order and sees writes from earlier callbacks', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 30)
   await fill(bench, 'b', 3)
@@ -59,7 +59,7 @@ test('an index is walked in order, and a row is given as earlier calls have left
   expect([visited, await readVisits(bench)]).toEqual([15, range(15)])
 })
 
-test('a migration continues after a crash, and visits each row once in the whole fleet', async () => {
+test('resumes a migration after a crash and visits each row once across processes', async () => {
   const bench = await startBench()
   const first = await fill(bench, 'a', 300)
   const migrate = (db = bench.open(TABLES)) => db.each('rows', { name: 'm', once: true }, visit)
@@ -71,7 +71,7 @@ test('a migration continues after a crash, and visits each row once in the whole
   expect(await readVisits(bench)).toEqual([1])
 })
 
-test('a walk that has lost its lock goes on where the other process is', async () => {
+test('a scan that loses its lock continues from the shared checkpoint', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 300)
   const options = { name: 'm', once: true }
@@ -82,7 +82,7 @@ test('a walk that has lost its lock goes on where the other process is', async (
   expect([(await first) + second, await readVisits(bench)]).toEqual([300, [1]])
 })
 
-test('a throw or a close ends the walk, and its name continues it', async () => {
+test('resumes a named scan after an error or shutdown', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 100)
   const options = { name: 'm', once: false }
@@ -103,7 +103,7 @@ test('a throw or a close ends the walk, and its name continues it', async () => 
   expect(await readVisits(bench)).toEqual([1])
 })
 
-test('transactions stay short if the body is slow, and get through a table that is being written', async () => {
+test('shrinks batches for slow callbacks and under write contention', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 100)
   const before = await countCommits(bench)
@@ -129,7 +129,7 @@ test('transactions stay short if the body is slow, and get through a table that 
   ).toBe(100)
 })
 
-test('in a full database a walk deletes, and says if it cannot keep its name', async () => {
+test('a scan can delete from a full database, but rejects if once: true cannot be recorded', async () => {
   const bench = await startBench()
   await fill(bench, 'b', 20)
   const db = await fill(bench, 'a', 200)
@@ -141,7 +141,7 @@ test('in a full database a walk deletes, and says if it cannot keep its name', a
   expect(await readVisits(bench)).toEqual([])
 })
 
-test('mistakes are refused before anything is written', async () => {
+test('rejects invalid arguments before writing anything', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 1)
   const calls = {
@@ -158,7 +158,7 @@ test('mistakes are refused before anything is written', async () => {
   expect(await readVisits(bench)).toEqual([0])
 })
 
-test('a walk over an index passes over a row that the body has moved out of its range', async () => {
+test('an index scan skips rows that the callback moved out of range', async () => {
   const db = await fill(await startBench(), 'a', 40)
   const visited: number[] = []
   await db.each('rows.byTenant', { prefix: 'a' }, ({ rows }, { key: [tenant, id] }) => {

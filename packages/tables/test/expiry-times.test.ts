@@ -31,7 +31,7 @@ test.each([
   expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
 })
 
-test('small times are valid in strict mode under a fake clock that starts at 0', async () => {
+test('strict mode accepts small timestamps when a fake clock starts at 0', async () => {
   const db = (await startBench()).open(TABLES, { strict: true })
   for (const exp of [5_000, SECONDS])
     expect(await toCode(db.transaction(({ tokens }) => tokens.put('a', { exp })))).toBe('resolved')
@@ -43,27 +43,30 @@ test.each(
     { isReady, exp: '2020-01-31T12:00:00', strict: false },
     { isReady, exp: 3_600, strict: true },
   ]),
-)('an invalid stored time fails ready() and is not swept: %j', async ({ isReady, exp, strict }) => {
-  const bench = await startBench()
-  if (isReady) {
-    await using earlier = openIn2030(bench)
-    await earlier.ready()
-  }
-  const { client } = bench.cluster.admin
-  for (const [key, time] of Object.entries({ a: 0, b: NOW, c: NOW, d: NOW, invalid: exp })) {
-    await client.put(`db/tokens/${key}`, JSON.stringify({ exp: time }))
-    if (isReady && typeof time === 'number')
-      await client.put(`db/tokens._expiry/${encodeKey([time, key])}`, `"${key}"`)
-  }
-  const db = openIn2030(bench, strict)
-  await expect(db.ready()).rejects.toThrow('db/tokens/invalid has an invalid expiry time')
-  await bench.clock.sleep(3_000)
-  expect(await db.read(({ tokens }) => tokens.count())).toBe(1)
-  expect(await db.each('tokens', {}, ({ tokens }, { key }) => tokens.put(key, {}))).toBe(1)
-  await db.ready()
-})
+)(
+  'a stored row with an invalid expiry time fails ready() and is not deleted: %j',
+  async ({ isReady, exp, strict }) => {
+    const bench = await startBench()
+    if (isReady) {
+      await using earlier = openIn2030(bench)
+      await earlier.ready()
+    }
+    const { client } = bench.cluster.admin
+    for (const [key, time] of Object.entries({ a: 0, b: NOW, c: NOW, d: NOW, invalid: exp })) {
+      await client.put(`db/tokens/${key}`, JSON.stringify({ exp: time }))
+      if (isReady && typeof time === 'number')
+        await client.put(`db/tokens._expiry/${encodeKey([time, key])}`, `"${key}"`)
+    }
+    const db = openIn2030(bench, strict)
+    await expect(db.ready()).rejects.toThrow('db/tokens/invalid has an invalid expiry time')
+    await bench.clock.sleep(3_000)
+    expect(await db.read(({ tokens }) => tokens.count())).toBe(1)
+    expect(await db.each('tokens', {}, ({ tokens }, { key }) => tokens.put(key, {}))).toBe(1)
+    await db.ready()
+  },
+)
 
-test('only the first process scans a table for invalid times', async () => {
+test('only the first process scans a table for invalid expiry times', async () => {
   const bench = await startBench()
   await bench
     .open({ tokens: table() })
@@ -73,10 +76,13 @@ test('only the first process scans a table for invalid times', async () => {
   expect(await toCode(openIn2030(bench).ready())).toBe('resolved')
 })
 
-test.each(['a', '\x80'])('a corrupt row under a ready index does not fail ready()', async (key) => {
-  const bench = await startBench()
-  await openIn2030(bench).ready()
-  await bench.cluster.admin.client.put(Buffer.from(`db/tokens/${key}`, 'latin1'), '{')
-  await openIn2030(bench).ready()
-  expect(bench.reported).toEqual([expect.stringContaining('will be checked again')])
-})
+test.each(['a', '\x80'])(
+  'a corrupt row does not fail ready() if the index is already built',
+  async (key) => {
+    const bench = await startBench()
+    await openIn2030(bench).ready()
+    await bench.cluster.admin.client.put(Buffer.from(`db/tokens/${key}`, 'latin1'), '{')
+    await openIn2030(bench).ready()
+    expect(bench.reported).toEqual([expect.stringContaining('will be checked again')])
+  },
+)

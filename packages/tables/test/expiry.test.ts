@@ -24,7 +24,7 @@ async function openWithoutSweeper(bench: Bench) {
   return bench.open(EARLIER)
 }
 
-test('no read returns an expired row, and a count has it until it is deleted', async () => {
+test('hides expired rows from reads but counts them until they are deleted', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => {
@@ -46,7 +46,7 @@ test('no read returns an expired row, and a count has it until it is deleted', a
   expect(await read()).toEqual([undefined, undefined, 'c,d', 'c', 23])
 })
 
-test('whoever takes the unique value of an expired row deletes that row with its entries', async () => {
+test("reusing an expired row's unique value deletes the row and its index entries", async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { user: 'u', token: 't', until: 5_000 }))
@@ -61,7 +61,7 @@ test('whoever takes the unique value of an expired row deletes that row with its
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-test('an expired duplicate does not keep a unique index from being filled', async () => {
+test('an expired duplicate does not block a unique index backfill', async () => {
   const bench = await startBench()
   await bench.open({ sessions: table({ schema }) }).transaction(({ sessions }) => {
     for (const key of 'abc') sessions.put(key, { token: 't', until: key === 'b' ? null : -1 })
@@ -70,7 +70,7 @@ test('an expired duplicate does not keep a unique index from being filled', asyn
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-test('a live query notices an expiry without a write', async () => {
+test('a live query updates when a row expires', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 100_000 }))
@@ -86,7 +86,7 @@ test('a live query notices an expiry without a write', async () => {
   await Promise.all([db.close(), following])
 })
 
-test('a slow transaction does not extend a row that has expired meanwhile', async () => {
+test('a slow transaction cannot renew a row that expired while it ran', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 5_000 }))
@@ -98,7 +98,7 @@ test('a slow transaction does not extend a row that has expired meanwhile', asyn
   expect(await db.read(({ sessions }) => sessions.get('a'))).toBeUndefined()
 })
 
-test('one process deletes the expired rows, and another takes over when it dies', async () => {
+test('another process takes over deleting expired rows when the sweeper crashes', async () => {
   const bench = await startBench()
   const [first, second] = [bench.open(TABLES), bench.open(TABLES, { delayMs: 10 })]
   for (const batch of range(10))
@@ -118,7 +118,7 @@ test('one process deletes the expired rows, and another takes over when it dies'
   expect(await listKeys(bench, 'db/.locks/')).toEqual([])
 })
 
-test('the sweep ends silently with its client', async () => {
+test('the sweeper stops without an error when the client closes', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await bench.clock.sleep(1_500)
@@ -127,7 +127,7 @@ test('the sweep ends silently with its client', async () => {
   expect(bench.reported).toEqual([])
 })
 
-test('a full database is swept, also by a process that starts then', async () => {
+test('deletes expired rows even if the database is full at startup', async () => {
   const bench = await startBench()
   const earlier = await openWithoutSweeper(bench)
   for (const batch of range(4))
@@ -140,7 +140,7 @@ test('a full database is swept, also by a process that starts then', async () =>
   expect([await listKeys(bench), bench.reported]).toEqual([[], []])
 })
 
-test('a process that declares the expiry returns no expired row even if the catalog is gone', async () => {
+test('keeps hiding expired rows after a declared expiry index is dropped', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 5_000 }))
@@ -150,7 +150,7 @@ test('a process that declares the expiry returns no expired row even if the cata
   expect(await bench.open(EARLIER).read(({ sessions }) => sessions.get('a'))).toBeDefined()
 })
 
-test('a value that is no time is refused, and so is another field than the stored one', async () => {
+test('rejects invalid expiry times and a changed expiresAt field', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   for (const until of ['tomorrow', '2030-01-01T12:00:00', '2030-13-01T12:00:00Z'])

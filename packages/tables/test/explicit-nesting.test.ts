@@ -25,7 +25,7 @@ const fail = (): never => {
   throw new Error('rollback')
 }
 
-test('a task that a shared queue starts in the context of another transaction never joins it', async () => {
+test('a task started by a shared queue never joins an unrelated transaction', async () => {
   const db = server.open(TABLES)
   const [context, done] = [deferred<AsyncResource>(), deferred()]
   const other = db.transaction(async ({ counts }) => {
@@ -45,7 +45,7 @@ test('a task that a shared queue starts in the context of another transaction ne
   expect(await db.read(readAll)).toEqual({ independent: 1, nested: 1 })
 })
 
-test('without strict mode, an implicit call joins and warns once per call site', async () => {
+test('without strict mode, nests calls implicitly and warns once per call site', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await db.transaction(async (within) => {
@@ -59,7 +59,7 @@ test('without strict mode, an implicit call joins and warns once per call site',
   expect(bench.reported).toEqual([warning, warning])
 })
 
-test('an invalid within is rejected, and writes nothing', async () => {
+test('rejects an invalid within option without writing', async () => {
   const db = server.open(TABLES)
   const nest = (within: object, more = {}) => db.transaction(add('a'), { within, ...more })
   await expect(nest({})).rejects.toThrow('must be the argument')
@@ -74,7 +74,7 @@ test('an invalid within is rejected, and writes nothing', async () => {
 })
 
 test.for(['put', 'add', 'get', 'read'] as const)(
-  '%s on the outer transaction does not join the savepoint in whose context it runs',
+  "rejects %s on the outer transaction from inside a savepoint's async context",
   async (verb) => {
     const db = server.open(TABLES)
     const call = db.transaction(async (tx) => {
@@ -96,12 +96,12 @@ test.for(['put', 'add', 'get', 'read'] as const)(
   },
 )
 
-test('a nested query may read through the outer tables, since it has no writes of its own', async () => {
+test("a nested query can read through the outer transaction's tables", async () => {
   const db = server.open(TABLES)
   expect(await db.transaction((tx) => db.read(() => readAll(tx), { within: tx }))).toEqual({})
 })
 
-test('finish needs within inside a transaction, and is rolled back with it', async () => {
+test('a nested finish() requires the within option and rolls back with its parent', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('job'))
   const working = db.work(
@@ -118,7 +118,7 @@ test('finish needs within inside a transaction, and is rolled back with it', asy
   await Promise.all([db.close(), working])
 })
 
-test('concurrent nested transactions that count an index keep the last administrator', async () => {
+test('prevents write skew between nested transactions that count an index', async () => {
   const db = server.open(TABLES)
   const names = ['ada', 'bob']
   const remove =
@@ -133,7 +133,7 @@ test('concurrent nested transactions that count an index keep the last administr
   expect(await db.read(({ users }) => users.count())).toBe(1)
 })
 
-test('a lock that is acquired inside a transaction is not reported as lost', async () => {
+test('does not report a lock acquired inside a transaction as lost', async () => {
   const db = server.open(TABLES)
   const { lock } = coordination(server.etcd)
   const locked = (options: object) =>
@@ -148,7 +148,7 @@ test('a lock that is acquired inside a transaction is not reported as lost', asy
   expect(await db.read(readAll)).toEqual({ a: 2 })
 })
 
-test('on an embedded member, an independent write to a row that the callback read is applied once', async () => {
+test("an independent write to the outer transaction's read set commits once on an embedded member", async () => {
   const db = server.open(TABLES)
   const logIn = () =>
     db.transaction(async ({ counts }) => {

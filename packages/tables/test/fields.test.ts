@@ -28,17 +28,17 @@ async function edit(
 }
 
 test.for<[string, (lines: Order['lines']) => Order['lines']]>([
-  ['changes a line in its place', (lines) => (lines[1]!.count++, lines)],
+  ['edits an array element in place', (lines) => (lines[1]!.count++, lines)],
   [
-    'removes a line and changes another',
+    'removes one element and edits another',
     ([, first, ...rest]) => [{ ...first!, count: 2 }, ...rest],
   ],
   [
-    'changes and sorts',
+    'edits and reorders elements',
     (lines) => lines.map((line) => ({ ...line, count: 9 - line.id })).reverse(),
   ],
   ['copies the row', (lines) => structuredClone(lines)],
-])('old code that %s keeps the new fields', async ([, change]) => {
+])('preserves unknown fields when old code %s', async ([, change]) => {
   const edited = await edit(table({ schema: Order }), (order) => ({
     ...order,
     lines: change(order.lines),
@@ -46,14 +46,14 @@ test.for<[string, (lines: Order['lines']) => Order['lines']]>([
   expect(edited).toEqual({ gift: true, lines: change(newOrder(3).lines) })
 })
 
-test('a field or a value that the stored row does not have stays dropped', async () => {
+test('strips unknown fields that do not match the stored row', async () => {
   const request = { gift: false, isPaid: 1n, lines: [{ id: 0, count: 1, tax: 0, gift: true }] }
   expect(await edit(table({ schema: Order }), (order) => ({ ...order, ...request }))).toEqual({
     lines: [{ id: 0, count: 1 }],
   })
 })
 
-test('a put that has not read the row keeps nothing, whatever its neighbours have read', async () => {
+test('a blind put strips unknown fields, even if another transaction in the batch read the row', async () => {
   const db = server.open({ orders: table({ schema: Order }), other: table() })
   await server.etcd.put('db/orders/a', JSON.stringify(newOrder(0)))
   await Promise.all([
@@ -69,12 +69,12 @@ test.for([
   ['drops', Order],
   ['refuses', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
   ['passes', typed<Order>()],
-] as const)('removedFields removes a field if the schema %s unknown ones', async ([, schema]) => {
+] as const)('applies removedFields when the schema %s unknown fields', async ([, schema]) => {
   const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })
   expect(await edit(orders, (order) => order)).toEqual(Order.parse(newOrder(3)))
 })
 
-test('each stored value is looked at once, however long an array is', () => {
+test('preserves unknown fields in large arrays in linear time', () => {
   const order = newOrder(1_000)
   let looks = 0
   const lines = order.lines.map(

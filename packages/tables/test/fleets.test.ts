@@ -39,35 +39,32 @@ async function measure(workers: number, group: string | undefined): Promise<numb
 }
 
 test.each([undefined, 'a'])(
-  'a job in the group %s costs 16 workers what it costs 3',
+  'per-job cost is similar for 3 and 16 workers (group: %s)',
   async (group) => {
     expect(await measure(16, group)).toBeLessThan((await measure(3, group)) * 1.5)
   },
 )
 
-test.each([1, 20])(
-  '%i jobs that are committed behind the front are found at once',
-  async (count) => {
-    const { open, clock } = await startBench()
-    const db = open(TABLES)
-    const started: string[] = []
-    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
-    const working = db.work('jobs', handle, { concurrency: 2 })
-    await db.transaction(({ jobs }) => jobs.add('hangs'))
-    await clock.sleep(100)
-    await db.transaction(({ jobs }) =>
-      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
-    )
-    await clock.sleep(1_000)
-    expect(started).toEqual(['hangs', ...range(count).map(String)])
-    await Promise.all([db.close({ timeoutMs: 0 }), working])
-  },
-)
+test.each([1, 20])('immediately finds %i jobs committed behind the queue cursor', async (count) => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  const started: string[] = []
+  const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+  const working = db.work('jobs', handle, { concurrency: 2 })
+  await db.transaction(({ jobs }) => jobs.add('hangs'))
+  await clock.sleep(100)
+  await db.transaction(({ jobs }) =>
+    range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+  )
+  await clock.sleep(1_000)
+  expect(started).toEqual(['hangs', ...range(count).map(String)])
+  await Promise.all([db.close({ timeoutMs: 0 }), working])
+})
 
 test.each([
   ['dies', 1_100],
   ['stops while a handler hangs', 50],
-] as const)('if the first in the line %s, a job waits for %i ms at most', async (fate, waitMs) => {
+] as const)('if the first idle worker %s, a job starts within %i ms', async (fate, waitMs) => {
   const { open, clock, cluster } = await startBench()
   const [producer, first, ...others] = range(4).map(() => open(TABLES))
   const stop = new AbortController()
@@ -90,7 +87,7 @@ test.each([
   expect(done).toBe(1)
 })
 
-test('two workers that see different jobs of a group as its first do not both start theirs', async () => {
+test('enforces the group limit when two workers race for different jobs', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const started: string[] = []
@@ -107,7 +104,7 @@ test('two workers that see different jobs of a group as its first do not both st
   await Promise.all([far.close({ timeoutMs: 0 }), near.close({ timeoutMs: 0 }), ...working])
 })
 
-test('a job that arrives while a worker finds its group empty is not forgotten', async () => {
+test('does not miss a job added while a worker scans its empty group', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const add = (name: string) =>
@@ -123,7 +120,7 @@ test('a job that arrives while a worker finds its group empty is not forgotten',
   await Promise.all([far.close(), working])
 })
 
-test('a worker clears the claim of a job that was deleted by hand, and a place in the line without a lease', async () => {
+test('cleans up orphaned claims and unleased idle queue entries', async () => {
   const { open, clock, cluster } = await startBench()
   const { client } = cluster.admin
   const dbs = [open(TABLES), open(TABLES)]
@@ -138,7 +135,7 @@ test('a worker clears the claim of a job that was deleted by hand, and a place i
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('a group goes on after the job that filled it was deleted by hand', async () => {
+test('resumes a group after its running job is deleted externally', async () => {
   const { open, clock, cluster } = await startBench()
   const db = open(TABLES)
   const started: string[] = []

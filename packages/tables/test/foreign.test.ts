@@ -40,27 +40,30 @@ test.each([
   ['db/jobs/#a1 x', JOB.replace('g', '\x80'), 'db/jobs/#a1 x', JOB.replace('g', '\\x80')],
   ['db/jobs/#a1 x', JOB.replace('0', '0.5'), 'db/jobs/#a1 x', JOB.replace('0', '0.5')],
   ['db/jobs/#a1 x', JOB.replace('x', '\\ud800'), 'db/jobs/#a1 x', JOB.replace('x', '\\ud800')],
-])('a worker moves %j with %j to the dead, and goes on', async (key, value, name, payload) => {
-  await putBytes(key, value)
-  expect(await drain()).toEqual(['own'])
-  expect(server.reported).toMatchObject([{ cause: naming(name) }])
-  expect(await server.open(TABLES).read(({ jobs }) => jobs.listDead())).toMatchObject([
-    { payload, attempts: 0, error: expect.stringContaining(name) },
-  ])
-})
+])(
+  'dead-letters the malformed entry %j = %j and keeps working',
+  async (key, value, name, payload) => {
+    await putBytes(key, value)
+    expect(await drain()).toEqual(['own'])
+    expect(server.reported).toMatchObject([{ cause: naming(name) }])
+    expect(await server.open(TABLES).read(({ jobs }) => jobs.listDead())).toMatchObject([
+      { payload, attempts: 0, error: expect.stringContaining(name) },
+    ])
+  },
+)
 
-test('the copy of a job runs after the original', async () => {
+test('processes both copies of a duplicated job', async () => {
   for (const due of [1, 2]) await putBytes(`db/jobs/#a${due} x`, JOB)
   expect((await drain({ concurrency: 3 })).sort()).toEqual(['foreign', 'foreign', 'own'])
 })
 
-test('a claim that was copied without its lease holds no job', async () => {
+test('ignores a claim that has no lease', async () => {
   await putBytes('db/jobs/#a1 x', JOB)
   await putBytes('db/jobs.claims/x', '1f')
   expect(await drain()).toEqual(['foreign', 'own'])
 })
 
-test('a worker waits until a damaged catalog is repaired, and leaves a later format alone', async () => {
+test('a worker waits for a corrupt catalog to be repaired, but stops on a newer format', async () => {
   const db = server.open({ jobs: TABLES.jobs })
   const handled: string[] = []
   await putBytes('db/.catalog', 'text')
@@ -87,24 +90,27 @@ test.each([
   ['db/jobs/\x80', JOB, 'db/jobs/\\x80', 'jobs'],
   ['db/jobs.dead/\x80', JOB, 'db/jobs.dead/\\x80', 'dead'],
   ['db/.results/once', 'null', 'db/.results/once', 'put'],
-] as const)('a transaction that meets %j with %j names it', async (key, value, name, use) => {
-  const db = server.open(TABLES)
-  await db.transaction(({ users }) => users.put('ada', { name: 'Ada' }))
-  await putBytes(key, value)
-  const transaction = db.transaction(
-    async ({ users, jobs }) => {
-      if (use === 'rows') await users.list()
-      if (use === 'entries') await users.byName.list()
-      if (use === 'jobs') await jobs.list()
-      if (use === 'dead') await jobs.listDead()
-      users.put('bob', { name: 'Bob' })
-    },
-    { idempotencyKey: 'once' },
-  )
-  await expect(transaction).rejects.toMatchObject(naming(name))
-})
+] as const)(
+  'reports the key when a transaction reads the malformed entry %j = %j',
+  async (key, value, name, use) => {
+    const db = server.open(TABLES)
+    await db.transaction(({ users }) => users.put('ada', { name: 'Ada' }))
+    await putBytes(key, value)
+    const transaction = db.transaction(
+      async ({ users, jobs }) => {
+        if (use === 'rows') await users.list()
+        if (use === 'entries') await users.byName.list()
+        if (use === 'jobs') await jobs.list()
+        if (use === 'dead') await jobs.listDead()
+        users.put('bob', { name: 'Bob' })
+      },
+      { idempotencyKey: 'once' },
+    )
+    await expect(transaction).rejects.toMatchObject(naming(name))
+  },
+)
 
-test('a key that is not UTF-8 keeps a new index from being filled, and nothing else', async () => {
+test('a non-UTF-8 key blocks the index backfill but not other operations', async () => {
   await putBytes('db/users/\x80', '{}')
   const db = server.open(TABLES)
   await expect(db.ready()).rejects.toMatchObject(naming('db/users/\\x80'))

@@ -12,7 +12,7 @@ async function grant(): Promise<Pick<Grant, 'held'>> {
   return { held: { key: 'lock', createRevision: revision } }
 }
 
-test('a transaction commits under a lock, and not after it', async () => {
+test('commits a fenced transaction only while the lock is held', async () => {
   const db = server.open(tables)
   const { held } = await coordination(server.etcd).lock('report', async (lock) => {
     await db.transaction(({ rows }) => rows.put('a', 1), { held: lock.held })
@@ -25,7 +25,7 @@ test('a transaction commits under a lock, and not after it', async () => {
 })
 
 test.for(['lost', 'taken again'])(
-  'a lock that is %s during the body fails it alone',
+  'fails only the fenced transaction if its lock is %s during the callback',
   async (how) => {
     const db = server.open(tables)
     const { held } = await grant()
@@ -45,7 +45,7 @@ test.for(['lost', 'taken again'])(
   },
 )
 
-test('the lock of a nested transaction holds for the commit of its parent', async () => {
+test("a nested transaction's lock also fences the parent's commit", async () => {
   const db = server.open(tables)
   const options = await grant()
   const call = db.transaction(async () => {
@@ -56,7 +56,7 @@ test('the lock of a nested transaction holds for the commit of its parent', asyn
   expect(await db.read(({ rows }) => rows.list())).toEqual([])
 })
 
-test('a repetition gets its result although the lock is gone', async () => {
+test('an idempotent retry returns the stored result after the lock is released', async () => {
   const db = server.open(tables)
   const options = { ...(await grant()), idempotencyKey: 'once' }
   await db.transaction(() => 7, options)
@@ -65,7 +65,7 @@ test('a repetition gets its result although the lock is gone', async () => {
 })
 
 test.for([null, true, {}, { key: 'a', version: 1 }, { key: 'a', createRevision: 0 }])(
-  'held: %j is refused',
+  'rejects the invalid held option %j',
   async (held) => {
     const call = server.open(tables).transaction(() => {}, { held: held as never })
     await expect(call).rejects.toThrow(/held must be/)

@@ -33,7 +33,7 @@ test.each([
   },
 )
 
-test('an import applies transforms with convert, and skips them without the schema', async () => {
+test('an import applies schema transforms with convert, and skips them for a schemaless table', async () => {
   const { open } = await startBench()
   const db = open(TABLES, { strict: true })
   await db.importRows('rows', toLines({ price: 5 }), {

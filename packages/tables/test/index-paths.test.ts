@@ -14,7 +14,7 @@ test.each([
   [{ path: ['a', 'b'] }, { a: [{ b: 1 }] }, 'each: true'],
   [{ path: ['a'], each: true }, { a: [{ b: 1 }] }, 'ends at an object'],
 ])(
-  'an index on %j over %j is rejected in strict mode, and warns otherwise',
+  'index path %j with row %j throws in strict mode and warns otherwise',
   async (field, row, text) => {
     const { open, reported } = await startBench()
     const put = (strict: boolean) =>

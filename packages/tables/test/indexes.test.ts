@@ -23,7 +23,7 @@ const users = table({
 })
 const keysOf = (entries: readonly { key: unknown }[]): unknown[] => entries.map(({ key }) => key)
 
-test('two rows can swap unique values, also if the index is read in between', async () => {
+test('two rows can swap unique values, even if the index is read mid-swap', async () => {
   const db = server.open({ users })
   await db.transaction((tables) =>
     ['a', 'b'].forEach((key) => tables.users.put(key, { mail: key, team: 't' })),
@@ -41,7 +41,7 @@ test('two rows can swap unique values, also if the index is read in between', as
   expect(keysOf(await db.read((tables) => tables.users.byMail.list()))).toEqual(['b', 'a'])
 })
 
-test('a put repairs the missing entries of its row, and rewrites no others', async () => {
+test('a put repairs missing index entries without rewriting intact entries', async () => {
   const db = server.open({ users })
   await db.ready()
   await server.etcd.put('db/users/a', '{"mail":"x","team":"t"}')
@@ -56,7 +56,7 @@ test('a put repairs the missing entries of its row, and rewrites no others', asy
   ])
 })
 
-test('beside a prefix, a single bound is that of the next part, and an array is a whole key', async () => {
+test('with a prefix, treats a scalar bound as the next key component and an array as a full key', async () => {
   const db = server.open({ events: table<null, [string, string]>() })
   const tenants = ['0b7e', 'acme', 'b', 'x']
   await db.transaction(({ events }) =>
@@ -76,20 +76,17 @@ test('beside a prefix, a single bound is that of the next part, and an array is 
 test.for([
   [{ prefix: undefined }, 2, 'has undefined as its prefix'],
   [{ prefix: ['a'], to: ['b'] }, 1, 'does not begin with its prefix'],
-] as const)(
-  'a list with %o works as it did, with one warning',
-  async ([options, length, warning]) => {
-    const db = server.open({ events: table<null, [string, number]>() })
-    await db.transaction(({ events }) =>
-      ['a', 'b'].forEach((tenant) => events.put([tenant, 1], null)),
-    )
-    for (const _ of [1, 2])
-      expect(await db.read(({ events }) => events.list(options))).toHaveLength(length)
-    expect(server.reported).toMatchObject([{ message: expect.stringContaining(warning) }])
-  },
-)
+] as const)('list accepts %o but warns once', async ([options, length, warning]) => {
+  const db = server.open({ events: table<null, [string, number]>() })
+  await db.transaction(({ events }) =>
+    ['a', 'b'].forEach((tenant) => events.put([tenant, 1], null)),
+  )
+  for (const _ of [1, 2])
+    expect(await db.read(({ events }) => events.list(options))).toHaveLength(length)
+  expect(server.reported).toMatchObject([{ message: expect.stringContaining(warning) }])
+})
 
-test('values and bounds that no row can have do not compile, and all others do', async () => {
+test('type-checks index lookup values and bounds', async () => {
   const Ticket = z.object({
     tenant: z.string().brand<'tenant'>(),
     status: z.enum(['open', 'closed']),
@@ -162,7 +159,7 @@ test('values and bounds that no row can have do not compile, and all others do',
   expect(found.flat()).toEqual([])
 })
 
-test('generic code, and lists of tuples, compile unless no row can match', async () => {
+test('type-checks composite key bounds and accepts generic callers', async () => {
   const events = table<null, [string, number]>()
   const db = server.open({ events, users })
   const findAll = <Types extends TableTypes>(

@@ -53,8 +53,8 @@ async function edit(key: string, row: object | string | null, modRevision?: numb
   await writeRow(server.etcd, 'db/', { table: 'users', key, value, modRevision })
 }
 
-describe('an edit', () => {
-  test('keeps every kind of index right', async () => {
+describe('writeRow', () => {
+  test('maintains all index types', async () => {
     const db = await open()
     await edit('ada', { ...user('New@example.com', 'c'), until: '2999-01-01T00:00:00Z' })
     await edit('eve', user('ada@example.com', 'b'))
@@ -65,26 +65,26 @@ describe('an edit', () => {
     expect(await toCode(edit('eve', user('NEW@example.com')))).toBe('UNIQUE_VIOLATION')
   })
 
-  test('keeps every digit, escape and name, and drops only white space', async () => {
+  test('stores the JSON verbatim, apart from whitespace', async () => {
     await open()
     const stored = String.raw`{"b":9007199254740993,"2":1.50,"__proto__":"a \" \u00e9\ud800"}`
     await edit('ada', stored.replaceAll(',"', ',\n  "'))
     expect((await server.etcd.get('db/users/ada'))?.text).toBe(stored)
   })
 
-  test.each(['{', '{"n":1e999}', '{"until":"tomorrow"}'])('refuses %s', async (text) => {
+  test.each(['{', '{"n":1e999}', '{"until":"tomorrow"}'])('rejects %s', async (text) => {
     await open()
     expect(await toCode(edit('ada', text))).toBe('TypeError')
   })
 
-  test('makes no row whose key has lost digits', async () => {
+  test('rejects a new numeric key outside the safe integer range', async () => {
     await open()
     const key = JSON.parse('["acme", 9007199254740993]') as Key
     const row = { table: 'users', key, value: Buffer.from('{}'), modRevision: 0 }
     await expect(writeRow(server.etcd, 'db/', row)).rejects.toThrow('write it as a string')
   })
 
-  test('is made only over the row that was shown', async () => {
+  test('rejects an edit based on a stale revision', async () => {
     const db = await open()
     const { modRevision } = (await server.etcd.get('db/users/ada'))!
     await db.transaction(({ users }) => users.put('ada', user('theirs@example.com')))
@@ -103,13 +103,13 @@ describe('an edit', () => {
     ['not a catalog', (text: string) => text.replace('"format":2', '"format":3')],
     ['users.byTag has entries', (text: string) => text.replace('byTag', 'other')],
     ['put-back', () => '{"format":"put-back"}'],
-  ])('is refused if an index could not be kept right: %s', async (reason, change) => {
+  ])('rejects an edit if an index cannot be maintained: %s', async (reason, change) => {
     await (await open()).close()
     await server.etcd.put('db/.catalog', change((await server.etcd.get('db/.catalog'))!.text))
     await expect(edit('ada', {})).rejects.toThrow(reason)
   })
 
-  test('is refused in a queue, and under a prefix above the database', async () => {
+  test('rejects edits to a queue or through a parent prefix', async () => {
     const db = server.open(TABLES)
     await db.transaction(({ jobs }) => jobs.add(1))
     const row = { key: 'users/eve', value: Buffer.from('{}'), modRevision: 0 }
@@ -123,8 +123,8 @@ describe('an edit', () => {
   })
 })
 
-describe('rows', () => {
-  test('are found by what a person types', async () => {
+describe('fetchRows', () => {
+  test('finds rows from untyped search input', async () => {
     const db = await open()
     await db.transaction(({ notes }) => {
       for (const key of [7, '7', '8', 'a', 'ab', ['t', 1], ['t', 'xy']]) notes.put(key, 0)
@@ -144,7 +144,7 @@ describe('rows', () => {
   })
 
   test.each([false, true])(
-    'come once each, in pages of bounded size; reverse: %s',
+    'returns each row once in size-limited pages (reverse: %s)',
     async (reverse) => {
       const db = await open()
       await db.transaction(({ notes }) => range(70).forEach((key) => notes.put(key, '')))
@@ -162,14 +162,14 @@ describe('rows', () => {
     },
   )
 
-  test('are found by their expiry, as a time or in milliseconds', async () => {
+  test('finds rows by expiry time, given as an ISO string or milliseconds', async () => {
     await open()
     await edit('ada', { until: '2999-01-01T00:00:00Z' })
     for (const time of ['2999-01-01T01:00+01:00', `${Date.UTC(2999, 0)}`])
       expect(await findKeys({ index: '_expiry', values: [time] })).toEqual(['ada'])
   })
 
-  test('that the service does not get are shown with the reason', async () => {
+  test('flags expired, corrupt and stale rows', async () => {
     await (await open()).close()
     await server.etcd.put('db/users/ada', '{"until":1}')
     await server.etcd.put('db/users/bob', '{')
@@ -182,7 +182,7 @@ describe('rows', () => {
   })
 })
 
-describe('jobs', () => {
+describe('job inspection', () => {
   const list = async (state: 'waiting' | 'running' | 'dead') =>
     (await fetchJobs(read(), { queue: 'jobs', state })).jobs.map(({ job }) => job!)
 
@@ -197,7 +197,7 @@ describe('jobs', () => {
     await working
   }
 
-  test('that run are told from those that wait, of which the oldest may be in any group', async () => {
+  test('separates running from waiting jobs and finds the oldest across groups', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(0, { delayMs: -900_000 }))
     const working = db.work('jobs', (_, { signal }) => once(signal, 'abort'))
@@ -221,7 +221,7 @@ describe('jobs', () => {
     await Promise.all([db.close(), working])
   })
 
-  test('that are damaged hold up no retry, and can be discarded', async () => {
+  test('skips corrupt jobs on retry but can discard them', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(1))
     await kill(db, 1)
@@ -234,7 +234,7 @@ describe('jobs', () => {
     expect((await fetchContents(read())).queues).toMatchObject([{ waiting: 1, dead: 0 }])
   })
 
-  test('that were dead at a revision are retried with their keys and groups', async () => {
+  test('retries jobs dead-lettered up to a revision, preserving keys and groups', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(1, { key: 'k', group: 'g' }))
     await kill(db, 1)

@@ -26,8 +26,8 @@ async function startFailing(group?: string) {
   return { ...bench, db, worker, attempts, id, add, cancel, count }
 }
 
-describe.each([undefined, 'a'])('in the group %s', (group) => {
-  test('an add that is merged into a failed job gets all attempts', async () => {
+describe.each([undefined, 'a'])('with group %s', (group) => {
+  test('adding a duplicate of a failed job resets its attempt count', async () => {
     const { clock, add, id, attempts } = await startFailing(group)
     await clock.sleep(1_000)
     expect(await add()).toBe(id)
@@ -49,7 +49,7 @@ describe.each([undefined, 'a'])('in the group %s', (group) => {
     expect([await cancel(), await count()]).toEqual([false, 1])
   })
 
-  test('cancel finds a dead job that was retried while another job had its key', async () => {
+  test('cancel removes a retried dead-letter job that shares a key with another job', async () => {
     const { clock, db, worker, id, add, cancel, count } = await startFailing(group)
     await clock.sleep(5_000)
     await Promise.all([worker.close(), add(60_000)])
@@ -58,7 +58,7 @@ describe.each([undefined, 'a'])('in the group %s', (group) => {
   })
 })
 
-test('cancel finds the job of a dead worker, and no job with a longer key', async () => {
+test("cancel removes a crashed worker's job and matches the key exactly", async () => {
   const { clock, db, worker, cancel, count } = await startFailing()
   worker.link.isAlive = false
   for (const key of [['k', 1], ['k', '!'], 'k !', 'k2'])
@@ -75,12 +75,15 @@ test('one transaction cancels 62 keys within the default limits', async () => {
   expect(await db.read(({ jobs }) => jobs.count())).toBe(0)
 })
 
-test.each(['count', 'page'] as const)('%s rejects or warns of an undefined group', async (verb) => {
-  const { open, reported } = await startBench()
-  const select = (strict: boolean, options: object) =>
-    open(TABLES, { strict }).read(async ({ jobs }) => await jobs[verb](options))
-  await select(true, {})
-  await expect(select(true, { group: undefined })).rejects.toThrow('undefined as its group')
-  await select(false, { group: undefined })
-  expect(reported).toEqual([expect.stringContaining(`jobs.${verb} has undefined as its group`)])
-})
+test.each(['count', 'page'] as const)(
+  '%s with an undefined group throws in strict mode and warns otherwise',
+  async (verb) => {
+    const { open, reported } = await startBench()
+    const select = (strict: boolean, options: object) =>
+      open(TABLES, { strict }).read(async ({ jobs }) => await jobs[verb](options))
+    await select(true, {})
+    await expect(select(true, { group: undefined })).rejects.toThrow('undefined as its group')
+    await select(false, { group: undefined })
+    expect(reported).toEqual([expect.stringContaining(`jobs.${verb} has undefined as its group`)])
+  },
+)

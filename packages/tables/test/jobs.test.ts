@@ -10,7 +10,7 @@ const NEVER = new Promise<void>(() => {})
 
 const toPayloads = (jobs: readonly Job<string>[]): string[] => jobs.map(({ payload }) => payload)
 
-test('a key keeps a second job out, also side by side in a transaction, and from another process', async () => {
+test('deduplicates concurrent adds by key, within and across processes', async () => {
   const { open } = await startBench()
   const ids = await Promise.all(
     [open(TABLES), open(TABLES)].map((db) =>
@@ -24,7 +24,7 @@ test('a key keeps a second job out, also side by side in a transaction, and from
 })
 
 test.each([undefined, 'a'])(
-  'in the group %s, a key is free while its job runs, and taken again while it waits for a retry',
+  'deduplicates against a job awaiting retry, but not a running job (group: %s)',
   async (group) => {
     const { open, clock } = await startBench()
     const db = open(TABLES)
@@ -43,7 +43,7 @@ test.each([undefined, 'a'])(
   },
 )
 
-test('a job that runs again leaves the key to the newer job that has it', async () => {
+test('a retried job does not take the deduplication key from a newer job', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const add = (delayMs: number) => db.transaction(({ jobs }) => jobs.add('', { key: 1, delayMs }))
@@ -58,7 +58,7 @@ test('a job that runs again leaves the key to the newer job that has it', async 
   await Promise.all([db.close(), working])
 })
 
-test('a job that waits is cancelled by its key or from a list, and one that runs is not', async () => {
+test('cancels waiting jobs but not running jobs', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const working = db.work('jobs', () => NEVER, { concurrency: 2 })
@@ -77,7 +77,7 @@ test('a job that waits is cancelled by its key or from a list, and one that runs
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('jobs are counted and paged, and a cursor does not lead out of its group', async () => {
+test('counts and paginates jobs, and rejects a cursor from another group', async () => {
   const db = (await startBench()).open(TABLES)
   await db.transaction(({ jobs }) =>
     range(9).forEach((at) => jobs.add(`${at}`, { group: ['a', 'a b', undefined][at % 3] })),
@@ -95,7 +95,7 @@ test('jobs are counted and paged, and a cursor does not lead out of its group', 
   })
 })
 
-test('a handler says when to retry, or not to, and the job keeps the time and cause', async () => {
+test('honours JobError retry options and records the failure time and cause', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const times: number[] = []
@@ -116,7 +116,7 @@ test('a handler says when to retry, or not to, and the job keeps the time and ca
   })
 })
 
-test('after its timeout, a handler has failed, has lost its place, and cannot finish', async () => {
+test('a handler timeout fails the job, frees its slot and rejects finish()', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const seen: unknown[] = []
@@ -140,7 +140,7 @@ test('after its timeout, a handler has failed, has lost its place, and cannot fi
   await Promise.all([db.close(), working])
 })
 
-test('the limit of a group holds in a fleet, and its backlog hides no other job', async () => {
+test('enforces concurrencyPerGroup across workers without blocking other jobs', async () => {
   const { open, clock } = await startBench()
   const dbs = range(3).map(() => open(TABLES))
   const started: string[] = []
@@ -162,7 +162,7 @@ test('the limit of a group holds in a fleet, and its backlog hides no other job'
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('groups take turns with each other and with other jobs, also without a limit', async () => {
+test('schedules groups and ungrouped jobs round-robin', async () => {
   const db = (await startBench()).open(TABLES)
   const started: string[] = []
   await db.transaction(({ jobs }) => {
@@ -175,7 +175,7 @@ test('groups take turns with each other and with other jobs, also without a limi
   await Promise.all([db.close(), working])
 })
 
-test('the job of a dead worker keeps its place in the group, and runs again', async () => {
+test("retries a crashed worker's job before other jobs in its group", async () => {
   const { open, clock } = await startBench()
   const [crashed, db] = [open(TABLES), open(TABLES)]
   const started: string[] = []
@@ -190,17 +190,20 @@ test('the job of a dead worker keeps its place in the group, and runs again', as
   await Promise.all([db.close(), working])
 })
 
-test.each([{ key: 'k' }, { group: 'g' }])('only %j shuts release 0.3 out', async (options) => {
-  const { open, cluster } = await startBench()
-  const db = open(TABLES)
-  const readCatalog = async () => (await cluster.admin.client.get('db/.catalog'))?.json()
-  await db.transaction(({ jobs }) => jobs.add('plain'))
-  expect(await readCatalog()).toBeUndefined()
-  await db.transaction(() => db.transaction(({ jobs }) => jobs.add('new', options as {})))
-  expect(await readCatalog()).toMatchObject({ format: 2 })
-})
+test.each([{ key: 'k' }, { group: 'g' }])(
+  'upgrades the catalog to format 2 when a job first uses %j',
+  async (options) => {
+    const { open, cluster } = await startBench()
+    const db = open(TABLES)
+    const readCatalog = async () => (await cluster.admin.client.get('db/.catalog'))?.json()
+    await db.transaction(({ jobs }) => jobs.add('plain'))
+    expect(await readCatalog()).toBeUndefined()
+    await db.transaction(() => db.transaction(({ jobs }) => jobs.add('new', options as {})))
+    expect(await readCatalog()).toMatchObject({ format: 2 })
+  },
+)
 
-test('bad input is refused by name', async () => {
+test('rejects invalid job options with descriptive errors', async () => {
   const db = (await startBench()).open(TABLES)
   const add = (options: object) => db.transaction(({ jobs }) => jobs.add('', options))
   await expect(add({ group: 7 })).rejects.toThrow('group must be a string')

@@ -47,11 +47,11 @@ test.for<[Key, string]>([
   [1e25, `#za1${'0'.repeat(25)}`],
   [-42, '#-y57~'],
   [['ada', 7], 'ada #a7'],
-])('the stored form of %j stays %s', ([given, stored]) => {
+])('encodes %j as %s', ([given, stored]) => {
   expect(encodeKey(given)).toBe(stored)
 })
 
-test('keys come back as they were, and their bytes sort as they do', () => {
+test('key encoding round-trips and preserves sort order', () => {
   const property = fc.property(key, key, (a, b) => {
     const [x, y] = [encodeKey(a), encodeKey(b)]
     expect(decodeKey(x)).toEqual(a)
@@ -70,7 +70,7 @@ test('a prefix selects the strings that begin with it', () => {
   fc.assert(property, RUNS)
 })
 
-test('what is no key is refused, and what no key encodes to is not decoded', () => {
+test('rejects invalid keys and invalid encodings', () => {
   for (const wrong of [
     undefined,
     null,

@@ -10,7 +10,7 @@ import { startBench } from './virtual.ts'
 const tables = { rows: table({ indexes: { byCode: { on: ['code'], unique: true } } }) }
 
 test.for([undefined, 'app/'])(
-  'a transaction may be as large as the server says, with the namespace %s',
+  "uses the server's transaction size limit (namespace: %s)",
   async (namespace) => {
     await using server = await startServer({ limits: { maxTxnOps: 4_000 } })
     await using db = database(server.connect({ namespace }), { prefix: 'db/', tables })
@@ -28,7 +28,7 @@ test.for([undefined, 'app/'])(
   },
 )
 
-test('the first row may be as large as the server says, and an option sets a lower limit', async () => {
+test("uses the server's request size limit from the first call, unless overridden", async () => {
   await using server = await startServer({ limits: { maxRequestBytes: 3 << 20 } })
   const put = async (limits: { maxRequestBytes?: number }): Promise<string> => {
     await using db = database(server.client, { prefix: 'db/', tables, limits })
@@ -40,7 +40,7 @@ test('the first row may be as large as the server says, and an option sets a low
   ])
 })
 
-test('calls that were made before the cluster answered have its limits', async () => {
+test("applies the server's limits to calls made before it was reachable", async () => {
   const { open, clock } = await startBench()
   const db = open({ rows: table<number>() })
   db.link.reach = 'refused'
@@ -50,7 +50,7 @@ test('calls that were made before the cluster answered have its limits', async (
   expect(await fill).toBe('resolved')
 })
 
-test('a large transaction does not compare each of its keys with each that is reserved', () => {
+test('checks a large transaction against reservations in subquadratic time', () => {
   const ranges = range(1_000).map((n) => ({ from: `k${n}`, to: `k${n}\0` }))
   const value = JSON.stringify(ranges)
   const snapshot = { reservations: [{ value, hasLease: true, createRevision: 1 }] } as never
@@ -64,7 +64,7 @@ test('a large transaction does not compare each of its keys with each that is re
   for (const key of ['k0', 'k500', 'k999']) expect(cover([...others, key])).toBe(true)
 })
 
-test('a query works on a member that has lower limits than were learnt', async () => {
+test('queries succeed on a member whose limits are below the cached limits', async () => {
   await using large = await startServer({ limits: { maxTxnOps: 4_000 } })
   await using small = await startServer()
   await using db = database(
@@ -76,7 +76,7 @@ test('a query works on a member that has lower limits than were learnt', async (
   expect(await toCode(found)).toBe('resolved')
 })
 
-test('a look-up before each put does not go through all rows before it', async () => {
+test('interleaved index lookups and puts do not take quadratic time', async () => {
   await using server = await startServer({ limits: { maxTxnOps: 4_000 } })
   await using db = database(server.connect(), { prefix: 'db/', tables })
   await db.ready()
@@ -91,7 +91,7 @@ test('a look-up before each put does not go through all rows before it', async (
   expect(await db.read(({ rows }) => rows.byCode.count())).toBe(301)
 })
 
-test('between any writes, an index shows the rows as they are', async () => {
+test('index reads reflect any sequence of uncommitted writes', async () => {
   await using server = await startServer()
   await using db = database(server.connect(), { prefix: 'db/', tables })
   const write = fc.record({ key: fc.constantFrom('a', 'b', 'c', 'd'), code: fc.option(fc.nat(5)) })

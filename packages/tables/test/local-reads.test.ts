@@ -33,10 +33,10 @@ async function startThree(connect = (client: EtcdClient): EtcdClient => client) 
 }
 
 describe.for([
-  ['by the shortcut', undefined],
+  ['with direct reads', undefined],
   ['by requests', byRequests],
 ] as const)('%s', ([, connect]) => {
-  test('a member without a majority answers local reads, and no others', async () => {
+  test('a member without a quorum serves only local reads', async () => {
     const { cluster, follower, near, far, open } = await startThree(connect)
     await near.transaction(({ rows }) => rows.put('a', { n: 1 }))
     await cluster.admin.partition([follower])
@@ -53,7 +53,7 @@ describe.for([
     await cluster.admin.heal()
   })
 
-  test('a local read includes the commits that went through another member', async () => {
+  test("a local read sees the client's own commits after switching members", async () => {
     const { cluster, leader, follower, open } = await startThree(connect)
     let member = leader
     const db = open({
@@ -71,7 +71,7 @@ describe.for([
   })
 })
 
-test('a transaction that begins behind the cluster ends as one that does not', async () => {
+test('a transaction on a lagging member never returns stale results', async () => {
   const { world, cluster, far } = await startThree()
   const link = new VirtualLink(world, cluster, 1)
   link.hasLocalMember = true
@@ -93,7 +93,7 @@ test('a transaction that begins behind the cluster ends as one that does not', a
   expect(seen.size).toBe(3)
 })
 
-test('a transaction that begins behind the cluster goes by the present catalog', async () => {
+test('a transaction on a lagging member uses the latest catalog', async () => {
   const { world, cluster, leader } = await startThree()
   const link = new VirtualLink(world, cluster, 1)
   link.hasLocalMember = true
@@ -108,7 +108,7 @@ test('a transaction that begins behind the cluster goes by the present catalog',
   }
 })
 
-test('a database that was closed reports nothing of a wait for the other members', async () => {
+test('does not report an outage after the database is closed', async () => {
   const { open, clock, reported } = await startBench()
   const db = open(tables)
   db.link.hasLocalMember = true
@@ -122,10 +122,10 @@ test('a database that was closed reports nothing of a wait for the other members
   expect([await read, reported]).toEqual(['CLOSED', []])
 })
 
-describe('with the member in the process', () => {
+describe('with an embedded member', () => {
   const server = useServer()
 
-  test('a loop of reads leaves the event loop its turns', async () => {
+  test('a tight read loop yields to the event loop', async () => {
     const db = server.open(tables)
     await db.transaction(({ rows }) => rows.put('a', { n: 1 }))
     let reads = 0
@@ -134,14 +134,14 @@ describe('with the member in the process', () => {
     expect(await beforeTurn).toBeLessThan(500)
   })
 
-  test('an error of a read has the function that awaits it in its stack', async () => {
+  test("includes the awaiting caller in a read error's stack trace", async () => {
     const db = server.open(tables)
     await db.ready()
     const lookUp = async () => void (await db.read(() => new Promise(() => {}), { timeoutMs: 1 }))
     await expect(lookUp()).rejects.toHaveProperty('stack', expect.stringMatching(/lookUp/))
   })
 
-  test('another consistency is refused', async () => {
+  test('rejects an unknown consistency level', async () => {
     const read = server.open(tables).read(() => 0, { consistency: 'stale' as never })
     await expect(read).rejects.toThrow(/consistency must be linearizable or local, not stale/)
   })

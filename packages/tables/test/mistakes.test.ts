@@ -12,21 +12,24 @@ test.each([
   { reads: ['a'], hasOwnWrite: true },
   { reads: ['a', 'b'], hasOwnWrite: true },
   { reads: ['a'], hasOwnWrite: false },
-])('a body that does not await its helper commits nothing: %o', async ({ reads, hasOwnWrite }) => {
-  const db = server.open(TABLES)
-  const transaction = db.transaction(({ counts }) => {
-    const helper = async (): Promise<void> => {
-      for (const key of reads) await counts.get(key)
-      counts.put('late', 1)
-    }
-    helper().catch(() => {})
-    if (hasOwnWrite) counts.put('early', 1)
-  })
-  await expect(transaction).rejects.toThrow('only until it returns')
-  expect(await db.read(({ counts }) => counts.list())).toEqual([])
-})
+])(
+  'commits nothing if unawaited code writes after the callback returns: %o',
+  async ({ reads, hasOwnWrite }) => {
+    const db = server.open(TABLES)
+    const transaction = db.transaction(({ counts }) => {
+      const helper = async (): Promise<void> => {
+        for (const key of reads) await counts.get(key)
+        counts.put('late', 1)
+      }
+      helper().catch(() => {})
+      if (hasOwnWrite) counts.put('early', 1)
+    })
+    await expect(transaction).rejects.toThrow('only until it returns')
+    expect(await db.read(({ counts }) => counts.list())).toEqual([])
+  },
+)
 
-test('a body may leave a read unused, and its throw is not hidden by a late write', async () => {
+test('allows unawaited reads, and does not mask a callback error with a late write error', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ counts }) => {
     counts.list().catch(() => {})
@@ -45,7 +48,7 @@ test('a body may leave a read unused, and its throw is not hidden by a late writ
   await expect(transaction).rejects.toBe(refusal)
 })
 
-test('long keys fail no neighbour that shares their request', async () => {
+test('an oversized key does not fail other reads in the batch', async () => {
   const db = server.open(TABLES, {
     // Simulate the gRPC message size limit, which in-process reads do not have.
     async txn(txn, options) {
@@ -62,7 +65,7 @@ test('long keys fail no neighbour that shares their request', async () => {
   )
 })
 
-test('a finish that is not awaited still decides the fate of its job', async () => {
+test("an unawaited finish() still determines the job's outcome", async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('hello'))
   const working = db.work(
@@ -82,13 +85,13 @@ test('a finish that is not awaited still decides the fate of its job', async () 
   await Promise.all([db.close(), working])
 })
 
-test('a query refuses a later format, in which it might not find the rows', async () => {
+test('a query rejects a newer database format', async () => {
   await server.etcd.put('db/.catalog', '{"format":3,"indexes":[]}')
   const query = server.open(TABLES).read(({ counts }) => counts.get('a'))
   await expect(query).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
 })
 
-test('a row with half of an emoji is named if it keeps a new index from being filled', async () => {
+test('identifies the row when a lone surrogate blocks an index backfill', async () => {
   await server.etcd.put('db/users/ada', JSON.stringify({ name: '\ud83d' }))
   const users = table({ indexes: { byName: { on: ['name'] } } })
   await expect(server.open({ users }).ready()).rejects.toMatchObject({

@@ -142,7 +142,7 @@ function readState(db: Db): Promise<State> {
 }
 
 test.for([1, 2, 3, 4])(
-  'transactions, nested calls and each match the model (seed %i)',
+  'transactions, nested calls and each() match the model (seed %i)',
   async (seed) => {
     const below = seededRandom(seed)
     const db = server.open(TABLES)

@@ -26,7 +26,7 @@ async function runCommand(...args: string[]): Promise<void> {
   expect(await ended).toMatchObject({ code: 0 })
 }
 
-test('tables move from an embedded server to a cluster by a backup', async () => {
+test('migrates tables from an embedded server to a cluster through backup and restore', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const file = join(directory, 'backup.db')

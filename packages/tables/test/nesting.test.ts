@@ -27,7 +27,7 @@ function open() {
   }
 }
 
-test('what a helper reads is validated, so the last oar is sold once', async () => {
+test('validates nested reads when the parent commits', async () => {
   const shops = [open(), open()]
   await shops[0]!.add('oars')
   await Promise.all(
@@ -43,7 +43,7 @@ test('what a helper reads is validated, so the last oar is sold once', async () 
   expect(await shops[0]!.all()).toEqual({ oars: 0, sold: 1 })
 })
 
-test('a helper and its body see the writes of each other, and none is committed if the body throws', async () => {
+test('a nested transaction shares writes with its parent and rolls back with it', async () => {
   const { db, read, add, all } = open()
   const seen: unknown[] = []
   const call = db.transaction(async ({ counts }) => {
@@ -56,7 +56,7 @@ test('a helper and its body see the writes of each other, and none is committed 
   expect([seen, await all()]).toEqual([[2, 2], {}])
 })
 
-test('a nested throw undoes only its own writes, also those through the tables of its parent', async () => {
+test('a failed nested transaction rolls back only its own writes, even through outer handles', async () => {
   const { db, add, all } = open()
   await db.transaction(async (outer) => {
     outer.counts.put('before', 1)
@@ -72,7 +72,7 @@ test('a nested throw undoes only its own writes, also those through the tables o
   expect(await all()).toEqual({ before: 1, after: 1 })
 })
 
-test('a nested transaction is told of its own duplicate', async () => {
+test('rejects the nested transaction that caused a unique violation', async () => {
   const { db } = open()
   const register = (key: string) =>
     toCode(db.transaction(({ users }) => users.put(key, { mail: 'x' })))
@@ -83,7 +83,7 @@ test('a nested transaction is told of its own duplicate', async () => {
   expect(await db.read(({ users }) => users.byMail.list())).toMatchObject([{ key: 'a' }])
 })
 
-test('helpers that run side by side lose no update, and each runs twice at most', async () => {
+test('concurrent nested transactions lose no updates and retry at most once', async () => {
   const { db, all } = open()
   let runs = 0
   const add = (key: string) =>
@@ -96,7 +96,7 @@ test('helpers that run side by side lose no update, and each runs twice at most'
   expect([await all(), runs]).toEqual([{ a: 50, b: 1 }, 100])
 })
 
-test('helpers on different rows run once, also with lists and unique indexes', async () => {
+test('does not retry nested transactions that touch different rows', async () => {
   const { db } = open()
   let runs = 0
   const register = (mail: string) =>
@@ -109,7 +109,7 @@ test('helpers on different rows run once, also with lists and unique indexes', a
   expect([runs, (await db.read(({ users }) => users.list())).length]).toEqual([5, 3])
 })
 
-test('two helpers can swap unique values', async () => {
+test('two nested transactions can swap unique values', async () => {
   const { db } = open()
   const setMail = (key: string, mail: string) =>
     db.transaction(({ users }) => users.put(key, { mail }))
@@ -125,7 +125,7 @@ test.for([
     ({ read }) => read('a').then(() => Promise.reject(new Error('sold out'))),
   ],
 ] satisfies [string, (helpers: ReturnType<typeof open>) => unknown][])(
-  'a helper of two steps commits none if its sibling %s',
+  'rolls back a sequence of nested transactions if a concurrent task %s',
   async ([, sibling]) => {
     const helpers = open()
     const { db, add, all } = helpers
@@ -140,7 +140,7 @@ test.for([
   },
 )
 
-test('a helper that is not awaited does not commit by itself after its first read', async () => {
+test('an unawaited nested transaction does not commit independently', async () => {
   const { db, read, add, all } = open()
   let crediting: Promise<string> | undefined
   const transfer = db.transaction(({ counts }) => {
@@ -154,7 +154,7 @@ test('a helper that is not awaited does not commit by itself after its first rea
   ])
 })
 
-test('a slow helper commits once if its body is cut short and runs again', async () => {
+test('a slow nested transaction commits once when its parent is retried', async () => {
   const { db, add, all } = open()
   const rerun = deferred()
   const helpers: Promise<void>[] = []
@@ -168,7 +168,7 @@ test('a slow helper commits once if its body is cut short and runs again', async
   expect([helpers.length, await all()]).toEqual([2, { a: 1 }])
 })
 
-test('with nested: false, a call is its own inside a body', async () => {
+test('nested: false runs a call independently of the enclosing transaction', async () => {
   const { db, all } = open()
   const own = { nested: false }
   const frozen: Error = Object.freeze(new TablesError('BUSY', 'of its own'))
@@ -195,7 +195,7 @@ test('a nested call has its own idempotency key, signal and timeout', async () =
   expect([await once(), codes, await all()]).toEqual([id, ['TIMEOUT', 23], {}])
 })
 
-test('a call that begins after the body has ended is its own', async () => {
+test('a call made after the callback finishes runs independently', async () => {
   const { db, add, all } = open()
   const gate = deferred()
   let later: Promise<void> | undefined
@@ -209,7 +209,7 @@ test('a call that begins after the body has ended is its own', async () => {
   expect(await all()).toEqual({ later: 1 })
 })
 
-test('another database, and a transaction inside a query, stay on their own', async () => {
+test('does not nest transactions across databases or inside queries', async () => {
   const { db, read, add } = open()
   await using other = database(server.etcd, { prefix: 'other/', tables: TABLES })
   const call = db.transaction(async () => {
@@ -225,7 +225,7 @@ test('another database, and a transaction inside a query, stay on their own', as
   ])
 })
 
-test('a live query follows what its helpers read', async () => {
+test('a live query tracks nested reads', async () => {
   const { db, read, add } = open()
   const results = db.watch(() => read('a'))[Symbol.asyncIterator]()
   await results.next()
@@ -233,7 +233,7 @@ test('a live query follows what its helpers read', async () => {
   expect((await results.next()).value).toBe(1)
 })
 
-test('a finish inside a transaction that fails has not finished its job', async () => {
+test('rolls back finish() when the enclosing transaction fails', async () => {
   const { db, all } = open()
   await db.transaction(({ jobs }) => jobs.add('job'))
   const working = db.work(
@@ -254,7 +254,7 @@ type Tables = Parameters<Parameters<ReturnType<typeof open>['db']['transaction']
 
 test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]>([
   ['an index', ({ users }) => users.byMail.get('x')],
-  ['the list of an index', ({ users }) => users.byMail.list()],
+  ['an index scan', ({ users }) => users.byMail.list()],
   ['a list', ({ counts }) => counts.list()],
   ['a queue', ({ jobs }) => jobs.discard('none')],
   ['a nested query', (_, { read }) => read('a')],
@@ -265,8 +265,8 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
       for (const _ of range(1_000)) await Promise.resolve()
     },
   ],
-  ['a turn of the event loop', () => setImmediate()],
-])('a helper that is not awaited is refused if it begins with %s', async ([, begin]) => {
+  ['an event-loop iteration', () => setImmediate()],
+])('rejects the transaction if unawaited code writes after waiting for %s', async ([, begin]) => {
   const helpers = open()
   const transfer = helpers.db.transaction((tables) => {
     const credit = async (): Promise<void> => {
@@ -280,7 +280,7 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
   expect(await helpers.all()).toEqual({})
 })
 
-test('a nested transaction that is not awaited is a part of the commit if it has written in time', async () => {
+test('commits an unawaited nested transaction if it writes before the parent returns', async () => {
   const { db, all } = open()
   await db.transaction(() => {
     db.transaction(({ counts }) => counts.put('audit', 1)).catch(expect.unreachable)

@@ -27,7 +27,7 @@ async function scrape(db: Pick<OpenDatabase, 'metrics'>): Promise<Record<string,
 const increment = (db: OpenDatabase<typeof TABLES>): Promise<void> =>
   db.transaction(async ({ counters }) => counters.put('a', ((await counters.get('a')) ?? 0) + 1))
 
-test('each call is counted once by how it has ended, and a nested one is not', async () => {
+test('counts top-level calls by outcome and ignores nested calls', async () => {
   const db = (await startBench()).open(TABLES)
   const never = (): Promise<never> => new Promise(() => {})
   const stop = new AbortController()
@@ -59,7 +59,7 @@ test('each call is counted once by how it has ended, and a nested one is not', a
   })
 })
 
-test('conflicts within a process and with another one are counted', async () => {
+test('counts conflicts within and between processes', async () => {
   const { open } = await startBench()
   const [db, other] = [open(TABLES), open(TABLES)]
   await Promise.all(range(3).map(() => increment(db)))
@@ -69,7 +69,7 @@ test('conflicts within a process and with another one are counted', async () => 
   expect(await scrape(db)).toMatchObject({ conflicts_total: 3, 'calls_total transaction ok': 4 })
 })
 
-test('calls that are refused under overload are counted', async () => {
+test('counts calls rejected under overload', async () => {
   const db = (await startBench()).open(ORDERS, { ...SMALL, timeoutMs: 1_000 })
   const codes = await Promise.all(range(3 * CAPACITY).map(() => toCode(order(db))))
   const busy = codes.filter((code) => code === 'BUSY').length
@@ -77,7 +77,7 @@ test('calls that are refused under overload are counted', async () => {
   expect(await scrape(db)).toMatchObject({ 'calls_total transaction busy': busy })
 })
 
-test('a queue tells its jobs, how long the oldest has been due, and how attempts have ended', async () => {
+test('reports queue depth, oldest job age and attempt outcomes', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   await db.transaction(({ jobs }) => {
@@ -103,7 +103,7 @@ test('a queue tells its jobs, how long the oldest has been due, and how attempts
   await Promise.all([db.close(), working])
 })
 
-test('a cluster that does not answer costs a scrape two seconds, and only the state of the queues', async () => {
+test('omits queue gauges after two seconds if the cluster is unresponsive', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES, { delayMs: 60_000 })
   const began = clock.now
@@ -113,12 +113,12 @@ test('a cluster that does not answer costs a scrape two seconds, and only the st
   expect(samples).not.toHaveProperty('queue_jobs jobs dead')
 })
 
-test('a prefix cannot break the format', async () => {
+test('escapes the database prefix in metric labels', async () => {
   const db = (await startBench()).open({}, { prefix: 'a"\\\n/' })
   expect(await db.metrics()).toContain(String.raw`conflicts_total{database="a\"\\\n/"} 0`)
 })
 
-test('a trace starts in the context of its caller, and ends once, also if the call is refused at once', async () => {
+test("traces each call once in the caller's async context, even if it fails immediately", async () => {
   const db = (await startBench()).open(TABLES)
   const request = new AsyncLocalStorage<number>()
   const requests = new Map<unknown, number | undefined>()

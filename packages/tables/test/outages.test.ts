@@ -7,7 +7,7 @@ import { startBench } from './virtual.ts'
 
 const TABLES = { rows: table({ indexes: { byName: { on: ['name'] } } }), jobs: queue<string>() }
 
-test('a wrong address reaches onError at once, and is the cause of a timeout', async () => {
+test('reports an initial connection failure immediately and includes it in timeout errors', async () => {
   const { open, reported } = await startBench()
   const db = open(TABLES, { timeoutMs: 500 })
   db.link.reach = 'refused'
@@ -21,7 +21,7 @@ test('a wrong address reaches onError at once, and is the cause of a timeout', a
   expect(reported).toEqual([expect.stringMatching(/does not answer.*cannot connect/)])
 })
 
-test('a cluster that is silent is the cause of a timeout, and is reported after three seconds', async () => {
+test('reports an unresponsive cluster in timeout errors, and to onError after three seconds', async () => {
   const { open, reported, clock } = await startBench()
   const db = open(TABLES, { timeoutMs: 1_000 })
   await db.ready()
@@ -31,7 +31,7 @@ test('a cluster that is silent is the cause of a timeout, and is reported after 
   expect(reported).toEqual([expect.stringContaining('no answer from the cluster for 3000 ms')])
 })
 
-test('an outage is reported once, also if only a live query waits, and a hiccup is not', async () => {
+test('a live query reports a long outage once and ignores a brief outage', async () => {
   const { open, reported, clock } = await startBench()
   const db = open(TABLES)
   const results = db.watch(({ rows }) => rows.get('a'))[Symbol.asyncIterator]()
@@ -54,7 +54,7 @@ test('an outage is reported once, also if only a live query waits, and a hiccup 
 test.for([
   ['refused', 'TIMEOUT'],
   ['silent', 'OUTCOME_UNKNOWN'],
-] as const)('a commit whose connection is %s ends with %s', async ([reach, code]) => {
+] as const)('a commit on a %s connection fails with %s', async ([reach, code]) => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   await db.transaction(({ rows }) => rows.put('a', {}))
@@ -69,7 +69,7 @@ test.for([
   expect(clock.now - began).toBeLessThan(31_100)
 })
 
-test('an error has the stack of its own caller', async () => {
+test("errors include the caller's stack trace", async () => {
   const { open } = await startBench()
   const db = open(
     { users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) },
@@ -89,7 +89,7 @@ test('an error has the stack of its own caller', async () => {
 })
 
 test.for(['refused', 'silent'] as const)(
-  'close ends within five seconds if connections are %s',
+  'close completes within five seconds if connections are %s',
   async (reach) => {
     const { open, clock } = await startBench()
     const db = open(TABLES)
@@ -116,7 +116,7 @@ test.for(['refused', 'silent'] as const)(
   },
 )
 
-test('close says that it waits for a handler, and a limit gives its job to another worker', async () => {
+test('close reports a stuck handler and releases its job on timeout', async () => {
   const { open, clock, reported } = await startBench()
   const [db, other] = [open(TABLES), open(TABLES)]
   const attempts: number[] = []
@@ -140,7 +140,7 @@ test('close says that it waits for a handler, and a limit gives its job to anoth
   await Promise.all([other.close(), working])
 })
 
-test('close can be a listener, which gets arguments of any kind', async () => {
+test('close can be used directly as an event listener', async () => {
   const { open } = await startBench()
   const listen = (listener: (event: 'SIGTERM') => Promise<void>) => listener('SIGTERM')
   const db = open(TABLES)

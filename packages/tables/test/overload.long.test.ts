@@ -4,7 +4,7 @@ import { order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'
 import { startBench } from './virtual.ts'
 
-test('commits go on if the bodies are slow', async () => {
+test('sustains throughput under overload with slow callbacks', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, SMALL)
   const { withCode, share } = await overload(bench, () =>
@@ -13,7 +13,7 @@ test('commits go on if the bodies are slow', async () => {
   expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
 })
 
-test('commits go on if the slow bodies all change one row, and other rows are not refused', async () => {
+test('sustains throughput on an overloaded hot row without rejecting writes to other rows', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { timeoutMs: 1_000 })
   const increment = (key: number) =>
@@ -30,7 +30,7 @@ test('commits go on if the slow bodies all change one row, and other rows are no
   expect([share > 0.8, await bystander]).toEqual([true, 'resolved'])
 })
 
-test('commits go on if the callers give up by a signal, whose deadline it cannot know', async () => {
+test('sustains throughput under overload when callers time out through abort signals', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { ...SMALL, timeoutMs: 30_000 })
   const { share } = await overload(bench, () => {

@@ -4,7 +4,7 @@ import { CAPACITY, order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'
 import { startBench } from './virtual.ts'
 
-test('at ten times its capacity, a process commits as much as it can, and refuses the rest at once', async () => {
+test('sustains throughput at ten times capacity and rejects excess calls immediately', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, SMALL)
   const { all, withCode, share } = await overload(bench, () => order(db))
@@ -14,7 +14,7 @@ test('at ten times its capacity, a process commits as much as it can, and refuse
   expect(await toCode(order(db))).toBe('resolved')
 })
 
-test('a burst that can end in time is not refused, and of one that cannot, the rest is refused early', async () => {
+test('accepts a burst that fits the timeout, and sheds a larger burst early', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES, { ...SMALL, timeoutMs: 4_000 })
   await order(db)
@@ -25,7 +25,7 @@ test('a burst that can end in time is not refused, and of one that cannot, the r
   expect(new Set(await Promise.all(calls))).toEqual(new Set(['resolved', 'BUSY']))
 })
 
-test('a job is finished under overload, and uses up no attempts', async () => {
+test('finish() bypasses admission control under overload', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, SMALL)
   await db.transaction(({ jobs }) => jobs.add(1, { delayMs: 2_000 }))
@@ -39,7 +39,7 @@ test('a job is finished under overload, and uses up no attempts', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('a call whose time runs out during its commit learns the outcome, and is written exactly if it resolves', async () => {
+test('reports the actual outcome when a call times out during its commit', async () => {
   const { open } = await startBench()
   const db = open(TABLES, SMALL)
   await order(db)
@@ -55,7 +55,7 @@ test('a call whose time runs out during its commit learns the outcome, and is wr
   expect(written).toHaveLength(codes.filter((code) => code === 'resolved').length)
 })
 
-test('a backlog for one row gets time to run again, in proportion to its first runs', async () => {
+test('limits wasted retries on a hot row', async () => {
   const { open } = await startBench()
   const db = open(TABLES, { delayMs: 10 })
   let runs = 0

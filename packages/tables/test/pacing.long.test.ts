@@ -9,10 +9,13 @@ const ROWS = 3_000
 
 test.for<[string, (tables: View<typeof TABLES>) => Promise<unknown[]>]>([
   ['a list', ({ rows }) => rows.list()],
-  ['a list in reverse', ({ rows }) => rows.list({ reverse: true, limit: ROWS })],
-  ['the list of an index', ({ rows }) => rows.byGroup.list()],
-  ['many gets at once', ({ rows }) => Promise.all(range(ROWS).map((at) => rows.get(`r${at}`)))],
-])('%s parses only some of its rows in one turn', async ([, query]) => {
+  ['a reverse list', ({ rows }) => rows.list({ reverse: true, limit: ROWS })],
+  ['an index scan', ({ rows }) => rows.byGroup.list()],
+  [
+    'a batch of concurrent gets',
+    ({ rows }) => Promise.all(range(ROWS).map((at) => rows.get(`r${at}`))),
+  ],
+])('%s yields to the event loop while parsing rows', async ([, query]) => {
   // The fake clock advances only when rows are parsed, which makes the test deterministic.
   let [parsed, inTurn, most] = [0, 0, 0]
   const { parse } = JSON

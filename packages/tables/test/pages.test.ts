@@ -34,7 +34,7 @@ async function readAll(read: (cursor?: string) => Promise<Page>): Promise<Entry[
   return pages
 }
 
-test('a count has the prefix, values and bounds of a list, and the writes of its transaction', async () => {
+test('count respects prefixes, bounds and uncommitted writes', async () => {
   const db = await openFilled()
   const counts = await db.transaction(async ({ tickets }) => {
     const count = () =>
@@ -60,7 +60,7 @@ test('a count has the prefix, values and bounds of a list, and the writes of its
 test.each([
   ['a put', 30, 31],
   ['a deletion', 0, 29],
-])('a transaction that has counted runs again after %s in its range', async (_, id, expected) => {
+])('retries a transaction after %s in a range it counted', async (_, id, expected) => {
   const [db, other] = [await openFilled(), server.open(TABLES)]
   let overtaking: Promise<void> | undefined
   const overtake = () =>
@@ -78,25 +78,30 @@ test.each([
   expect(count).toBe(expected)
 })
 
-test.each([false, true])('pages have the rows of the list, with reverse %s', async (reverse) => {
-  const db = await openFilled()
-  const byKey = await readAll((cursor) =>
-    db.read(({ tickets }) => tickets.page({ prefix: ['a'], from: 2, limit: 8, reverse, cursor })),
-  )
-  const byStatus = await readAll((cursor) =>
-    db.read(({ tickets }) => tickets.byStatus.page(['a', 'open'], { limit: 10, reverse, cursor })),
-  )
-  expect([byKey, byStatus].map((pages) => pages.map(({ length }) => length))).toEqual([
-    [8, 8, 8, 4],
-    [10, 10],
-  ])
-  await db.read(async ({ tickets }) => {
-    expect(byKey.flat()).toEqual(await tickets.list({ prefix: ['a'], from: 2, reverse }))
-    expect(byStatus.flat()).toEqual(await tickets.byStatus.list(['a', 'open'], { reverse }))
-  })
-})
+test.each([false, true])(
+  'pagination returns the same rows as list (reverse: %s)',
+  async (reverse) => {
+    const db = await openFilled()
+    const byKey = await readAll((cursor) =>
+      db.read(({ tickets }) => tickets.page({ prefix: ['a'], from: 2, limit: 8, reverse, cursor })),
+    )
+    const byStatus = await readAll((cursor) =>
+      db.read(({ tickets }) =>
+        tickets.byStatus.page(['a', 'open'], { limit: 10, reverse, cursor }),
+      ),
+    )
+    expect([byKey, byStatus].map((pages) => pages.map(({ length }) => length))).toEqual([
+      [8, 8, 8, 4],
+      [10, 10],
+    ])
+    await db.read(async ({ tickets }) => {
+      expect(byKey.flat()).toEqual(await tickets.list({ prefix: ['a'], from: 2, reverse }))
+      expect(byStatus.flat()).toEqual(await tickets.byStatus.list(['a', 'open'], { reverse }))
+    })
+  },
+)
 
-test('a cursor is refused if it is damaged, or from another range or index', async () => {
+test('rejects a malformed cursor or a cursor from another range or index', async () => {
   const db = await openFilled()
   await db.read(async ({ tickets }) => {
     const { next = '' } = await tickets.page({ prefix: ['a'], limit: 5 })
@@ -116,7 +121,7 @@ test('a cursor is refused if it is damaged, or from another range or index', asy
   })
 })
 
-test('an index with the name count or page hides the method, and each does without it', async () => {
+test('an index named count or page shadows the method without breaking each()', async () => {
   const indexes = { count: { on: ['size'] }, page: { on: ['size'] } } as const
   const db = server.open({ books: table({ schema: typed<{ size: number }>(), indexes }) })
   await db.transaction(async ({ books }) => {

@@ -29,7 +29,7 @@ const listEntries = async (index: string): Promise<string[]> => {
   return pairs.map(({ keyText }) => keyText.slice(prefix.length))
 }
 
-test('a nested field is found and kept unique without regard to case', async () => {
+test('supports a case-insensitive unique index on a nested field', async () => {
   const db = server.open(TABLES)
   const put = (key: string, mail: string) =>
     db.transaction(({ tickets }) => tickets.put(key, { requester: { mail } }))
@@ -42,7 +42,7 @@ test('a nested field is found and kept unique without regard to case', async () 
   })
 })
 
-test('a row has an entry for each distinct item, also if code puts it that lacks the index', async () => {
+test('indexes each distinct array element, even if the writer does not declare the index', async () => {
   const [db, earlier] = [server.open(TABLES), server.open(EARLIER)]
   await db.transaction(({ tickets }) => tickets.put('a', { tags: ['x', 'X', 'y'] }))
   await earlier.transaction(({ tickets }) => tickets.put('b', { tags: ['y'] }))
@@ -60,7 +60,7 @@ test('a row has an entry for each distinct item, also if code puts it that lacks
   expect(await listEntries('byTag')).toEqual(['y b'])
 })
 
-test('an index on the items of an array is filled, and unique among rows', async () => {
+test('backfills an array index and enforces uniqueness across rows', async () => {
   const lines = (...parts: number[]) => ({ lines: parts.map((part) => ({ part })) })
   const earlier = server.open(EARLIER)
   await earlier.transaction(({ tickets }) => {
@@ -76,7 +76,7 @@ test('an index on the items of an array is filled, and unique among rows', async
   ])
 })
 
-test('the catalog has format 2 only while it has an index that release 0.3 cannot maintain', async () => {
+test('uses catalog format 2 only while an index requires it', async () => {
   const readCatalog = async () => (await server.etcd.get('db/.catalog'))?.text
   const plain = server.open({ rows: table({ indexes: { byA: { on: [{ path: ['a'] }] } } }) })
   await plain.ready()
@@ -92,7 +92,7 @@ test('the catalog has format 2 only while it has an index that release 0.3 canno
   expect(await readCatalog()).toBe(first)
 })
 
-test('a path that leads to no value does not compile, and one of another shape is refused', () => {
+test('rejects invalid index paths at compile time or at runtime', () => {
   // @ts-expect-error The field is misspelt.
   table({ schema, indexes: { by: { on: [{ path: ['requester', 'mial'] }] } } })
   // @ts-expect-error An array needs each.
@@ -112,7 +112,7 @@ test('a path that leads to no value does not compile, and one of another shape i
     expect(() => table({ indexes: { by: { on: on as never } } })).toThrow(/by\.on/)
 })
 
-test('a check finds what another tool has done to an index, and a repair undoes it', async () => {
+test('checkIndex detects and repairs inconsistencies from external writes', async () => {
   const db = server.open(TABLES)
   for (const first of [0, 50, 100])
     await db.transaction(({ tickets }) => {
@@ -130,7 +130,7 @@ test('a check finds what another tool has done to an index, and a repair undoes 
   expect(await toCode(db.checkIndex('tickets.byNothing'))).toBe('RangeError')
 })
 
-test('a repair names the rows that have the same unique values', async () => {
+test('an index repair identifies the rows that violate uniqueness', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ tickets }) => tickets.put('a', { requester: { mail: 'x' } }))
   await server.etcd.put('db/tickets/b', '{"requester":{"mail":"X"}}')

@@ -7,7 +7,7 @@ import { eventually } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { database, table } from '../src/index.ts'
 
-test('a database that is put back from a backup lets calls wait until its rows and indexes fit again', async () => {
+test('blocks transactions until an in-place restore completes', async () => {
   const to = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(to, { recursive: true }))
   await using server = await startServer()

@@ -184,7 +184,7 @@ async function checkFilling(): Promise<void> {
   expect(found.sort((a, b) => a.key - b.key)).toEqual(TAGS)
 }
 
-test('this version writes keys for the tests of later versions', async () => {
+test('writes a fixture for future compatibility tests', async () => {
   const keys = await write()
   for (const kind of ['.deleted', '.filled', '.results', '.sessions', 'jobs.claims'])
     expect(
@@ -197,7 +197,7 @@ test('this version writes keys for the tests of later versions', async () => {
 })
 
 test.each(released.releases())(
-  'the rows, indexes, jobs and results of %s are read and changed',
+  'reads and updates rows, indexes, jobs and idempotency records from release %s',
   async (release) => {
     await released.unpack(release, { into: sample.directory })
     await check()

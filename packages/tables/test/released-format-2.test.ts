@@ -137,7 +137,7 @@ async function checkExpiry(db: Db): Promise<void> {
   expect(await listKeys()).toEqual(['lasting'])
 }
 
-test('this version writes keys for the tests of later versions', async () => {
+test('writes a format 2 fixture for future compatibility tests', async () => {
   const { keys, cursor } = await write()
   const kinds = ['.walks/', 'visits._expiry/', 'jobs/!pending', 'jobs/!running', 'jobs.keys/']
   for (const kind of kinds) expect(keys.join('\n')).toContain(`db/${kind}`)
@@ -146,6 +146,9 @@ test('this version writes keys for the tests of later versions', async () => {
   await check(cursor)
 })
 
-test.each(released.releases())('the keys of %s are read and changed', async (release) => {
-  await check((await released.unpack(release, { into: sample.directory })) as string)
-})
+test.each(released.releases())(
+  'reads and updates format 2 data from release %s',
+  async (release) => {
+    await check((await released.unpack(release, { into: sample.directory })) as string)
+  },
+)

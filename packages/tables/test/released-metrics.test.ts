@@ -5,7 +5,7 @@ import { startBench } from './virtual.ts'
 
 const released = new ReleasedNames(new URL('released/metrics.txt', import.meta.url))
 
-test('every metric of a release exists, with its type', async () => {
+test('preserves the name and type of every released metric', async () => {
   const db = (await startBench()).open({ jobs: queue<string>() })
   const present = (await db.metrics()).match(/(?<=^# TYPE ).*/gm) ?? []
   released.maybeRecord(present)

@@ -17,7 +17,7 @@ const passDatabase = <Tables extends Definitions>(db: Database<Tables>) => db
 const passTransaction = <Tables extends Definitions>(all: Transaction<Tables>) => all
 const passView = <Tables extends Definitions>(all: View<Tables>) => all
 
-test('a function that is generic over the tables infers them', async () => {
+test('infers table types through generic functions', async () => {
   const db = server.open(tables)
   const rows = [
     await passDatabase(db).read((all) => all.rows.get('a')),
@@ -27,7 +27,7 @@ test('a function that is generic over the tables infers them', async () => {
   expectTypeOf(rows).toEqualTypeOf<(number | undefined)[]>()
 })
 
-test('what a body gets has no keys but the names', async () => {
+test('the callback argument exposes only table and queue names', async () => {
   await server.open(tables).transaction((all) => {
     expectTypeOf<keyof typeof all>().toEqualTypeOf<'rows' | 'jobs'>()
     expectTypeOf(all).toExtend<Record<string, unknown>>()

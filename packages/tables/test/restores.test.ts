@@ -24,22 +24,19 @@ async function start({ open, cluster }: Bench, mails = range(100)) {
   return { old, db, register, restore: () => cluster.stop().then(() => cluster.restore(backup)) }
 }
 
-test.for(['a restore', 'dropIndex'])(
-  'after %s, unique holds from the first call on',
-  async (what) => {
-    const bench = await startBench()
-    const { old, db, register, restore } = await start(bench)
-    await (what === 'a restore' ? restore() : old.dropIndex('users.byMail'))
-    expect(await Promise.all([register('x', 99), register('y', 100)])).toEqual([
-      'UNIQUE_VIOLATION',
-      'resolved',
-    ])
-    expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
-    expect(bench.reported).toEqual([expect.stringContaining('users.byMail was gone')])
-  },
-)
+test.for(['a restore', 'dropIndex'])('enforces uniqueness immediately after %s', async (what) => {
+  const bench = await startBench()
+  const { old, db, register, restore } = await start(bench)
+  await (what === 'a restore' ? restore() : old.dropIndex('users.byMail'))
+  expect(await Promise.all([register('x', 99), register('y', 100)])).toEqual([
+    'UNIQUE_VIOLATION',
+    'resolved',
+  ])
+  expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
+  expect(bench.reported).toEqual([expect.stringContaining('users.byMail was gone')])
+})
 
-test('after the database was emptied, as between tests, queries and unique work without a word', async () => {
+test('recreates indexes without warnings after the database is emptied', async () => {
   const bench = await startBench()
   const { db, register } = await start(bench)
   await bench.cluster.admin.reset()
@@ -49,7 +46,7 @@ test('after the database was emptied, as between tests, queries and unique work 
   expect(bench.reported).toEqual([])
 })
 
-test('if the backup has duplicates, ready and onError say so, and the rows can be repaired', async () => {
+test('reports duplicates in a restored backup and allows them to be fixed', async () => {
   const bench = await startBench()
   const { db, register, restore } = await start(bench, [1, 1])
   await restore()
@@ -60,7 +57,7 @@ test('if the backup has duplicates, ready and onError say so, and the rows can b
   expect(await register('x', 1)).toBe('UNIQUE_VIOLATION')
 })
 
-test('while the index cannot be made in a full database, only calls that rely on it wait', async () => {
+test('blocks only dependent calls when a full database prevents an index rebuild', async () => {
   const bench = await startBench()
   const { db, register, restore } = await start(bench)
   await restore()
@@ -74,7 +71,7 @@ test('while the index cannot be made in a full database, only calls that rely on
   expect(bench.reported[0]).toContain('space exceeded')
 })
 
-test('a slow body that has reserved the catalog lets the index be made again', async () => {
+test("a slow transaction's reservation does not block an index rebuild", async () => {
   const bench = await startBench()
   const { old, db, register } = await start(bench)
   let runs = 0
@@ -87,7 +84,7 @@ test('a slow body that has reserved the catalog lets the index be made again', a
   expect(await register('x', 'new')).toBe('UNIQUE_VIOLATION')
 })
 
-test('ready still resolves during an outage, once it has', async () => {
+test('ready() resolves during an outage if the indexes were already ready', async () => {
   const bench = await startBench()
   const { db } = await start(bench)
   db.link.reach = 'refused'
@@ -98,7 +95,7 @@ test.for([
   ['is behind', 0],
   ['has overtaken', 20],
 ] as const)(
-  'a live query notices a restored cluster whose revision %s its own',
+  'a live query detects a restore when the new revision %s the old revision',
   async ([, writes]) => {
     const bench = await startBench()
     const { old, db, restore } = await start(bench)
@@ -114,7 +111,7 @@ test.for([
   },
 )
 
-test('calls, live queries and workers wait while a put-back has closed the catalog', async () => {
+test('calls, live queries and workers wait during an in-place restore', async () => {
   const { clock, cluster, open, reported } = await startBench()
   const db = open({ rows: table({ indexes: { byN: { on: ['n'] } } }), jobs: queue() })
   await db.ready()

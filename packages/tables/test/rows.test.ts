@@ -10,7 +10,7 @@ const Order = z.object({
 })
 const orders = table({ key: z.number(), schema: Order, indexes: { byBuyer: { on: ['buyer'] } } })
 
-test('types follow from schemas, or are given by hand', async () => {
+test('infers types from schemas or explicit type arguments', async () => {
   const db = server.open({
     orders,
     pairs: table<boolean, [string, number]>(),
@@ -49,7 +49,7 @@ test.for<[string, unknown, string]>([
   ['any', 'x'.repeat(2e6), 'any[1] has 2000002 bytes, and maxRequestBytes is 1572864'],
   ['later', 'x', 'must validate synchronously'],
 ])(
-  'a row for %s is refused with its path, and nothing is written (%#)',
+  'rejects an invalid row for %s, reporting its path and writing nothing (%#)',
   async ([name, row, message]) => {
     const later = table({ key: z.number(), schema: z.string().refine(async () => true) })
     const db = server.open({ orders, any: table<unknown, number>(), later })
@@ -62,7 +62,7 @@ test.for<[string, unknown, string]>([
   },
 )
 
-test('lists select by prefix and bounds, and see the writes of their transaction', async () => {
+test('list respects prefixes, bounds and uncommitted writes', async () => {
   const db = server.open({ t: table<number, string | [string, number]>(), t2: table() })
   await db.transaction(({ t, t2 }) => {
     for (const at of [1, 2, 10, 11]) t.put(['a', at], at)
@@ -84,7 +84,7 @@ test('lists select by prefix and bounds, and see the writes of their transaction
   })
 })
 
-test('a stored row that is not JSON is named, and can be replaced', async () => {
+test('identifies a row with invalid JSON and allows it to be overwritten', async () => {
   const db = server.open({ orders })
   await db.transaction((tables) => [1, 2].map((key) => tables.orders.put(key, { buyer: 'ada' })))
   await server.etcd.put('db/orders/#a1', 'oops')
@@ -94,7 +94,7 @@ test('a stored row that is not JSON is named, and can be replaced', async () => 
   expect(await db.read((tables) => tables.orders.byBuyer.get('ada'))).toMatchObject({ key: 2 })
 })
 
-test('a unique index names the rows that are in its way, and is filled once they are repaired', async () => {
+test('a unique index backfill reports duplicates and completes once they are fixed', async () => {
   const old = server.open({ users: table() })
   await old.transaction(({ users }) => ['a', 'b'].map((key) => users.put(key, { mail: 'x' })))
   const db = server.open({ users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) })
@@ -107,7 +107,7 @@ test('a unique index names the rows that are in its way, and is filled once they
   expect(server.reported).toMatchObject([{ cause: { code: 'UNIQUE_VIOLATION' } }])
 })
 
-test('an index that has changed under its name fails its own table, and a later format all', async () => {
+test('a changed index definition blocks only its table, while a newer format blocks all tables', async () => {
   const db = server.open({ orders })
   await db.ready()
   const changed = server.open({
@@ -126,7 +126,7 @@ test('an index that has changed under its name fails its own table, and a later 
   })
 })
 
-test('misuse is refused with what is wrong', async () => {
+test('rejects API misuse with descriptive errors', async () => {
   const db = server.open({
     orders,
     words: table({ key: z.string().trim(), schema: typed<number>() }),

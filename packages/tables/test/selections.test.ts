@@ -53,7 +53,7 @@ test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>
   ['tickets.byPrice', { from: 0, to: '5' }, 'different type'],
   ['tickets.byTag', { from: 5 }, 'different type'],
 ])(
-  'each over %s with %o is rejected in strict mode, and warns otherwise',
+  'each() on %s with %o throws in strict mode and warns otherwise',
   async ([over, options, message]) => {
     const { db, open, reported } = await start(true)
     await expect(db.each(over, options, remove)).rejects.toThrow(message)
@@ -63,7 +63,7 @@ test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>
   },
 )
 
-test('lists reject the same selections in strict mode', async () => {
+test('list, count and page reject ambiguous ranges in strict mode', async () => {
   const { db } = await start(true)
   await db.read(async ({ tickets }) => {
     await expect(tickets.list({ prefix: '1' })).rejects.toThrow('composite keys')
@@ -74,7 +74,7 @@ test('lists reject the same selections in strict mode', async () => {
   })
 })
 
-test('the options of each are typed from the table', async () => {
+test('type-checks each() options against the table definition', async () => {
   const { db } = await start(true)
   // @ts-expect-error: the prefix of a composite key is an array
   await expect(db.each('tickets', { prefix: '1' }, remove)).rejects.toThrow(TypeError)
@@ -86,7 +86,7 @@ test('the options of each are typed from the table', async () => {
   expect(await db.each<'tickets'>('tickets', { prefix: ['1'], to: 5 }, remove)).toBe(3)
 })
 
-test('each accepts generic tables, generic names and unions of options', async () => {
+test('each() accepts generic tables, generic names and option unions', async () => {
   const { db } = await start(true)
   const skip = () => {}
   const countAll = <Tables extends Definitions>(
@@ -107,7 +107,7 @@ test('each accepts generic tables, generic names and unions of options', async (
 })
 
 test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
-  'a migration over %s changes each row once, also if it is resumed',
+  'a migration over %s updates each row once, even when resumed',
   async (over) => {
     const { db, open, cluster } = await start(false)
     const options = { name: 'cents', once: false }
@@ -119,7 +119,7 @@ test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
   },
 )
 
-test('markers that a completed scan left behind do not affect the next scan', async () => {
+test('leftover markers from a completed scan do not affect the next scan', async () => {
   const { db, cluster } = await start(false)
   const options = { name: 'cents', once: false }
   await expect(db.each('tickets.byPrice', options, crashHalfway)).rejects.toThrow('crash')
@@ -127,7 +127,7 @@ test('markers that a completed scan left behind do not affect the next scan', as
   expect(await db.each('tickets.byPrice', options, remove)).toBe(PRICES.length)
 })
 
-test('a named scan is resumed with other bounds only if they advance, and not in strict mode', async () => {
+test('a named scan can resume with later bounds, except in strict mode', async () => {
   const { db, open, reported } = await start(true)
   const lenient = open(TABLES)
   const scan = (on: typeof db, bounds: EachOptions, visit = toCents) =>

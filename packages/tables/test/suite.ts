@@ -84,7 +84,7 @@ export function testTables(start: () => Promise<Server>): void {
   const open = (options?: Partial<DatabaseOptions>, etcd?: EtcdClient) =>
     openWith(TABLES, options, etcd)
 
-  test('rows and entries are JSON under readable keys', async () => {
+  test('stores rows and index entries as JSON under human-readable keys', async () => {
     await open().transaction(({ seats }) =>
       seats.put('A 1', { buyer: 'ada@example.com', price: 9.5, code: 'x' }),
     )
@@ -96,7 +96,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('a throw reaches the caller as it is, and spoils no neighbour', async () => {
+  test("rethrows a callback's error without affecting other transactions in the batch", async () => {
     const db = open()
     const error = new Error('taken')
     const outcomes = await Promise.allSettled(
@@ -116,7 +116,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('no increment of three processes is lost, also of slow ones, and the locks are given back', async () => {
+  test('loses no concurrent increments across three processes and releases all locks', async () => {
     const dbs = [open(), open(), open()]
     const seen = await times(90, (at) =>
       dbs[at % 3]!.transaction(async ({ counts }) => {
@@ -133,7 +133,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('batches fit the limits, and a transaction that cannot is told which', async () => {
+  test('splits batches to fit server limits and reports which limit a transaction exceeds', async () => {
     const db = open()
     const big = { buyer: 'x'.repeat(600_000) }
     await times(300, (at) => db.transaction(({ counts }) => counts.put(`k${at}`, at)))
@@ -155,7 +155,7 @@ export function testTables(start: () => Promise<Server>): void {
     ).toHaveLength(300)
   })
 
-  test('if the server has lower limits than were given, only the transaction that exceeds them fails', async () => {
+  test('fails only the oversized transaction if server limits are lower than configured', async () => {
     const db = open({ limits: { maxTxnOps: 1_000 } })
     const outcomes = await Promise.allSettled(
       [100, 200, 100].map((count, which) =>
@@ -169,7 +169,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('an idempotency key returns the first result in every process, and expires', async () => {
+  test('shares an idempotent result across processes and stores it with a TTL', async () => {
     const results = await times(4, (at) =>
       open().transaction(({ mails }) => ({ at, id: mails.add('hello') }), {
         idempotencyKey: 'order 1',
@@ -181,7 +181,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect((await connect().leases.get(lease))?.ttl).toBe(86_460)
   })
 
-  test('of the processes that claim one unique value, one gets it; two rows can swap theirs', async () => {
+  test('enforces uniqueness across processes and allows swapping unique values', async () => {
     const claims = await Promise.allSettled(
       [0, 1, 2].map((at) =>
         open().transaction(({ seats }) => seats.put(`A${at}`, { buyer: 'ada', code: 'x' })),
@@ -204,7 +204,7 @@ export function testTables(start: () => Promise<Server>): void {
     ).toEqual(['bob', 'ada'])
   })
 
-  test('an index lists by its first fields, within bounds and in pages', async () => {
+  test('lists an index by leading fields, with bounds and pagination', async () => {
     const db = open()
     await db.transaction(({ seats }) => {
       for (const price of [100, 9, -1, 20]) seats.put(`p${price}`, { buyer: 'ada', price })
@@ -219,7 +219,7 @@ export function testTables(start: () => Promise<Server>): void {
     })
   })
 
-  test('a new index is filled while old code writes, and is dropped with its entries', async () => {
+  test('backfills an index during writes from old code, and deletes its entries on drop', async () => {
     const old = openWith({ seats: table<Seat>() })
     const sell = (at: number, buyer: string) =>
       old.transaction(({ seats }) =>
@@ -245,7 +245,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([expect.stringContaining('seats.byBuyer was gone')])
   })
 
-  test('a live query runs again only for what it has read, and queries share a watch', async () => {
+  test('live queries share a watch and re-run only when their data changes', async () => {
     const etcd = connect()
     let watches = 0
     const watchBatches: EtcdClient['watchBatches'] = (keys, options) => (
@@ -273,7 +273,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(await Promise.all(pending)).toMatchObject([{ done: true }, { done: true }])
   })
 
-  test('workers share the jobs, and a job that finishes with its rows writes them once', async () => {
+  test('distributes jobs across workers and commits each finish() once', async () => {
     const dbs = [open(), open()]
     await times(30, (at) => dbs[0]!.transaction(({ mails }) => mails.add(`m${at}`)))
     let deliveries = 0
@@ -296,7 +296,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('a job waits for its delay, is tried again under its id, dies, and can be revived', async () => {
+  test('delays, retries, dead-letters and requeues a job under the same id', async () => {
     const db = open()
     const addedAt = Date.now()
     const id = await db.transaction(
@@ -328,7 +328,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
-  test('when a claim ends with its lease, another worker gets the job, and the first cannot finish it', async () => {
+  test('redelivers a job after its lease is revoked and fences the original worker', async () => {
     const [first, second] = [open(), open()]
     await first.transaction(({ mails }) => mails.add('hello'))
     let resume: (() => void) | undefined
@@ -355,7 +355,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([second.close(), ...working])
   })
 
-  test('keys keep duplicates out, and groups keep their limit, with many jobs in one claim', async () => {
+  test('enforces deduplication and group limits when jobs are claimed in batches', async () => {
     const dbs = [open(), open()]
     await times(90, (at) =>
       dbs[0]!.transaction(({ mails }) =>
@@ -380,7 +380,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect([started, reported]).toEqual([80, []])
   })
 
-  test('a queue in a full database can be emptied', async () => {
+  test('can empty a queue while the database is full', async () => {
     const db = open()
     await db.transaction(async ({ mails }) => {
       mails.add('plain')
@@ -393,7 +393,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(await db.read(({ mails }) => mails.count())).toBe(0)
   })
 
-  test('a full database takes transactions that only delete, and refuses their neighbours', async () => {
+  test('accepts only delete-only transactions while the database is full', async () => {
     const db = open()
     await times(30, (at) =>
       db.transaction(({ seats }) => seats.put(`s${at}`, { buyer: 'ada', code: `c${at}` })),
@@ -412,7 +412,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(pairs).toHaveLength(2 * 10)
   })
 
-  test('a worker waits while the database is full, and goes on afterwards', async () => {
+  test('a worker pauses while the database is full and then resumes', async () => {
     const db = open()
     await db.transaction(({ mails }) => mails.add('ada'))
     let full: AsyncDisposable | undefined
@@ -427,7 +427,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
-  test('tagged rows are counted, paged and migrated, and expire while the database is full', async () => {
+  test('counts, paginates and migrates rows with an array index, then expires them in a full database', async () => {
     const notes = table({
       key: typed<number>(),
       schema: typed<{ tags: string[]; until?: number }>(),
@@ -452,7 +452,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('a prefix without rights is refused at once', async () => {
+  test('fails immediately without permission for the prefix', async () => {
     await expect(
       open({ prefix: 'other/' }).transaction(({ counts }) => counts.put('a', 1)),
     ).rejects.toThrow('permission denied')

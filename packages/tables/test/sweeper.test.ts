@@ -20,7 +20,7 @@ const readLag = async (db: Db) =>
 const countKeys = async ({ cluster }: Bench, prefix = 'db/rooms') =>
   (await cluster.admin.client.range({ prefix }, { countOnly: true })).count
 
-test('strict mode lets a row grow exactly as far as it can be deleted', async () => {
+test('strict mode rejects a put that would make a row too large to delete', async () => {
   const db = (await startBench()).open(TABLES, { limits, strict: true })
   expect([await resize(db, 12), await resize(db, 13), await remove(db)]).toEqual([
     'resolved',
@@ -29,7 +29,7 @@ test('strict mode lets a row grow exactly as far as it can be deleted', async ()
   ])
 })
 
-test('without strict mode an oversized row causes a warning, and it can shrink in either mode', async () => {
+test('warns about an oversized row without strict mode, and always allows shrinking it', async () => {
   const { open, reported } = await startBench()
   const [db, strict] = [open(TABLES, { limits }), open(TABLES, { limits, strict: true })]
   for (const people of [10, 20]) expect(await resize(db, people)).toBe('resolved')
@@ -46,7 +46,7 @@ test('an expired row that is too large for a transaction is deleted with all its
   expect([await countKeys(bench), await readLag(db)]).toEqual([0, 0])
 })
 
-test('a row that fits no request blocks no other row, is reported once, and shows as lag', async () => {
+test('skips an undeletable row, reports it once and includes it in the lag metric', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { limits })
   for (const step of range(6)) await resize(db, 10 * step, 2_000)
@@ -56,7 +56,7 @@ test('a row that fits no request blocks no other row, is reported once, and show
   expect(bench.reported.filter((each) => each.includes('db/rooms/large'))).toHaveLength(1)
 })
 
-test('a row that changes while its deletion is in flight leaves no entries behind', async () => {
+test('leaves no orphaned index entries if a row changes during deletion', async () => {
   const bench = await startBench()
   const fast = bench.open(TABLES)
   await resize(fast, 1, 60_000)
@@ -67,7 +67,7 @@ test('a row that changes while its deletion is in flight leaves no entries behin
   expect([fast.link.beforeCommit, await countKeys(bench)]).toEqual([null, 0])
 })
 
-test('a sweep keeps the entry of another row in a unique index that is not filled', async () => {
+test("preserves another row's entry in a partially backfilled unique index", async () => {
   const bench = await startBench()
   await bench.open(TABLES).transaction(({ rooms }) => {
     rooms.put('a', { name: 'x' })
@@ -80,7 +80,7 @@ test('a sweep keeps the entry of another row in a unique index that is not fille
   expect(await db.read(({ rooms }) => rooms.byName.get('x'))).toMatchObject({ key: 'a' })
 })
 
-test('3,000 rows are deleted within a second over a round trip of 20 ms', async () => {
+test('deletes 3,000 rows within a second at 20 ms round-trip latency', async () => {
   const bench = await startBench()
   const writer = bench.open(TABLES)
   for (const batch of range(75))
@@ -93,7 +93,7 @@ test('3,000 rows are deleted within a second over a round trip of 20 ms', async 
   expect([await countKeys(bench), bench.reported]).toEqual([0, []])
 })
 
-test('rows are deleted although the server has lower limits than the process assumes', async () => {
+test('deletes expired rows even if server limits are lower than assumed', async () => {
   const bench = await startBench()
   const writer = bench.open(TABLES)
   await writer.transaction(({ rooms }) =>

@@ -34,7 +34,7 @@ async function failureOf(importing: Promise<number>): Promise<ImportError> {
   return error as ImportError
 }
 
-test('every kind of key and row comes back as it was, however the bytes are cut', async () => {
+test('round-trips all key and value types regardless of chunk boundaries', async () => {
   const db = fixture.open(TABLES)
   const values = [
     null,
@@ -52,13 +52,13 @@ test('every kind of key and row comes back as it was, however the bytes are cut'
   expect(await db.read(({ copy }) => copy.list())).toEqual(await db.read(({ any }) => any.list()))
 })
 
-test('a text may be cut within a character', async () => {
+test('handles a surrogate pair split across chunks', async () => {
   const db = fixture.open(TABLES)
   await db.importRows('any', '{"key":1,"value":"😀"}'.split(''))
   expect(await db.read(({ any }) => any.get(1))).toBe('😀')
 })
 
-test('convert may be asynchronous, and its rejection names the line', async () => {
+test('supports an async convert function and reports the line when it rejects', async () => {
   const db = fixture.open(TABLES)
   const convert = async ({ id }: Record<string, unknown>) =>
     id === 2 ? await Promise.reject(new Error('no')) : { key: id, value: 0 }
@@ -66,7 +66,7 @@ test('convert may be asynchronous, and its rejection names the line', async () =
   expect(error).toMatchObject({ line: 2, imported: 1, cause: { message: 'no' } })
 })
 
-test('an import fills the indexes, and reads little more than it has written', async () => {
+test('an import updates indexes and applies backpressure to its source', async () => {
   const db = fixture.open(TABLES)
   let writtenAtEnd = 0
   async function* source(): AsyncGenerator<string> {
@@ -79,7 +79,7 @@ test('an import fills the indexes, and reads little more than it has written', a
   expect(await db.read(({ users }) => users.byMail.get('305@x'))).toMatchObject({ key: 305 })
 })
 
-test('a byte order mark, CRLF, empty lines and a missing last line feed do no harm', async () => {
+test('accepts a byte order mark, CRLF, blank lines and a missing final newline', async () => {
   const db = fixture.open(TABLES)
   const text = '\uFEFF{"id":1,"mail":"a"}\r\n\r\n {"id":2,"mail":"b"}'
   const convert = ({ id, ...value }: Record<string, unknown>) => ({ key: id, value })
@@ -104,30 +104,25 @@ test.each<[string | Uint8Array, RegExp]>([
   [user(900, '3@x'), /byMail/],
   [user(3, 'other'), /another row with the key 3/],
   [user(900, 'x'.repeat(2 << 20)), /maxRequestBytes/],
-])(
-  'bad line %$ is named, all before it are imported, and the rest can follow',
-  async (bad, why) => {
-    const db = fixture.open(TABLES)
-    const source = ['\n', ...range(40).map((key) => user(key)), bad, '\n', user(40)]
-    const error = await failureOf(db.importRows('users', source))
-    expect(error).toMatchObject({ line: 42, imported: 40 })
-    expect(error.message).toMatch(why)
-    expect(error.message).toMatch(
-      /line 42: .*40 rows before that line and none after; fromLine: 42/,
-    )
-    expect(await db.read(({ users }) => users.count())).toBe(40)
-    expect(await db.importRows('users', source, { fromLine: 43 })).toBe(1)
-  },
-)
+])('stops at an invalid line, keeps earlier rows and can resume (case %$)', async (bad, why) => {
+  const db = fixture.open(TABLES)
+  const source = ['\n', ...range(40).map((key) => user(key)), bad, '\n', user(40)]
+  const error = await failureOf(db.importRows('users', source))
+  expect(error).toMatchObject({ line: 42, imported: 40 })
+  expect(error.message).toMatch(why)
+  expect(error.message).toMatch(/line 42: .*40 rows before that line and none after; fromLine: 42/)
+  expect(await db.read(({ users }) => users.count())).toBe(40)
+  expect(await db.importRows('users', source, { fromLine: 43 })).toBe(1)
+})
 
-test('a double is taken with as many digits as another program has printed', async () => {
+test('accepts doubles printed with up to 17 significant digits', async () => {
   const db = fixture.open(TABLES)
   const numbers = '[0.10000000000000001,5.684341886080802e-14,1.2345678901234568e+25,5e-324]'
   await db.importRows('any', [`{"key":1,"value":${numbers}}`])
   expect(await db.read(({ any }) => any.get(1))).toEqual(JSON.parse(numbers))
 })
 
-test('an import can be repeated, and replaces other rows only if it is told to', async () => {
+test('imports are idempotent and overwrite rows only with replace: true', async () => {
   const db = fixture.open(TABLES)
   for (const _ of range(2)) expect(await db.importRows('users', [user(1), user(2)])).toBe(2)
   expect(await failureOf(db.importRows('users', [user(2, 'new')]))).toMatchObject({ line: 1 })
@@ -135,7 +130,7 @@ test('an import can be repeated, and replaces other rows only if it is told to',
   expect(await db.read(({ users }) => users.get(2))).toEqual({ mail: 'new' })
 })
 
-test('a line without an end does not fill the memory, and its source is closed', async () => {
+test('rejects an unbounded line and closes the source', async () => {
   const db = fixture.open(TABLES)
   let isClosed = false
   function* endless(): Generator<Uint8Array> {
@@ -149,7 +144,7 @@ test('a line without an end does not fill the memory, and its source is closed',
   expect(isClosed).toBe(true)
 })
 
-test('an import that waits for its source ends with its signal, with that source, and with the database', async () => {
+test('a stalled import stops on abort, source error or database close', async () => {
   const db = fixture.open(TABLES)
   const stop = new AbortController()
   const aborted = db.importRows('users', new PassThrough(), { signal: stop.signal })
@@ -162,7 +157,7 @@ test('an import that waits for its source ends with its signal, with that source
   expect(await closed).toMatchObject({ line: 1, imported: 0, cause: { code: 'CLOSED' } })
 })
 
-test('an export is of one moment, and leaves expired rows out', async () => {
+test('exports a consistent snapshot without expired rows', async () => {
   const db = fixture.open(TABLES)
   const lines = range(30).map((key) => user(key))
   await db.importRows('users', lines)
@@ -177,7 +172,7 @@ test('an export is of one moment, and leaves expired rows out', async () => {
   expect(await collect(db.exportRows('sessions'))).toEqual(['{"key":"new","value":{}}\n'])
 })
 
-test.each(['TIMEOUT', 'CLOSED'])('an export that cannot be complete throws %s', async (code) => {
+test.each(['TIMEOUT', 'CLOSED'])('an interrupted export throws %s', async (code) => {
   const db = fixture.open(TABLES)
   await db.importRows(
     'users',
@@ -190,7 +185,7 @@ test.each(['TIMEOUT', 'CLOSED'])('an export that cannot be complete throws %s', 
   await expect(collect({ [Symbol.asyncIterator]: () => lines })).rejects.toMatchObject({ code })
 })
 
-test('wrong arguments are refused by name', async () => {
+test('rejects invalid arguments with descriptive errors', async () => {
   const db = fixture.open(TABLES)
   expect(() => db.exportRows('jobs' as never)).toThrow('jobs is not a table')
   await expect(db.importRows('any', 'rows.jsonl')).rejects.toThrow('createReadStream')

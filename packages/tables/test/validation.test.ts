@@ -85,22 +85,17 @@ const blue: Step = { type: 'by-color', color: 'blue' }
 test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
   ['a row that was read', /\/rows\//, [get(5), put(0, 1)], [get(0), put(5, 2)]],
   ['a row that was missing', /\/rows\//, [get(21), put(0, 1)], [get(0), put(21, 2)]],
-  ['a range, for new rows', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
+  ['a range, to detect phantom inserts', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
   [
-    'the rows of a short range, for deletions',
+    'each row in a short range, to detect deletions',
     /\/rows\//,
     [list(20), put(0, 1)],
     [get(0), remove(22)],
   ],
-  [
-    'the marker of a long range, for deletions',
-    /\.deleted/,
-    [list(1), put(0, 1)],
-    [get(0), remove(22)],
-  ],
-  ['a range of an index', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
-  ['the entry of a unique index', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
-])('a commit must compare %s', async ([, pattern, first, second]) => {
+  ['the deletion marker for a long range', /\.deleted/, [list(1), put(0, 1)], [get(0), remove(22)]],
+  ['an index range', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
+  ['a unique index entry', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
+])('a commit validates %s', async ([, pattern, first, second]) => {
   expect(await race((etcd) => etcd, first, second)).toBeNull()
   expect(await race(withoutComparing(pattern), first, second)).toBeTypeOf('string')
 })
@@ -111,21 +106,21 @@ const transfer: Step = { type: 'transfer', key: 5, to: 20 }
 // These rules are enforced before a request is sent, so they cannot be disabled by wrapping the
 // client.
 test.for<[string, Step[], Step[], Step[]]>([
-  ['sees a row that its neighbour writes', [append(0)], [append(0)], []],
+  ["sees an earlier transaction's update", [append(0)], [append(0)], []],
   [
-    'sees a row that its neighbour adds to a range',
+    "sees an earlier transaction's insert in a range",
     [get(0), put(21, 2)],
     [list(20), put(0, 1)],
     [],
   ],
   [
-    'lists again if its neighbour has not committed',
+    'rescans if an earlier transaction fails to commit',
     [transfer],
     [list(20), put(0, 1)],
     [remove(5)],
   ],
   [
-    'has no outcome until its neighbour has committed, even if it writes nothing',
+    'waits for the writes it read to commit, even if it is read-only',
     [remove(20), put(1, 1, 'red', 7)],
     [append(20)],
     [put(5, 2, 'red', 7)],
@@ -134,7 +129,7 @@ test.for<[string, Step[], Step[], Step[]]>([
   expect(await race((etcd) => etcd, first, second, { neighbour })).toBeNull()
 })
 
-test('a commit must find the marker of a long range, which a deletion in a full database removes', async () => {
+test('range validation detects rows deleted while the database was full', async () => {
   const withoutExistence = rewriting((txn) => ({
     ...txn,
     compare: txn.compare?.filter(({ is }) => is !== '>') ?? [],
@@ -145,7 +140,7 @@ test('a commit must find the marker of a long range, which a deletion in a full 
   expect(await run(withoutExistence)).toBeTypeOf('string')
 })
 
-test('a deletion in a full database must look for a key that it deletes, or a repeated request makes it run twice', async () => {
+test('a duplicated request does not run a delete transaction twice in a full database', async () => {
   async function deleteFirst(sabotage: Sabotage): Promise<unknown[]> {
     const etcd = sabotage(cluster.client)
     const txn: EtcdClient['txn'] = async (each, options) => {
@@ -175,7 +170,7 @@ test.for([
   ['was there', true],
   ['was missing', false],
 ] as const)(
-  'a repeated deletion in a full database spares a row that %s, and is put in between',
+  'a duplicated delete in a full database preserves a newly written row (key %s)',
   async ([, wasThere]) => {
     const options = { prefix: `db${databases++}/`, tables: { rows: table<number>() } }
     await using other = database(cluster.client, options)
@@ -203,7 +198,7 @@ test.for([
   },
 )
 
-test('a commit must compare the catalog, or it misses an index that was added meanwhile', async () => {
+test('a commit validates the catalog to detect a concurrently added index', async () => {
   async function findAfterRace(sabotage: Sabotage): Promise<unknown> {
     const prefix = `db${databases++}/`
     const hook: Parameters<typeof interrupted>[1] = {}
@@ -228,7 +223,7 @@ test('a commit must compare the catalog, or it misses an index that was added me
   expect(await findAfterRace(withoutComparing(/\.catalog/))).toBeUndefined()
 })
 
-test('a commit must compare its session, or it is applied again when it arrives late', async () => {
+test('the session key prevents a delayed commit from being applied twice', async () => {
   async function deliverLate(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(cluster.client)
@@ -258,7 +253,7 @@ function reading(fields: object): Sabotage {
   }))
 }
 
-test('all reads of an attempt must be at one revision', async () => {
+test('all reads in an attempt use the same revision', async () => {
   async function readAcrossTransfer(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     await using a = history.open(sabotage(cluster.client))
@@ -273,7 +268,7 @@ test('all reads of an attempt must be at one revision', async () => {
   expect(await readAcrossTransfer(reading({ revision: 0 }))).toBeTypeOf('string')
 })
 
-test('the first read must be linearizable, or a member that is cut off answers with old rows', async () => {
+test('a linearizable first read prevents stale results from a partitioned member', async () => {
   await using three = await startCluster({ members: 3 })
   const leader = await three.leader()
   const follower = three.members.find((member) => member !== leader)!
@@ -299,7 +294,7 @@ test('the first read must be linearizable, or a member that is cut off answers w
   expect(await readCutOff(reading({ serializable: true }))).toBeTypeOf('string')
 })
 
-test('random transactions that share batches and lose answers are strictly serializable', async () => {
+test('random batched transactions remain strictly serializable when responses are lost', async () => {
   const below = seededRandom(1)
   const history = new History(`db${databases++}/`)
   await using a = history.open(unreliable(cluster.client, below))

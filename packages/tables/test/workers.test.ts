@@ -8,7 +8,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>(), others: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-test('after an outage, a handler that still runs keeps its own place and no other', async () => {
+test('a handler that outlives an outage occupies only one concurrency slot', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const started: string[] = []
@@ -27,7 +27,7 @@ test('after an outage, a handler that still runs keeps its own place and no othe
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('an attempt that loses its claim counts, and is reported', async () => {
+test('counts and reports a lost claim as a failed attempt', async () => {
   const { open, cluster, reported } = await startBench()
   const db = open(TABLES)
   const { client } = cluster.admin
@@ -51,7 +51,7 @@ test('an attempt that loses its claim counts, and is reported', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('a job that kills its process dies alone, also beside the jobs of another queue', async () => {
+test('dead-letters only the poison job when it crashes a process serving several queues', async () => {
   const { open, clock } = await startBench()
   const admin = open(TABLES)
   const done: string[] = []
@@ -85,7 +85,7 @@ test('a job that kills its process dies alone, also beside the jobs of another q
   expect(done).toHaveLength(9)
 })
 
-test('a suspect that hangs holds up no new job, and other suspects only for a minute', async () => {
+test('a hanging suspected poison job blocks only other suspects, for at most a minute', async () => {
   const { open, clock } = await startBench()
   const [crashed, db] = [open(TABLES), open(TABLES)]
   const started: string[] = []
@@ -104,7 +104,7 @@ test('a suspect that hangs holds up no new job, and other suspects only for a mi
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('jobs that have failed in the ordinary way run side by side again', async () => {
+test('retries ordinary job failures concurrently', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   let retried = 0
