@@ -121,7 +121,7 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
 export function fenced(held: Condition, run: Run): Run {
   const { key, createRevision, is = '=' } = { createRevision: 0, ...held }
   if (typeof key !== 'string' || is !== '=' || !(createRevision > 0))
-    throw new TypeError('held must be the property held of a lock or a leadership')
+    throw new TypeError('held must be the held condition of a lock or leadership grant')
   return async (context) => {
     const { attempt } = context.draft
     if ((await attempt.getCreation(key)) === createRevision) return await run(context)

@@ -47,7 +47,7 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
   const { table: name, key, value, modRevision } = edit
   if (modRevision === 0 && [key].flat().some(mayBeRounded))
     throw new RangeError(
-      'a number in the key is too large to keep its digits: write it as a string',
+      'a number in the key is too large to represent exactly: write it as a string',
     )
   const [summary] = (await fetchContents(new Reader(etcd, prefix), name)).tables
   if (summary === undefined) throw new RangeError(`the database has no table ${name}`)
@@ -61,7 +61,7 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
     if (draft.attempt.snapshot.peek(stored)?.modRevision !== modRevision)
       throw new ConflictError(
         modRevision === 0
-          ? 'a row with this key exists already'
+          ? 'a row with this key already exists'
           : 'the row has changed since you read it',
       )
     if (value === null) return context.write(stored, undefined)

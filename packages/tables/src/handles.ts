@@ -23,7 +23,7 @@ import type {
  * that is generic over a release 0.3 type. The member is protected, so `keyof` and mocks are
  * unaffected.
  */
-// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- it is there to be inferred
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- needed for type inference
 export declare class MadeFrom<Definition> {
   protected readonly _definition?: Definition | object
 }

@@ -59,7 +59,7 @@ export class Assembly {
 
   constructor(etcd: EtcdClient, options: DatabaseOptions) {
     if (typeof etcd?.txn !== 'function')
-      throw new TypeError('etcd must be a client of @coracle/etcd-client')
+      throw new TypeError('etcd must be a client from @coracle/etcd-client')
     const store = (this.#store = openStore(etcd, resolveOptions(options)))
     this.#tables = { ...options.tables }
     this.#scheduler = new Scheduler(store)
@@ -310,7 +310,7 @@ export class Assembly {
   #checkOutsideBodies(call: string): void {
     if (findContext(this.#store) !== null)
       throw new TypeError(
-        `${call} makes transactions of its own, and cannot be a part of a transaction or query`,
+        `${call} runs its own transactions, and cannot be nested in a transaction or query`,
       )
   }
 

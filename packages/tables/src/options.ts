@@ -111,7 +111,7 @@ export function resolveOptions(options: DatabaseOptions): Settings {
   const { prefix, tables, timeoutMs = 30_000, idempotencyTtl = 86_400, limits = {} } = options
   const { strict = false, onError = (error) => process.emitWarning(error) } = options
   checkType('prefix', prefix, 'string')
-  if (!prefix.endsWith('/')) throw new RangeError(`prefix must end with "/", and is "${prefix}"`)
+  if (!prefix.endsWith('/')) throw new RangeError(`prefix must end with "/", but got "${prefix}"`)
   checkDefinitions(tables)
   checkType('strict', strict, 'boolean')
   checkLimit('timeoutMs', timeoutMs, 1)
@@ -132,6 +132,6 @@ function checkDefinitions(tables: Definitions): void {
   for (const [name, definition] of Object.entries(tables)) {
     checkName('a table or queue', name)
     if (definition?.kind !== 'table' && definition?.kind !== 'queue')
-      throw new TypeError(`tables.${name} must be made by table() or queue()`)
+      throw new TypeError(`tables.${name} must be created with table() or queue()`)
   }
 }

@@ -69,7 +69,9 @@ export class Shutdown {
     const { signal } = this.#over
     this.#closing.abort(closedError())
     const stopTimer = clock.after(REPORT_MS, () =>
-      report(`close waits for ${this.#describeWait()}; close({ timeoutMs }) would set a limit`),
+      report(
+        `close is waiting for ${this.#describeWait()}; use close({ timeoutMs }) to limit the wait`,
+      ),
     )
     const giveUpInSilence = async (): Promise<void> => {
       await link.untilSilent(signal)
@@ -96,7 +98,7 @@ export class Shutdown {
   }
 
   #describeWait(): string {
-    return this.#workers.isEmpty ? 'calls that are under way' : 'the handlers of a worker'
+    return this.#workers.isEmpty ? 'in-flight calls' : 'job handlers'
   }
 }
 

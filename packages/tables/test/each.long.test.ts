@@ -150,7 +150,7 @@ test('rejects invalid arguments before writing anything', async () => {
     'not undefined': db.each('rows.byTenant', { prefix: [undefined as never] }, remove),
     'name must be': db.each('rows', { once: true }, remove),
     'needs once': db.each('rows', { name: 'm' }, visit),
-    'cannot be a part': db.transaction(() => db.each('rows', {}, remove)),
+    'cannot be nested': db.transaction(() => db.each('rows', {}, remove)),
   }
   await Promise.all(
     Object.entries(calls).map(([message, call]) => expect(call).rejects.toThrow(message)),

@@ -66,8 +66,8 @@ test('a blind put strips unknown fields, even if another transaction in the batc
 })
 
 test.for([
-  ['drops', Order],
-  ['refuses', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
+  ['strips', Order],
+  ['rejects', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
   ['passes', typed<Order>()],
 ] as const)('applies removedFields when the schema %s unknown fields', async ([, schema]) => {
   const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })

@@ -24,7 +24,7 @@ test('commits a fenced transaction only while the lock is held', async () => {
   expect(await db.read(({ rows }) => rows.get('a'))).toBe(1)
 })
 
-test.for(['lost', 'taken again'])(
+test.for(['lost', 'reacquired'])(
   'fails only the fenced transaction if its lock is %s during the callback',
   async (how) => {
     const db = server.open(tables)
@@ -33,7 +33,7 @@ test.for(['lost', 'taken again'])(
       db.transaction(
         async ({ rows }) => {
           await server.etcd.delete('lock')
-          if (how === 'taken again') await grant()
+          if (how === 'reacquired') await grant()
           rows.put('a', 1)
         },
         { held },

@@ -143,9 +143,9 @@ test('type-checks index lookup values and bounds', async () => {
         widened.list(1),
         any.byName.list([true]),
         generic('acme', 'other'),
-        // @ts-expect-error No status is spelt like this.
+        // @ts-expect-error The status is misspelt.
         byStatus.list(['acme', 'opne']),
-        // @ts-expect-error Nor here.
+        // @ts-expect-error The status is misspelt.
         byStatus.get(['acme', 'opne', 1]).then(() => []),
         // @ts-expect-error A tenant is a string.
         byStatus.list(7),
@@ -180,9 +180,9 @@ test('type-checks composite key bounds and accepts generic callers', async () =>
       rows.list({ from: 'a', to: ['b', 1] }),
       rows.list({ prefix: 'a', from: 'ab' }),
       rows.list({ prefix: ['a'], from: ['a', 1], to: 2026, after: ['a', 1] }),
-      // @ts-expect-error The second part is a number.
+      // @ts-expect-error The second key component is a number.
       rows.list({ prefix: ['a'], to: '2026' }),
-      // @ts-expect-error The first is a string.
+      // @ts-expect-error The first key component is a string.
       rows.list({ prefix: [1] }),
     ])
   })

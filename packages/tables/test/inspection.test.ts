@@ -118,7 +118,7 @@ describe('writeRow', () => {
     )
     await server.etcd.put('apps/db/.catalog', '{"format":1,"indexes":[]}')
     await expect(writeRow(server.etcd, 'apps/', { ...row, table: 'db' })).rejects.toThrow(
-      'nothing shows',
+      'no database metadata',
     )
   })
 })

@@ -135,7 +135,7 @@ test('a handler timeout fails the job, frees its slot and rejects finish()', asy
     ['slow', true, 'TIMEOUT'],
   ])
   expect(await db.read(({ jobs }) => jobs.listDead())).toMatchObject([
-    { payload: 'slow', error: 'the handler has not ended within 1000 ms' },
+    { payload: 'slow', error: 'the handler timed out after 1000 ms' },
   ])
   await Promise.all([db.close(), working])
 })

@@ -34,7 +34,7 @@ async function startThree(connect = (client: EtcdClient): EtcdClient => client) 
 
 describe.for([
   ['with direct reads', undefined],
-  ['by requests', byRequests],
+  ['with RPC reads', byRequests],
 ] as const)('%s', ([, connect]) => {
   test('a member without a quorum serves only local reads', async () => {
     const { cluster, follower, near, far, open } = await startThree(connect)

@@ -276,7 +276,7 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
     tables.counts.put('from', -1)
     credit().catch(() => {})
   })
-  await expect(transfer).rejects.toThrow('await all that it starts')
+  await expect(transfer).rejects.toThrow('await every operation')
   expect(await helpers.all()).toEqual({})
 })
 

@@ -26,9 +26,9 @@ test('reports an unresponsive cluster in timeout errors, and to onError after th
   const db = open(TABLES, { timeoutMs: 1_000 })
   await db.ready()
   db.link.reach = 'silent'
-  await expect(db.read(({ rows }) => rows.get('a'))).rejects.toThrow('no answer from the cluster')
+  await expect(db.read(({ rows }) => rows.get('a'))).rejects.toThrow('no response from the cluster')
   await clock.sleep(2_100)
-  expect(reported).toEqual([expect.stringContaining('no answer from the cluster for 3000 ms')])
+  expect(reported).toEqual([expect.stringContaining('no response from the cluster for 3000 ms')])
 })
 
 test('a live query reports a long outage once and ignores a brief outage', async () => {
@@ -130,7 +130,7 @@ test('close reports a stuck handler and releases its job on timeout', async () =
   await clock.sleep(60_000)
   expect([attempts, reported]).toEqual([
     [1],
-    [expect.stringContaining('close waits for the handlers')],
+    [expect.stringContaining('close is waiting for job handlers')],
   ])
   const began = clock.now
   await Promise.all([db.close({ timeoutMs: 100 }), closed, hanging])

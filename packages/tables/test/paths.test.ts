@@ -95,10 +95,10 @@ test('uses catalog format 2 only while an index requires it', async () => {
 test('rejects invalid index paths at compile time or at runtime', () => {
   // @ts-expect-error The field is misspelt.
   table({ schema, indexes: { by: { on: [{ path: ['requester', 'mial'] }] } } })
-  // @ts-expect-error An array needs each.
+  // @ts-expect-error Array fields require `each`.
   table({ schema, indexes: { by: { on: [{ path: ['tags'] }] } } })
   const parts = { path: ['lines', 'part'], each: true, lowerCase: true } as const
-  // @ts-expect-error A number has no case.
+  // @ts-expect-error `lowerCase` requires a string field.
   table({ schema, indexes: { by: { on: [parts] } } })
   const each = { path: ['a'], each: true }
   for (const on of [

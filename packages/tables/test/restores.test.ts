@@ -33,7 +33,7 @@ test.for(['a restore', 'dropIndex'])('enforces uniqueness immediately after %s',
     'resolved',
   ])
   expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
-  expect(bench.reported).toEqual([expect.stringContaining('users.byMail was gone')])
+  expect(bench.reported).toEqual([expect.stringContaining('users.byMail is missing')])
 })
 
 test('recreates indexes without warnings after the database is emptied', async () => {
@@ -131,5 +131,5 @@ test('calls, live queries and workers wait during an in-place restore', async ()
   await client.put('db/rows/a', '1')
   await client.put('db/.catalog', previous?.value ?? '')
   expect(await calls).toEqual([undefined, 1, { done: false, value: 0 }, undefined])
-  expect(reported).toEqual([expect.stringContaining('calls wait for a put-back')])
+  expect(reported).toEqual([expect.stringContaining('waiting for an in-place restore')])
 })

@@ -29,7 +29,7 @@ test('infers types from schemas or explicit type arguments', async () => {
   })
   // @ts-expect-error An array cannot be indexed.
   table({ schema: Order, indexes: { byLines: { on: ['lines'] } } })
-  // @ts-expect-error It is a table.
+  // @ts-expect-error `orders` is a table, not a queue.
   await expect(db.work('orders', () => {})).rejects.toThrow('orders is not a queue')
   expect(await db.read((tables) => tables.orders.get(1))).toEqual({ buyer: 'ada', lines: [] })
 })
@@ -39,7 +39,11 @@ circle['self'] = circle
 
 test.for<[string, unknown, string]>([
   ['orders', { buyer: 'ada', lines: [{ count: '1' }] }, 'orders[1].lines[0].count is invalid'],
-  ['any', { at: [new Date(0)] }, 'any[1].at[0] is an instance of Date, which JSON cannot keep'],
+  [
+    'any',
+    { at: [new Date(0)] },
+    'any[1].at[0] is an instance of Date, which JSON cannot represent',
+  ],
   ['any', { total: NaN }, 'any[1].total is NaN'],
   ['any', { id: 1n }, 'any[1].id is a bigint'],
   ['any', [undefined], 'any[1][0] is undefined'],
@@ -145,7 +149,7 @@ test('rejects API misuse with descriptive errors', async () => {
   )
   await expect(
     db.read((tables) => Reflect.get(tables.words, 'put').call(tables.words, 'a', 1)),
-  ).rejects.toThrow('only the body of a transaction')
+  ).rejects.toThrow('only a transaction callback')
   await expect(db.dropIndex('orders.byBuyer')).rejects.toThrow('is declared here')
   const { words } = await db.transaction((tables) => tables)
   expect(() => words.put('a', 1)).toThrow('only until it returns')

@@ -242,7 +242,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect((await connect().range({ prefix: `${prefix}seats.byBuyer/` })).count).toBe(0)
     // This process still declares the dropped index, so it rebuilds it.
     expect(await db.read(({ seats }) => seats.byBuyer.list('eve'))).toMatchObject([{ key: 's0' }])
-    expect(reported).toEqual([expect.stringContaining('seats.byBuyer was gone')])
+    expect(reported).toEqual([expect.stringContaining('seats.byBuyer is missing')])
   })
 
   test('live queries share a watch and re-run only when their data changes', async () => {

@@ -87,19 +87,19 @@ test('accepts a byte order mark, CRLF, blank lines and a missing final newline',
 })
 
 test.each<[string | Uint8Array, RegExp]>([
-  ['{"key":', /not JSON.*one whole object/],
+  ['{"key":', /not JSON.*one complete object/],
   [String.raw`{"key":1,"value":"a\\"b"}`, /COPY doubles backslashes/],
-  ['[1]', /no JSON object/],
+  ['[1]', /not a JSON object/],
   [Buffer.from('{"key":"ä"}', 'latin1'), /not UTF-8/],
   ['{"id":1}', /convert/],
-  ['{"key":1,"value":{"mail":"a"},"note":2}', /just a key and a value/],
+  ['{"key":1,"value":{"mail":"a"},"note":2}', /only key and value/],
   ['{"key":true,"value":1}', /a key must be/],
   ['{"key":9007199254740993,"value":1}', /9007199254740993 would be rounded/],
   ['{"key":1,"value":["\\\\",12345678901234.567891]}', /567891 would be rounded/],
   ['{"key":9007199254740993e0,"value":1}', /993e0 would be rounded/],
   ['{"key":1,"value":90071992547409.93}', /409.93 would be rounded/],
   ['{"key":1,"value":1e-400}', /1e-400 would be rounded/],
-  ['x'.repeat(33 << 20), /it has over/],
+  ['x'.repeat(33 << 20), /the line exceeds/],
   [user(900, 5), /users\[900]\.mail is invalid/],
   [user(900, '3@x'), /byMail/],
   [user(3, 'other'), /another row with the key 3/],
@@ -140,7 +140,9 @@ test('rejects an unbounded line and closes the source', async () => {
       isClosed = true
     }
   }
-  expect((await failureOf(db.importRows('any', endless()))).message).toMatch(/line 1: it has over/)
+  expect((await failureOf(db.importRows('any', endless()))).message).toMatch(
+    /line 1: the line exceeds/,
+  )
   expect(isClosed).toBe(true)
 })
 
@@ -190,6 +192,6 @@ test('rejects invalid arguments with descriptive errors', async () => {
   expect(() => db.exportRows('jobs' as never)).toThrow('jobs is not a table')
   await expect(db.importRows('any', 'rows.jsonl')).rejects.toThrow('createReadStream')
   await expect(db.importRows('any', [], { fromLine: 0 })).rejects.toThrow('fromLine')
-  await expect(db.transaction(() => db.importRows('any', []))).rejects.toThrow('cannot be a part')
-  await expect(db.read(() => db.exportRows('any'))).rejects.toThrow('cannot be a part')
+  await expect(db.transaction(() => db.importRows('any', []))).rejects.toThrow('cannot be nested')
+  await expect(db.read(() => db.exportRows('any'))).rejects.toThrow('cannot be nested')
 })

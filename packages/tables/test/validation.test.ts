@@ -167,7 +167,7 @@ test('a duplicated request does not run a delete transaction twice in a full dat
 })
 
 test.for([
-  ['was there', true],
+  ['existed', true],
   ['was missing', false],
 ] as const)(
   'a duplicated delete in a full database preserves a newly written row (key %s)',

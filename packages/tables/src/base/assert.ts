@@ -7,5 +7,6 @@ export class InvariantError extends Error {
 
 /** Checks an invariant, even in production. Pass a constant message to keep the check cheap. */
 export function assert(condition: boolean, rule: string): asserts condition {
-  if (!condition) throw new InvariantError(`a bug in @coracle/tables has broken a rule: ${rule}`)
+  if (!condition)
+    throw new InvariantError(`invariant violated (this is a bug in @coracle/tables): ${rule}`)
 }

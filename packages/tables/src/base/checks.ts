@@ -6,7 +6,9 @@ export function checkOptions(name: string, options: unknown, known?: readonly st
     throw new TypeError(`${name} must be an object`)
   for (const each in options)
     if (known?.includes(each) === false)
-      throw new TypeError(`unknown property ${each} in ${name}; known are ${known.join(', ')}`)
+      throw new TypeError(
+        `unknown property ${each} in ${name}; valid properties are ${known.join(', ')}`,
+      )
 }
 
 export function checkType(
@@ -20,7 +22,7 @@ export function checkType(
 export function checkInteger(name: string, value: number, min: number): void {
   checkType(name, value, 'number')
   if (!Number.isSafeInteger(value) || value < min)
-    throw new RangeError(`${name} must be a whole number from ${min}, not ${value}`)
+    throw new RangeError(`${name} must be an integer of at least ${min}, not ${value}`)
 }
 
 /** Accepts an integer, or Infinity for no limit. */
@@ -43,5 +45,5 @@ export function checkName(what: string, name: string): void {
 
 export function checkIndexName(name: string): void {
   if (typeof name !== 'string' || !/^[\w-]+\.[\w-]+$/.test(name))
-    throw new TypeError(`name must be that of an index as table.index, not ${name}`)
+    throw new TypeError(`name must have the form table.index, not ${name}`)
 }

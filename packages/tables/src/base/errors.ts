@@ -55,8 +55,8 @@ export class TablesError extends Error {
  */
 export function unknownOutcome(cause: unknown): TablesError {
   const message =
-    'the transaction may have been committed, or may still be: ' +
-    'repeat it only with the idempotencyKey that it had, or if it does no harm twice'
+    'the transaction may have been committed, or may commit later: ' +
+    'retry it only with the same idempotencyKey, or if it is idempotent'
   return new TablesError('OUTCOME_UNKNOWN', message, { cause })
 }
 
@@ -65,7 +65,7 @@ export function busy(reason: string): TablesError {
 }
 
 export function notReady(index: string): TablesError {
-  const message = `the index ${index} is still being filled: wait for ready()`
+  const message = `the index ${index} is still being backfilled: wait for ready()`
   return new TablesError('INDEX_NOT_READY', message, { index })
 }
 
@@ -74,7 +74,7 @@ export function isTablesError(error: unknown, ...codes: readonly TablesErrorCode
 }
 
 export function tooLarge(reason: string, cause?: unknown): TablesError {
-  const advice = 'split it, or raise the limit of the server and in the option limits'
+  const advice = 'split it, or raise the server limit and the limits option'
   return new TablesError('TOO_LARGE', `the transaction is too large: ${reason}; ${advice}`, {
     cause,
   })

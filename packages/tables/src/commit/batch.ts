@@ -63,7 +63,7 @@ export class Batch {
    * limit.
    */
   async add(attempt: Attempt): Promise<string | null> {
-    assert(attempt.snapshot === this.#snapshot, 'the attempts of a batch have one snapshot')
+    assert(attempt.snapshot === this.#snapshot, 'all attempts in a batch must share a snapshot')
     const { layout, pacer } = this.#store
     const { maxTxnOps, maxRequestBytes } = this.#findRoom()
     const isLarge = attempt.writes.size + attempt.reads.size > SHARED.maxTxnOps

@@ -114,7 +114,7 @@ export class Call {
     this.#lastFailure = cause ?? this.#lastFailure
     if (this.#state === 'batched' && next === 'queued' && this.remainingMs <= 0) this.#expire()
     if (this.#state === 'settled') return false
-    assert(SUCCESSORS[this.#state].includes(next), 'a call goes through its states in order')
+    assert(SUCCESSORS[this.#state].includes(next), 'call state transitions must be valid')
     this.#state = next
     return true
   }
@@ -134,11 +134,11 @@ export class Call {
     const outcome = this.#attempt?.outcome
     assert(
       this.#state === (this.#attempt?.needsCommit ? 'sent' : 'running'),
-      'a call that needs a commit has no outcome before it',
+      'a call must not complete before its commit',
     )
     if (outcome?.type === 'threw')
       return this.#reject(this.#parts.site.extend(outcome.error), 'served')
-    assert(outcome?.type === 'returned', 'only an attempt that counts concludes a call')
+    assert(outcome?.type === 'returned', 'only a valid attempt may complete a call')
     this.#result.resolve(outcome.value)
     this.#settle('served')
   }
@@ -160,7 +160,7 @@ export class Call {
     const cause = this.#parts.store.link.failure ?? this.#lastFailure
     if (this.#state === 'sent') return this.fail(cause)
     const reason = cause === undefined ? '' : `: ${formatError(cause)}`
-    const message = `the call did not end within ${this.timeoutMs} ms, and has written nothing${reason}`
+    const message = `the call timed out after ${this.timeoutMs} ms, and has written nothing${reason}`
     this.fail(new TablesError('TIMEOUT', message, { cause }))
   }
 

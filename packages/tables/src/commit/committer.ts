@@ -59,7 +59,7 @@ export class Committer {
     members: readonly Call[],
     send: (signal: AbortSignal) => Promise<boolean>,
   ): Promise<void> {
-    assert(this.#commit === null, 'a process has one commit under way')
+    assert(this.#commit === null, 'at most one commit may be in flight')
     for (const call of members) if (call.attempt?.refusal) call.fail(call.attempt.refusal)
     // Abandon the batch if any call was rejected, because that call's writes must not commit.
     if (members.some(({ isSettled }) => isSettled)) return

@@ -126,7 +126,7 @@ export class Draft {
   set(key: string, value: string | undefined): void {
     assert(
       this.#nesting !== null || this.attempt.outcome === null,
-      'an attempt writes only while it runs',
+      'a finished attempt must not write',
     )
     this.#own.set(key, value)
     this.#positions?.set(key, this.#log.length)
@@ -135,7 +135,10 @@ export class Draft {
 
   /** Merges a nested buffer's writes into its parent. */
   merge(): void {
-    assert(this.#nesting !== null && !this.isStale, 'a draft is merged as its parent is now')
+    assert(
+      this.#nesting !== null && !this.isStale,
+      'only an up-to-date nested write buffer may be merged',
+    )
     for (const [key, value] of this.#own) this.#nesting.parent.set(key, value)
   }
 

@@ -135,7 +135,7 @@ export class Link {
   }
 
   #describeSilence(): ClientError {
-    const message = `no answer from the cluster for ${this.#silentMs} ms`
+    const message = `no response from the cluster for ${this.#silentMs} ms`
     return new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
   }
 
@@ -159,6 +159,6 @@ export class Link {
     // Report immediately if the cluster has never responded, because the address is probably wrong.
     if (outage.isReported || (this.#answers > 0 && isShort)) return
     outage.isReported = true
-    this.#parts.report('the cluster does not answer, and calls wait for it', failure)
+    this.#parts.report('the cluster does not answer, so calls are blocked', failure)
   }
 }

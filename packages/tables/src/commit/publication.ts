@@ -52,7 +52,7 @@ export class Publication {
       await whenAborted(signal)
     } catch (error) {
       if (!signal.aborted && !isTransient(error))
-        report('a slow transaction goes on without a reservation', error)
+        report('a slow transaction is continuing without a reservation', error)
     }
   }
 }

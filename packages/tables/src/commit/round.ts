@@ -97,7 +97,7 @@ export class Round {
         if (this.#takeReady(call)) await this.#admit(call)
       }
     }
-    assert(this.#ready.size + this.#running.size === 0, 'a round leaves no call behind')
+    assert(this.#ready.size + this.#running.size === 0, 'a round must dispatch every call')
     // Yield once, so that unawaited use of the transaction is detected before the commit.
     if (this.members.length > 0) await clock.nextTurn()
   }
@@ -135,7 +135,10 @@ export class Round {
 
   #start(call: Call, earlier?: Writes): void {
     if (call.isSettled) return
-    assert(call.state === 'running' && !this.#running.has(call), 'a body runs once at a time')
+    assert(
+      call.state === 'running' && !this.#running.has(call),
+      'a callback must not run concurrently with itself',
+    )
     this.#running.add(call)
     call
       .run(this.snapshot, earlier)

@@ -134,7 +134,7 @@ export class Scheduler implements Host {
     signal?.throwIfAborted()
     store.closed.throwIfAborted()
     if (this.#transactions.size + this.#queries.size >= MAX_CALLS)
-      throw busy(`${MAX_CALLS} calls are waiting already`)
+      throw busy(`${MAX_CALLS} calls are already waiting`)
     const site = options.site ?? new CallSite()
     const call = new Call(body, {
       store,

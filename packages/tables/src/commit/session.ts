@@ -71,7 +71,7 @@ export class Session {
    */
   async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
     const own = this.#own
-    assert(own !== null, 'a batch is prepared before its commit')
+    assert(own !== null, 'a batch must be prepared before it is committed')
     const { key, lease, modRevision } = own
     const value = String(++own.commits)
     const txn = {
@@ -134,7 +134,8 @@ export class Session {
         signal,
       )
       pair = results.at(-1)?.[0]
-      if (pair === undefined && !(wasFull && modRevision === 0)) throw new Error(`${key} is gone`)
+      if (pair === undefined && !(wasFull && modRevision === 0))
+        throw new Error(`the session key ${key} no longer exists`)
     } catch (cause) {
       this.#store.tasks.add(this.close())
       throw unknownOutcome(signal.aborted ? failure : cause)

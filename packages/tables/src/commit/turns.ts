@@ -96,7 +96,7 @@ export class Turns {
       if (this.#turn === turn) this.end()
     }).catch((error: unknown) => {
       if (!waiting.signal.aborted && !isTransient(error) && !(error instanceof LockLostError))
-        this.#store.report('transactions go on without taking turns', error)
+        this.#store.report('transactions are continuing without the contention lock', error)
     })
     this.#store.tasks.add(held)
     await Promise.race([

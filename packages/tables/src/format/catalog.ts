@@ -42,7 +42,7 @@ export const PUT_BACK = '{"format":"put-back"}'
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
   if (text === undefined) return { indexes: [], features: [] }
-  if (text === PUT_BACK) throw busy('a put-back from a backup is changing the database')
+  if (text === PUT_BACK) throw busy('an in-place restore (put-back) is in progress')
   const stored = parseJson(key, text)
   const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
   const isKnown = format === 1 || format === LATEST_FORMAT

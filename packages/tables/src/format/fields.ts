@@ -50,7 +50,7 @@ export function toIndexed(field: StoredField | undefined, value: Scalar): Scalar
 
 /** Converts to milliseconds since the Unix epoch. Returns undefined for an invalid timestamp. */
 export function toTime(value: unknown): number | undefined {
-  // oxlint-disable-next-line no-restricted-globals -- this reads no clock
+  // oxlint-disable-next-line no-restricted-globals -- parsing does not read the clock
   const time = typeof value === 'string' && ISO_TIME.test(value) ? Date.parse(value) : value
   return Number.isFinite(time) ? (time as number) : undefined
 }

@@ -10,7 +10,9 @@ const MAX_DEPTH = 100
 export function formatJson(subject: string, value: unknown): string {
   const flaw = findFlaw(value, 0)
   if (flaw === null) return JSON.stringify(value)
-  throw new TypeError(`${subject}${formatPath(flaw.path)} is ${flaw.what}, which JSON cannot keep`)
+  throw new TypeError(
+    `${subject}${formatPath(flaw.path)} is ${flaw.what}, which JSON cannot represent`,
+  )
 }
 
 export function parseJson(key: string, text: string): unknown {

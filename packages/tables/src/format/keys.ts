@@ -67,7 +67,7 @@ function encodePart(part: Scalar): string {
   if (typeof part === 'boolean') return `!${part}`
   if (typeof part !== 'number' || !Number.isFinite(part)) {
     const actual = typeof part === 'number' ? part : typeof part
-    throw new TypeError(`a part of a key must be a string or a finite number, not ${actual}`)
+    throw new TypeError(`a key component must be a string or a finite number, not ${actual}`)
   }
   return part < 0 ? `#-${mirror(encodeMagnitude(-part))}~` : `#${encodeMagnitude(part)}`
 }

@@ -69,7 +69,7 @@ const QUEUE_LIST = /\.(?:claims|dead|front|groups|keys|line)$/
 const INDEX_OPTIONS = ['table', 'name', 'on', 'unique', 'ready']
 const FIELD_OPTIONS = ['path', 'each', 'lowerCase', 'time']
 const UNMARKED =
-  'nothing shows that a database begins at this prefix, and one that begins elsewhere may have indexes'
+  'no database metadata was found at this prefix, so an edit could bypass the indexes of another database'
 
 /**
  * Detects a database by its system keys. May return false for a database that has no indexes or
@@ -196,7 +196,7 @@ async function summarizeTable(
     keyParts: [key].flat().length,
     indexes: await Promise.all(indexes),
     obstacle: unlisted
-      ? `the index ${unlisted} has entries, but the catalog does not say what it is on`
+      ? `the index ${unlisted} has entries, but is not defined in the catalog`
       : null,
   }
 }

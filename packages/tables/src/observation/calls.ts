@@ -89,25 +89,25 @@ export class CallMeter {
       {
         name: 'calls_total',
         type: 'counter',
-        help: 'Transactions and reads that have ended.',
+        help: 'Completed transactions and reads.',
         samples: each((meter, labels) => toSamples(labels, 'outcome', meter.#ended)),
       },
       {
         name: 'call_duration_seconds',
         type: 'histogram',
-        help: 'From a call until its answer, with all waits and runs.',
+        help: 'Call latency, including queueing and retries.',
         samples: each((meter, labels) => meter.#durations.toSamples(labels)),
       },
       {
         name: 'calls_pending',
         type: 'gauge',
-        help: 'Calls that have no answer yet.',
+        help: 'Calls in flight.',
         samples: each((meter, labels) => ({ labels, value: meter.#pending })),
       },
       {
         name: 'conflicts_total',
         type: 'counter',
-        help: 'Bodies that ran again, because what they had read was written.',
+        help: 'Transaction retries caused by conflicts.',
         samples: [{ labels: {}, value: meters.reduce((sum, meter) => sum + meter.#conflicts, 0) }],
       },
     ]

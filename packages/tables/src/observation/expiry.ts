@@ -20,7 +20,7 @@ export async function describeExpiry(
   return {
     name: 'expiry_lag_seconds',
     type: 'gauge',
-    help: 'Time since the oldest row that is still stored expired.',
+    help: 'Time since the oldest undeleted row expired.',
     samples: await Promise.all(samples),
   }
 }

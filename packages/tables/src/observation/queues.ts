@@ -26,19 +26,19 @@ export async function describeQueues(
     {
       name: 'job_attempts_total',
       type: 'counter',
-      help: 'Attempts at jobs that have ended in this process.',
+      help: 'Job attempts completed by this process.',
       samples: queues.flatMap(({ queue, counts }) => toSamples({ queue }, 'outcome', counts)),
     },
     {
       name: 'queue_readable',
       type: 'gauge',
-      help: 'Whether the cluster has told the state of the queue.',
+      help: 'Whether the queue state could be read from the cluster.',
       samples: queues.map(({ queue, state }) => ({ labels: { queue }, value: state ? 1 : 0 })),
     },
     {
       name: 'queue_jobs',
       type: 'gauge',
-      help: 'The jobs of all processes.',
+      help: 'Jobs by state, across all processes.',
       samples: queues.flatMap(({ queue, state }) =>
         toSamples({ queue }, 'state', state?.jobs ?? {}),
       ),
@@ -46,7 +46,7 @@ export async function describeQueues(
     {
       name: 'queue_overdue_seconds',
       type: 'gauge',
-      help: 'For how long the oldest waiting job has been due.',
+      help: 'Time since the oldest waiting job became due.',
       samples: queues.flatMap(({ queue, state }) =>
         state ? [{ labels: { queue }, value: state.overdueMs / 1_000 }] : [],
       ),

@@ -133,7 +133,7 @@ class Timeout extends AbortController implements Disposable {
   constructor({ clock }: Store, timeoutMs: number) {
     super()
     const expire = (): void =>
-      this.abort(new TablesError('TIMEOUT', `the handler has not ended within ${timeoutMs} ms`))
+      this.abort(new TablesError('TIMEOUT', `the handler timed out after ${timeoutMs} ms`))
     this.#stop = timeoutMs === Infinity ? () => {} : clock.after(timeoutMs, expire)
   }
 
@@ -157,7 +157,7 @@ async function fail<Tables>(
   )
   counts[isStored && delayMs === null ? 'dead' : 'failed']++
   const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
-  const fate = isStored ? outcome : 'is no longer with this worker'
+  const fate = isStored ? outcome : 'is no longer owned by this worker'
   report(`the job ${job.id} of ${jobs.name} ${fate} after attempt ${job.attempts}`, error)
   return isStored
 }

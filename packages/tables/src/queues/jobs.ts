@@ -169,14 +169,14 @@ export class QueueLayout {
   parseFlag(key: string): string {
     const group = decodeKey(key.slice(this.groups.length))
     if (typeof group === 'string') return group
-    throw new TablesError('UNREADABLE', `the key ${key} is not encoded as the flag of a group`)
+    throw new TablesError('UNREADABLE', `the key ${key} is not a valid group flag`)
   }
 
   parseAlarm(key: string): { dueAt: number; group: string } {
     const parts = decodeKey(key.slice(this.groups.length))
     const [dueAt, group] = Array.isArray(parts) ? parts : []
     if (typeof dueAt === 'number' && typeof group === 'string') return { dueAt, group }
-    throw new TablesError('UNREADABLE', `the key ${key} is not encoded as the alarm of a group`)
+    throw new TablesError('UNREADABLE', `the key ${key} is not a valid group timer`)
   }
 }
 

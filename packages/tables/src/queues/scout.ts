@@ -193,6 +193,9 @@ export class Scout {
     ]
     // Another worker may have moved the entry first.
     if ((await link.txn({ compare, success })).succeeded)
-      report(`the job ${job.id} of ${this.#layout.name} is dead, since it cannot be read`, cause)
+      report(
+        `the job ${job.id} of ${this.#layout.name} is malformed and was moved to the dead-letter queue`,
+        cause,
+      )
   }
 }

@@ -141,7 +141,7 @@ export class Survey {
       const [job, place] = [parseJob(key, text), this.layout.findPlace(key)]
       if (place !== null && place.group === job.group)
         return { key, text, job, dueAt: place.dueAt, stored }
-      throw new TablesError('UNREADABLE', `the key ${key} is not encoded as the key of a job`)
+      throw new TablesError('UNREADABLE', `the key ${key} is not a valid job key`)
     })
   }
 }

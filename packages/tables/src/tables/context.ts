@@ -192,8 +192,8 @@ export class Context {
     if (current !== this) this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
     if (current.kind === 'transaction' && current.isRunning) return current
     const message =
-      'only the body of a transaction can write, and only until it returns: ' +
-      'await all that it starts, with Promise.allSettled if it goes on after a failure'
+      'only a transaction callback can write, and only until it returns: ' +
+      'await every operation, using Promise.allSettled if the callback continues after an error'
     throw current.refuse(new TypeError(message))
   }
 

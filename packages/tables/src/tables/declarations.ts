@@ -185,7 +185,7 @@ export class Declarations {
       this.#blocked.delete(name)
       if (index.ready || !this.#wereReady.has(name)) continue
       this.#store.report(
-        `the index ${name} was gone, as after a restore or dropIndex, and is filled again; calls that rely on it wait`,
+        `the index ${name} is missing, possibly after a restore or dropIndex; dependent calls wait while it is rebuilt`,
       )
       this.#fill(name).catch(this.#report)
     }

@@ -43,7 +43,7 @@ export function toStoredEntryKeys(
     return toEntryKeys(layout, index, key, row)
   } catch (cause) {
     const stored = layout.space(index.table) + encodeKey(key)
-    const message = `the row at the key ${stored} cannot enter ${formatIndexName(index)}: ${formatError(cause)}`
+    const message = `the row at the key ${stored} cannot be added to ${formatIndexName(index)}: ${formatError(cause)}`
     throw new TablesError('UNREADABLE', message, { cause })
   }
 }
@@ -55,7 +55,7 @@ export function parseOwner(entry: string, text: string): Key {
     encodeKey(key)
     return key
   } catch (cause) {
-    const message = `the value of the key ${entry} is not the key of a row`
+    const message = `the value of the key ${entry} is not a valid primary key`
     throw new TablesError('UNREADABLE', message, { cause })
   }
 }
@@ -63,7 +63,7 @@ export function parseOwner(entry: string, text: string): Key {
 export function parseRowKey(space: string, stored: string): Key {
   const key = decodeKey(stored.slice(space.length))
   if (key !== undefined) return key
-  throw new TablesError('UNREADABLE', `the key ${stored} is not encoded as the key of a row`)
+  throw new TablesError('UNREADABLE', `the key ${stored} is not a valid row key`)
 }
 
 /**

@@ -142,7 +142,7 @@ export class IndexHandle {
       cursor: (after) => {
         if (!index.on.slice(parts.length).some(isEach)) return this.#locateRow(view, after, whole)
         throw new TypeError(
-          `after does not tell where to go on, since this list of ${this.#name} has a row once for each item: use page`,
+          `after is ambiguous, because ${this.#name} lists a row once per array element: use page`,
         )
       },
       scan: (range, options) => {

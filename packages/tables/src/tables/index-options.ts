@@ -38,7 +38,7 @@ export function checkIndex(name: string, index: IndexDeclaration): void {
   const { on, unique = false } = index
   checkType(`${name}.unique`, unique, 'boolean')
   if (!Array.isArray(on) || on.length === 0)
-    throw new TypeError(`${name}.on must be an array of one or more names of fields`)
+    throw new TypeError(`${name}.on must be a non-empty array of field names`)
   for (const [at, field] of on.entries()) checkField(`${name}.on[${at}]`, field)
   if (on.filter((field: IndexPath) => field.each).length > 1)
     throw new TypeError(`${name}.on can have each in only one field`)
@@ -68,7 +68,7 @@ function checkField(subject: string, field: string | IndexPath): void {
   checkOptions(subject, field, ['path', 'each', 'lowerCase'])
   const { path, each = false, lowerCase = false } = field
   if (!Array.isArray(path) || path.length === 0)
-    throw new TypeError(`${subject}.path must be an array of one or more names of fields`)
+    throw new TypeError(`${subject}.path must be a non-empty array of field names`)
   for (const [at, step] of path.entries()) checkType(`${subject}.path[${at}]`, step, 'string')
   checkType(`${subject}.each`, each, 'boolean')
   checkType(`${subject}.lowerCase`, lowerCase, 'boolean')

@@ -117,7 +117,9 @@ function locateCursor({ name, space, whole }: Selection<never, never>, cursor: s
   checkType('cursor', cursor, 'string')
   const key = parseCursor(name, cursor)
   if (key !== undefined && contains(whole, space + key)) return space + key
-  throw new TypeError(`cursor must be the next of a page of ${name} with the same prefix or values`)
+  throw new TypeError(
+    `cursor must be the next value from a page of ${name} with the same prefix or values`,
+  )
 }
 
 /** Reads up to `limit` rows, and appends their storage keys to `keys`. */

@@ -94,12 +94,11 @@ async function runOnce(context: Context, run: Run, signal?: AbortSignal): Promis
 }
 
 function startTimer({ store }: Context, timeoutMs: number, scope: Scope): () => void {
-  const message = `the nested call did not end within ${timeoutMs} ms, and has written nothing`
+  const message = `the nested call timed out after ${timeoutMs} ms, and has written nothing`
   return store.clock.after(timeoutMs, () => scope.abort(new TablesError('TIMEOUT', message)))
 }
 
 function notAwaited(cause?: unknown): TypeError {
-  const message =
-    'a nested transaction has outlasted the body that began it: await all that it starts'
+  const message = 'a nested transaction outlived its parent callback: await every operation'
   return new TypeError(message, cause === undefined ? {} : { cause })
 }

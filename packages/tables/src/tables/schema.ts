@@ -30,7 +30,9 @@ export function typed<Type>(): Schema<Type> {
 
 export function checkSchema(name: string, schema: Schema | undefined): void {
   if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-    throw new TypeError(`${name} must be a Standard Schema, such as one of zod, valibot or ArkType`)
+    throw new TypeError(
+      `${name} must be a Standard Schema, such as a Zod, Valibot or ArkType schema`,
+    )
 }
 
 /**

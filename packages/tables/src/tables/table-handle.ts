@@ -171,13 +171,13 @@ export class TableHandle implements TableReader, TableWriter {
     const check = (stored: string): string => {
       if (fixed.length > 0 && !contains(whole, stored))
         store.rejectOrWarn(
-          `${name}.${verb} has a whole key as from, to or after that does not begin with its prefix, and so lists all rows there or none`,
+          `${name}.${verb} has a from, to or after key that does not begin with its prefix, so it selects either all rows under the prefix or none`,
         )
       return stored
     }
     if (prefix === undefined && 'prefix' in options)
       store.rejectOrWarn(
-        `${name}.${verb} has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
+        `${name}.${verb} has undefined as its prefix, which selects all rows; if that is intended, omit the option`,
       )
     checkBoundsDefined(store, name, options)
     return {

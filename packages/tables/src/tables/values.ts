@@ -57,7 +57,8 @@ function recallCatalog(attempt: Attempt, text: string | undefined): Catalog {
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
   if (text === PUT_BACK) {
-    const reason = 'calls wait for a put-back from a backup; if that has stopped, repeat it'
+    const reason =
+      'calls are waiting for an in-place restore (put-back); if it was interrupted, run it again'
     store.warn(reason)
     attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed), new Error(reason))
   }

@@ -79,6 +79,6 @@ async function readPage(
   throw new TablesError(
     'TIMEOUT',
     `the export of ${table} is incomplete, since the cluster no longer has its revision ${revision}: ` +
-      'begin again, and read it faster or let the cluster keep more history',
+      'retry and consume the export faster, or increase history retention',
   )
 }

@@ -135,7 +135,7 @@ export class Import {
   #explain(cause: unknown): ImportError {
     const line = this.#waiting[0]?.number ?? Math.max(this.#line, this.#options.fromLine ?? 1)
     const imported = this.#imported
-    const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'perhaps some after' : 'none after'
+    const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'possibly some after' : 'none after'
     const message =
       `the import into ${this.#table} has stopped at line ${line}: ${formatError(cause)}. ` +
       `It has imported ${imported} rows before that line and ${rest}; fromLine: ${line} continues there`
@@ -149,7 +149,7 @@ function toEntry(line: Record<string, unknown>): { key: unknown; value: unknown 
   if (key !== undefined && value !== undefined && Object.keys(others).length === 0)
     return { key, value }
   throw new TypeError(
-    'it must have just a key and a value; for other lines, give convert: ({ id, ...value }) => ({ key: id, value })',
+    'the line must contain only key and value; for other formats, pass convert: ({ id, ...value }) => ({ key: id, value })',
   )
 }
 

@@ -52,7 +52,7 @@ export async function* splitLines(
     begun.push(Buffer.from(bytes.subarray(from)))
     begunBytes += bytes.length - from
     if (begunBytes > MAX_LINE_BYTES)
-      throw new RangeError(`it has over ${MAX_LINE_BYTES} bytes; each row needs a line of its own`)
+      throw new RangeError(`the line exceeds ${MAX_LINE_BYTES} bytes; put each row on its own line`)
   }
   if (begunBytes > 0) yield Buffer.concat(begun)
 }
@@ -62,13 +62,15 @@ export async function* splitLines(
  * input.
  */
 export function parseLine(bytes: Buffer): Record<string, unknown> | null {
-  if (!isUtf8(bytes)) throw new TypeError('it is not UTF-8; unpack or convert the file')
+  if (!isUtf8(bytes)) throw new TypeError('the line is not UTF-8; decompress or convert the file')
   // This also removes a byte order mark.
   const text = bytes.toString().trim()
   if (text === '') return null
   const value = parse(text)
   if (!isPlainObject(value))
-    throw new TypeError("it is no JSON object; jq -c '.[]' turns an array into lines")
+    throw new TypeError(
+      "the line is not a JSON object; use jq -c '.[]' to convert an array to lines",
+    )
   if (MANY_DIGITS.test(text))
     for (const [token] of text.replace(ESCAPE, '').matchAll(STRING_OR_NUMBER))
       if (!token.startsWith('"') && isRounded(token))
@@ -82,8 +84,8 @@ function parse(text: string): unknown {
   } catch (cause) {
     const advice = text.includes('\\\\"')
       ? "Postgres's COPY doubles backslashes, so use psql -At"
-      : "each line must be one whole object, as from jq -c, or jq -c '.[]' for an array"
-    throw new TypeError(`it is not JSON (${formatError(cause)}); ${advice}`, { cause })
+      : "each line must be one complete object, as produced by jq -c, or jq -c '.[]' for an array"
+    throw new TypeError(`the line is not JSON (${formatError(cause)}); ${advice}`, { cause })
   }
 }
 
@@ -116,5 +118,5 @@ async function* toBuffers(source: ImportSource): AsyncGenerator<Buffer, void> {
 function toBuffer(piece: Uint8Array): Buffer {
   if (ArrayBuffer.isView(piece))
     return Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
-  throw new TypeError(`the source must yield text or bytes, not ${typeof piece}`)
+  throw new TypeError(`the source must yield strings or bytes, not ${typeof piece}`)
 }

@@ -100,15 +100,12 @@ export class Bookmark {
     const value = parseJson(key, stored)
     const { over, cursor, done, bounds } = isPlainObject(value) ? value : {}
     if (typeof done !== 'boolean' || typeof cursor !== (done ? 'undefined' : 'string'))
-      throw new TablesError(
-        'UNREADABLE',
-        `the value of the key ${key} is not the position of a walk`,
-      )
+      throw new TablesError('UNREADABLE', `the value of the key ${key} is not a scan checkpoint`)
     // Resuming from a different scan's checkpoint would silently skip rows.
     if (JSON.stringify(over) !== JSON.stringify(this.#over))
       throw new TablesError(
         'INCOMPATIBLE',
-        `${key} belongs to a walk over ${JSON.stringify(over)}, and this one is over ${JSON.stringify(this.#over)}: give it another name`,
+        `${key} belongs to a scan of ${JSON.stringify(over)}, but this call scans ${JSON.stringify(this.#over)}: use another name`,
       )
     // Checkpoints written by format version 5 have no bounds.
     if (isPlainObject(bounds)) this.#checkBounds(bounds, done)

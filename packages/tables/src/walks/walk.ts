@@ -58,7 +58,7 @@ export function toRoute(
   checkType('body', visit, 'function')
   const { prefix, from, to, name, once } = options
   if (prefix === undefined && 'prefix' in options)
-    throw new TypeError('prefix is undefined: to go through all rows, leave the option out')
+    throw new TypeError('prefix is undefined: to scan all rows, omit the option')
   if (prefix === '' && index === undefined)
     store.rejectOrWarn(
       `an empty prefix selects all rows of ${over}: omit the option if that is intended`,
@@ -160,7 +160,7 @@ export class Walk {
     // Neither default is safe: a migration must not run twice, and other work must not be skipped.
     if (name !== undefined && once === undefined && !onlyDeletes(draft.attempt))
       throw new TypeError(
-        `the walk ${name} does more than delete, so it needs once: true if it must never run again, or once: false`,
+        `the scan ${name} writes data, so it needs once: true if it must never run again, or once: false`,
       )
     const position = { ...from, cursor: next, isDone: next === undefined }
     const space = draft.store.layout.space(this.#route.table)
