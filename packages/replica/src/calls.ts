@@ -77,7 +77,7 @@ export function callsOf<Own>(
 
 function checkOptions(name: string, options: CallOptions): void {
   if (!isObject(options) || Object.keys(options).some((key) => !OPTIONS.includes(key)))
-    throw new TypeError(`${name} takes one argument, and then { ${OPTIONS.join(', ')} }`)
+    throw new TypeError(`${name} takes one argument, followed by { ${OPTIONS.join(', ')} }`)
   const { idempotencyKey: key, signal } = options
   if (key !== undefined && (typeof key !== 'string' || key === '' || key.length > MAX_KEY_LENGTH))
     throw new TypeError(`idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`)

@@ -189,23 +189,25 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
   for (const [name, schema] of Object.entries(machine.inputs ?? {})) {
     if (!Object.hasOwn(commands, name)) throw new TypeError(`inputs.${name} has no command`)
     if (schema !== undefined && !isSchema(schema))
-      throw new TypeError(`inputs.${name} must be a Standard Schema, such as one of zod or valibot`)
+      throw new TypeError(
+        `inputs.${name} must be a Standard Schema, such as a Zod or Valibot schema`,
+      )
   }
   if (machine.onTimer !== undefined) checkFunction('onTimer', Reflect.get(machine, 'onTimer'))
   const version = versionOf(machine)
   if (!Number.isSafeInteger(version) || version < 1)
-    throw new RangeError(`version must be a whole number from 1, not ${version}`)
+    throw new RangeError(`version must be a positive integer, not ${version}`)
   if (previous === undefined && migrate === undefined) return
   if (previous === undefined) throw new TypeError('migrate requires previous')
   if (migrate !== undefined) checkFunction('migrate', migrate)
   if (migrate !== undefined && migrate === (previous as AnyMachine).migrate)
     throw new TypeError(
-      'migrate is that of previous, and would run a second time: after a spread, ' +
+      'migrate is inherited from previous, and would run a second time: after a spread, ' +
         'set your own or `migrate: undefined`',
     )
   if (version !== versionOf(previous) + 1)
     throw new RangeError(
-      `version must be ${versionOf(previous) + 1}, one more than that of previous`,
+      `version must be ${versionOf(previous) + 1}, which is previous.version + 1`,
     )
 }
 

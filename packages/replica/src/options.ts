@@ -90,13 +90,13 @@ export function resolveSettings(options: ReplicaOptions): {
   readonly settings: Settings
   readonly cluster: ClusterOptions
 } {
-  // eslint-disable-next-line no-restricted-globals -- the default of an injected clock
+  // eslint-disable-next-line no-restricted-globals -- default for the injectable clock
   const { onDivergence, wallClock = Date.now, ...others } = options
   const { environment = systemEnvironment(), log = consoleLog } = options
   checkFunction('log', log)
   checkFunction('wallClock', wallClock)
   if (onDivergence !== undefined && onDivergence !== 'stop' && onDivergence !== 'alarm')
-    throw new RangeError("onDivergence must be 'stop' or 'alarm', or be left out to heal")
+    throw new RangeError("onDivergence must be 'stop' or 'alarm', or omitted for automatic repair")
   const { maxStateBytes } = resolveNumbers(options, DEFAULT_LIMITS)
   const warnStateBytes = Math.ceil(maxStateBytes / 2)
   const limits = resolveNumbers(options, { ...DEFAULT_LIMITS, warnStateBytes })

@@ -32,7 +32,7 @@ export function parseInput(
 ): Promise<unknown> {
   const decide = (result: SchemaResult<unknown>): Promise<unknown> => {
     if (!result.issues) return use(result.value)
-    const { path = [], message = 'no issue is named' } = result.issues[0] ?? {}
+    const { path = [], message = 'the schema reported no details' } = result.issues[0] ?? {}
     const steps = path.map((step) => stepToProperty(String(isObject(step) ? step.key : step)))
     const error = new TypeError(`${root}${steps.join('')} is invalid: ${message}`)
     throw Object.assign(error, { issues: result.issues })

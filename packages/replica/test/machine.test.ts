@@ -40,7 +40,7 @@ test('infers state and command types', async () => {
   const selected = await read((state) => state.running)
   expectTypeOf(selected).toEqualTypeOf<Set<string>>()
   expect(selected).toEqual(new Set())
-  // @ts-expect-error -- another type of state requires migrate
+  // @ts-expect-error -- a different state type requires migrate
   defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
@@ -208,7 +208,7 @@ test('async commands and mismatched schemas are compile errors', () => {
   const initial = () => ({})
   // @ts-expect-error -- a command must be synchronous
   expect(() => defineMachine({ initial, commands: { a: async () => 1 } })).toThrow('synchronous')
-  // @ts-expect-error -- the schema gives a string
+  // @ts-expect-error -- the schema outputs a string
   defineMachine({ initial, inputs: { a: z.string() }, commands: { a: (_, by: number) => by } })
   defineMachine({ initial, commands: { a: () => JSON.parse('1'), b: () => expect.fail() } })
 })

@@ -58,8 +58,10 @@ describe('a single replica restarted with changed code', () => {
   test('fails to start after a crash, but can be rolled back', async () => {
     const run = await crashAfterCalls(scaling(1))
     for (let attempt = 0; attempt < 2; attempt++)
-      await expect(run('a', scaling(2))).rejects.toThrow('replaying add gives another outcome')
-    await expect(run('a', renamed)).rejects.toThrow('calls of add, a command that this code lacks')
+      await expect(run('a', scaling(2))).rejects.toThrow(
+        'replaying add produced a different outcome',
+      )
+    await expect(run('a', renamed)).rejects.toThrow('calls to add, which this code does not define')
     expect(await count(await run('a', scaling(1)))).toBe(100)
   })
 
@@ -99,7 +101,9 @@ describe('a single replica restarted with changed code', () => {
 
     test('fails to start if the replayed state differs, but can be rolled back', async () => {
       const run = await crashAtRest()
-      await expect(run('a', edited)).rejects.toThrow(/gives another state: start the previous code/)
+      await expect(run('a', edited)).rejects.toThrow(
+        /produces a different state: start the previous code/,
+      )
       expect(await count(await run('a', silent(1)))).toBe(100)
     })
 
@@ -114,7 +118,7 @@ describe('a single replica restarted with changed code', () => {
     test('warns if the replayed state differs but the source code is unchanged', async () => {
       const run = await crashAtRest()
       await run('a', silent(2))
-      expect(run.logged('state-unverified')).toEqual([expect.stringContaining('another state')])
+      expect(run.logged('state-unverified')).toEqual([expect.stringContaining('a different state')])
     })
   })
 
@@ -131,7 +135,7 @@ describe('a single replica restarted with changed code', () => {
     const seen = new Set<unknown>()
     const watching = (factor: number) => withAdd((_, by) => (seen.add(Date), factor * by))
     const run = await crashAfterCalls(watching(1))
-    await expect(run('a', watching(2))).rejects.toThrow('another outcome')
+    await expect(run('a', watching(2))).rejects.toThrow('a different outcome')
     expect([seen.size, seen.has(Date)]).toEqual([1, true])
   })
 
@@ -265,7 +269,7 @@ test('warns and limits copying when a command returns a large Map', async () => 
   const run = clusterOf(['a'], { electionTicks: 2, maxResultBytes: 100_000 })
   const { commands, read } = await run('a', machine)
   for (let call = 0; call < 20; call++) expect(await commands.set(0)).toHaveLength(2_000)
-  expect(run.logged('result-large')).toEqual([expect.stringContaining('set has returned')])
+  expect(run.logged('result-large')).toEqual([expect.stringContaining('set returned')])
   const calls = await Promise.allSettled(Array.from({ length: 100 }, (_, at) => commands.set(~at)))
   expect(calls.filter(({ status }) => status === 'fulfilled')).toHaveLength(9)
   expect(calls[99]).toMatchObject({
@@ -283,7 +287,7 @@ test('a member with a replay mismatch recovers its state from its peers', async 
   await a!.commands.add(0)
   run.crash('c')
   expect(await count(await run('c', doubling))).toBe(101)
-  expect(run.logged('code-differs').join()).toContain('other code for add')
+  expect(run.logged('code-differs').join()).toContain('different code for add')
 })
 
 test('a diverged replica saves its old state and blocks reads until it is repaired', async () => {
@@ -303,7 +307,7 @@ test('a diverged replica saves its old state and blocks reads until it is repair
         location,
         log({ message, readState }: { message: string; readState?: () => unknown }) {
           if (readState !== undefined) copy = [message, readState()]
-          else if (message.includes('a majority has'))
+          else if (message.includes('the majority state'))
             reads.push(c.read((state) => state.count, { consistency: { atLeast: 0 } }))
         },
       },

@@ -223,7 +223,7 @@ test("diverged replicas adopt the leader's state and raise an alarm if no majori
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()
-  await eventually(() => expect(run.logged('diverged').join()).toContain('the leader has chosen'))
+  await eventually(() => expect(run.logged('diverged').join()).toContain('chosen by the leader'))
   await eventually(() => expect(replicas.flatMap((replica) => replica.status().alarms)).toEqual([]))
   const [first, second] = await Promise.all(replicas.map(({ read }) => read(({ value }) => value)))
   expect(first).toBe(second)

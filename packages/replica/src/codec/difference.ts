@@ -21,7 +21,7 @@ export function differenceOf(
         open.push([ours[at], theirs[at], path + stepTo(a, at, ours[at - 1])])
     }
   }
-  return `${root} (in which objects it shares)`
+  return `${root} (shared references differ)`
 }
 
 function isContainer(value: unknown): value is object {

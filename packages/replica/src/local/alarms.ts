@@ -46,6 +46,6 @@ export class Alarms {
 
   clear(type: Alarm['type']): void {
     if (this.#raised.delete(type))
-      this.#log({ level: 'info', type: 'alarm-cleared', message: `the alarm ${type} has ended` })
+      this.#log({ level: 'info', type: 'alarm-cleared', message: `the alarm ${type} was cleared` })
   }
 }

@@ -24,12 +24,12 @@ interface Healing {
 export function reportHealing(healing: Healing, alarms: Alarms, settings: Settings): void {
   const { encoded } = healing.discarded
   const cause = alarms.raised.find(({ type }) => type === 'diverged')?.message
-  const message = `${cause}. This replica has taken the cluster's state${locate(healing)}`
+  const message = `${cause}. This replica adopted the cluster's state${locate(healing)}`
   if (encoded === null) return alarms.raise('diverged', message)
   const readState = (): unknown => (decode(Buffer.concat(encoded.chunks)) as Replicated).state
   if (settings.location === undefined) return alarms.raise('diverged', message, { readState })
   const path = join(settings.location, FILE)
-  alarms.raise('diverged', `${message}, and keeps its own in ${path}`, { readState })
+  alarms.raise('diverged', `${message}, and saves its previous state to ${path}`, { readState })
   writeFile(path, encoded.chunks, { mode: 0o600 }).catch((error: Error) =>
     settings.log({ level: 'warn', type: 'copy-failed', message: error.message }),
   )

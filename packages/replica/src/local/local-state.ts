@@ -356,7 +356,7 @@ export class LocalState implements StateMachine<LocalResult> {
       this.alarms.raise(
         'state-invalid',
         `snapshots are suspended and the log grows, since ${failureOf(error).message}. ` +
-          'Remove the value by a new command, or in a migration',
+          'Remove the value with a new command or a migration',
       )
       return null
     }
@@ -373,8 +373,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (!isLarge(outcome, maxResultBytes) || this.#wasteful.has(name)) return
       this.#wasteful.add(name)
       const message =
-        `${name} has returned ${outcome.length} bytes, which every replica copies, and the limit ` +
-        `is ${maxResultBytes}. If that is the Map or Set of set() or add(), put the call in braces`
+        `${name} returned ${outcome.length} bytes, which every replica copies, and the limit ` +
+        `is ${maxResultBytes}. To avoid returning the result of set() or add(), wrap the call in braces`
       log({ level: 'warn', type: 'result-large', message })
     })
   }

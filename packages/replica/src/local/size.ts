@@ -62,7 +62,7 @@ export class Size {
       this.#alarms.raise(
         'state-large',
         `the state and its idempotency keys have reached ${formatBytes(bytes)}, and calls are ` +
-          `refused from ${formatBytes(maxStateBytes)} on: @coracle/tables keeps large data on disk`,
+          `rejected at ${formatBytes(maxStateBytes)}: use @coracle/tables to keep large data on disk`,
       )
   }
 
@@ -73,7 +73,7 @@ export class Size {
   #describeFull(): string {
     return (
       `the state has ${formatBytes(this.bytes)}, and maxStateBytes is ` +
-      `${formatBytes(this.#settings.maxStateBytes)}. Delete from it by calls with ` +
+      `${formatBytes(this.#settings.maxStateBytes)}. Delete data using calls with ` +
       '{ shrinks: true }, raise the limit, or keep large data on disk with @coracle/tables'
     )
   }

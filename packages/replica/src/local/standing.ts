@@ -6,7 +6,7 @@ import type { Alarms } from './alarms.ts'
 import type { Finding } from './verdict.ts'
 
 const CAUSES =
-  'a command is not deterministic, stores a constant of its module, or differs between members'
+  'a command is not deterministic, stores a module-level object, or differs between members'
 
 /**
  * Tracks whether this replica has diverged. The replica serves no requests while divergence is
@@ -65,9 +65,9 @@ export class Standing {
     if (verdict === 'confirmed') return this.#confirm(comparison)
     if (verdict === 'open' || (verdict === 'disputed' && this.finding !== null)) return
     const others = {
-      outvoted: 'the one that a majority has',
-      overruled: 'the one that the leader has chosen',
-      disputed: 'that of a voter',
+      outvoted: 'the majority state',
+      overruled: 'the state chosen by the leader',
+      disputed: 'the state of another voter',
     }[verdict]
     const why = `the state at entry ${check} differs from ${others}: ${this.finding?.why ?? CAUSES}`
     if (verdict === 'disputed') return this.#alarms.raise('diverged', why)
@@ -76,7 +76,7 @@ export class Standing {
     if (onDivergence === 'stop' && (verdict === 'outvoted' || this.finding !== null))
       throw new ReplicaError(
         'DIVERGED',
-        `${why}. Mend the code and start once without onDivergence, so that this replica heals`,
+        `${why}. Fix the code, then start once without onDivergence to repair this replica`,
       )
     this.#alarms.raise('diverged', why)
     if (onDivergence !== 'heal') return

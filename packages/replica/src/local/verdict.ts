@@ -62,7 +62,7 @@ export function judgeReplay(facts: Facts): Finding | null {
 
 function lacksCommand({ missing }: Facts): Finding | null {
   if (missing === null) return null
-  const why = `the log has calls of ${missing}, a command that this code lacks`
+  const why = `the log contains calls to ${missing}, which this code does not define`
   return { doubt: 'contradicted', why, isMissing: true }
 }
 
@@ -86,7 +86,7 @@ function givesOtherOutcome({ differing, wasDivided }: Facts): Finding | null {
 function runsEditedCode(facts: Facts): Finding | null {
   const { edited, isSealed, wasClosed, wasAnswered, wasInvalid, wasDivided } = facts
   if (edited.size === 0 || isSealed === true) return null
-  const state = isSealed === null ? 'cannot be shown to give the same' : 'gives another'
+  const state = isSealed === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
   // The last member to shut down may leave calls that commit only after restart. Acknowledged calls
   // are always in their member's final snapshot, unless that member crashed.
@@ -96,18 +96,18 @@ function runsEditedCode(facts: Facts): Finding | null {
 
 function followsDivergence({ wasTransferred }: Facts): Finding | null {
   if (!wasTransferred) return null
-  return { doubt: 'unverified', why: 'replicas had diverged before this start' }
+  return { doubt: 'unverified', why: 'replicas diverged before this restart' }
 }
 
 /** A digest mismatch alone never fails startup, because it has many harmless causes. */
 function givesOtherState({ isSealed }: Facts): Finding | null {
   if (isSealed !== false) return null
   const why =
-    'the replay gives the same results, but another state than before: a command is not ' +
+    'replay produced the same results but a different state: a command is not ' +
     'deterministic, or calls a function that has changed'
   return { doubt: 'unverified', why }
 }
 
 function describeDiffering(calls: readonly Call[]): string {
-  return `replaying ${formatCalls(calls)} gives another outcome than its caller got`
+  return `replaying ${formatCalls(calls)} produced a different outcome than the original call`
 }

@@ -74,7 +74,7 @@ export class Checks {
       })
     else if (mismatch !== null && local.isTrusted)
       tasks.start('mismatch', 3 * this.patienceMs, async () => {
-        const message = `${formatCalls(mismatch)} gave its caller another outcome than it has here`
+        const message = `${formatCalls(mismatch)} produced different outcomes on this replica and the calling replica`
         settings.log({ level: 'warn', type: 'outcome-differs', message })
         await propose(this.#parts, { type: 'check', voters, mismatch: true })
         local.mismatch = null

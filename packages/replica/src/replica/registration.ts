@@ -35,7 +35,7 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
     .map(([name]) => name)
   if (names.length === 0) return
   const message =
-    `other members have other code for ${names.join(', ')}: ` +
+    `other members run different code for ${names.join(', ')}: ` +
     'if it behaves differently, it needs a new version'
   settings.log({ level: 'warn', type: 'code-differs', message })
 }

@@ -260,7 +260,7 @@ export class Runtime {
     if (this.#session === null || !isShared) return
     const late = new AbortController()
     const cancel = environment.every(electionMs / 2, () =>
-      late.abort(new RaftError('OUTCOME_UNKNOWN', 'no majority has noted the close')),
+      late.abort(new RaftError('OUTCOME_UNKNOWN', 'the shutdown entry was not committed in time')),
     )
     const entry = { type: 'absence', session: this.#session.id, absence: 'closed' } as const
     await propose(this.#parts, entry, late).catch(unlessOperational).finally(cancel)
@@ -275,7 +275,7 @@ export class Runtime {
         if (environment.now() >= deadlineMs || this.#earlyCalls > maxPendingCalls)
           throw new ReplicaError(
             'UNAVAILABLE',
-            'the call was not applied: the replica has had no majority since its start',
+            'the call was not applied: the replica has had no majority since startup',
           )
         await this.#ticks.next(signal)
       }

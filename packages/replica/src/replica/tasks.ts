@@ -57,6 +57,6 @@ export function propose(
 export function describeTimeout({ local, settings: { timeoutMs } }: Parts): string {
   if (local.isTrusted) return `no majority replied within ${timeoutMs} ms`
   const { format } = local.interpreter.replicated
-  const when = format === 1 ? ', which needs this release of the library on all members' : ''
-  return `this replica has diverged, and has not healed within ${timeoutMs} ms${when}`
+  const when = format === 1 ? '; repair requires this library release on all members' : ''
+  return `this replica has diverged and was not repaired within ${timeoutMs} ms${when}`
 }

@@ -111,7 +111,7 @@ export class Upgrades {
     const holdups: Holdup[] = []
     if (format === 1)
       holdups.push([
-        'the new format of @coracle/replica, without which no replica heals,',
+        'the new format of @coracle/replica, which automatic repair requires,',
         peers.filter(({ id }) => sessionOf(sessions, id)?.release === undefined),
       ])
     const behind = this.#listBehind(status)
@@ -135,7 +135,8 @@ export class Upgrades {
     const nowMs = settings.environment.now()
     this.#waitingSinceMs ??= nowMs
     if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
-    const remedy = 'start the new code there, or call remove(id) for a member that is gone for good'
+    const remedy =
+      'deploy the new code to those members, or call remove(id) for any that are permanently down'
     local.alarms.raise('upgrade-waiting', `${holdups.map(formatHoldup).join('; ')}: ${remedy}`)
   }
 }

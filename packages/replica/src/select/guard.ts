@@ -178,7 +178,7 @@ export class Guard {
   #refuse(what: string): never {
     this.change ??= what
     this.isFit = false
-    throw new TypeError(`the selector ${what}, so it is repeated on a copy of the state`)
+    throw new TypeError(`the selector ${what}, so it is retried on a copy of the state`)
   }
 }
 

@@ -75,8 +75,8 @@ export class ReadOnly {
     const hasWarned = this.#known.has(source)
     if (change !== null && !hasWarned) {
       const message =
-        `a selector ${change}, but only commands change the state, so it gets a copy, which is ` +
-        'slow: make your own, as toSorted() does'
+        `a selector ${change}, but only commands may change the state. It runs on a copy, which is ` +
+        'slow: use non-mutating methods such as toSorted()'
       this.#log({ level: 'warn', type: 'selector-writes', message })
     }
     const otherwise = change !== null || hasWarned ? 'copy' : 'state'

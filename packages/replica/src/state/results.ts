@@ -51,7 +51,7 @@ export function isLarge(packed: unknown, maxBytes: number): packed is Uint8Array
 function refuse(result: unknown, what: string): RangeError {
   const remedy =
     types.isMap(result) || types.isSet(result)
-      ? 'set() and add() return the whole collection, so put them in braces'
-      : 'return less and read the rest'
+      ? 'set() and add() return the whole collection, so wrap the call in braces'
+      : 'return less data and fetch the rest with read()'
   return new RangeError(`result ${what}: ${remedy}, or raise maxResultBytes`)
 }

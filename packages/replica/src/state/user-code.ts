@@ -67,9 +67,9 @@ export function timersOf(machine: AnyMachine, deadlines: Deadlines, index: LogIn
   return {
     set(name, delayMs) {
       if (machine.onTimer === undefined) throw new TypeError('timers require onTimer')
-      if (typeof name !== 'string') throw new TypeError('the name of a timer must be a string')
+      if (typeof name !== 'string') throw new TypeError('a timer name must be a string')
       if (!Number.isFinite(delayMs) || delayMs < 0)
-        throw new RangeError(`the delay of a timer must be a finite number from 0, not ${delayMs}`)
+        throw new RangeError(`a timer delay must be a non-negative finite number, not ${delayMs}`)
       setDeadline(deadlines, name, { index, delayMs })
     },
     delete: (name) => deleteDeadline(deadlines, name),

@@ -65,7 +65,7 @@ export class Lockstep {
     if (isFailure(outcome) && outcome.code === 'COMMAND_THREW') {
       const [changed] = differencesOf([before, visibleOf(this.first)])
       if (changed !== undefined)
-        fail(`${subject} changed ${changed} before it threw: check first, then change`)
+        fail(`${subject} changed ${changed} before it threw: validate before mutating the state`)
     }
     finish(this.#all[2].restore(finish(this.first.snapshot()).chunks))
     return outcome
