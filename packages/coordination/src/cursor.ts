@@ -34,7 +34,9 @@ export class Cursor {
     if (pair === null) return null
     const position = parsePosition(pair.text)
     if (position === null)
-      throw new Error(`${this.#key} is no cursor of a schedule: delete it, or choose another name`)
+      throw new Error(
+        `${this.#key} is not a schedule cursor: delete the key or choose another name`,
+      )
     return position
   }
 
@@ -67,8 +69,8 @@ export class Cursor {
     } catch (error) {
       if (!grace.signal.aborted) throw error
       this.#lock.report(
-        `the run of ${new Date(position.tick).toISOString()} has finished, but may be repeated`,
-        `its end could not be recorded within ${RECORD_GRACE_MS} ms`,
+        `the run scheduled for ${new Date(position.tick).toISOString()} completed, but may be retried`,
+        `its completion could not be recorded within ${RECORD_GRACE_MS} ms`,
       )
     }
   }

@@ -21,7 +21,7 @@ export async function lead(
       ticket = await retryWhileFull(lock.clock, () => campaign(lock, options), signal, lock.report)
       return await hold(ticket, untilStopped, signal)
     } catch (error) {
-      if (ticket?.isLost) lock.report('this process no longer leads', error)
+      if (ticket?.isLost) lock.report('this process lost leadership', error)
       else if (!isAbortOf(signal, error)) throw error
     }
   }
@@ -31,7 +31,7 @@ async function campaign(lock: Lock, options: LeadOptions): Promise<Ticket> {
   try {
     return await acquire(lock, options)
   } catch (error) {
-    if (isTransient(error)) lock.report('the campaign failed, and is repeated', error)
+    if (isTransient(error)) lock.report('the campaign failed and will be retried', error)
     throw error
   }
 }

@@ -108,7 +108,7 @@ export class LocalQueue {
    */
   async wait(name: string, { terms, signal }: Call): Promise<PendingRequest | null> {
     if (this.#waiters.size === this.#limit) {
-      const message = `${this.#limit} calls of this client wait for the lock ${name} already`
+      const message = `this client already has ${this.#limit} calls waiting for the lock ${name}`
       throw new ClientError({ code: Code.RESOURCE_EXHAUSTED, message })
     }
     let stopListening = (): void => {}

@@ -58,19 +58,21 @@ export interface Lock {
 export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: string) => Lock {
   const { ttl = 10, prefix = '', onError = (error) => process.emitWarning(error) } = options
   if (typeof etcd?.txn !== 'function')
-    throw new TypeError('etcd must be a client of @coracle/etcd-client')
+    throw new TypeError('etcd must be a client from @coracle/etcd-client')
   checkOptions(options, ['ttl', 'prefix', 'onError'])
   checkType('ttl', ttl, 'number')
   checkType('prefix', prefix, 'string')
   checkType('onError', onError, 'function')
   if (!Number.isInteger(ttl) || ttl < 1)
-    throw new RangeError(`ttl must be a whole number of seconds from 1, not ${ttl}`)
+    throw new RangeError(`ttl must be a positive integer in seconds, not ${ttl}`)
   const inContext = captureContext()
   return (name) => {
     checkType('name', name, 'string')
     // Forbid slashes, because the keys of lock `a/b` would be treated as waiters for lock `a`.
     if (name === '' || name.includes('/'))
-      throw new RangeError(`name must not be empty or contain "/" (prefix may), and is "${name}"`)
+      throw new RangeError(
+        `name must not be empty or contain "/" (use prefix instead), but got "${name}"`,
+      )
     const report: Lock['report'] = (consequence, cause) => {
       const reason = cause instanceof Error ? cause.message : String(cause)
       inContext(() => onError(new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })))
@@ -87,7 +89,7 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
     throw new TypeError('options must be an object')
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined)
-    throw new TypeError(`unknown option ${unknown}: there are ${known.join(', ')}`)
+    throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
 }
 
 export function checkType(

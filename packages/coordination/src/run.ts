@@ -54,7 +54,7 @@ export async function runJob(
     })
   } catch (error) {
     mayHaveStopped = mayBeRefused = true
-    if (!isAbortOf(signal, error)) lock.report(`the run of ${time} failed`, error)
+    if (!isAbortOf(signal, error)) lock.report(`the run scheduled for ${time} failed`, error)
   }
   if (mayHaveStopped && signal.aborted) return 'interrupted'
   return mayBeRefused ? 'finished-if-held' : 'finished'

@@ -79,9 +79,7 @@ function parseRules(options: ScheduleOptions): Rules {
   checkChoice('missed', missed, ['skip', 'latest', 'all'])
   checkType('maxAttempts', maxAttempts, 'number')
   if (maxAttempts < 1 || Math.floor(maxAttempts) !== maxAttempts)
-    throw new RangeError(
-      `maxAttempts must be a whole number from 1, or Infinity, not ${maxAttempts}`,
-    )
+    throw new RangeError(`maxAttempts must be a positive integer or Infinity, not ${maxAttempts}`)
   return { ticks: ticksOf(options), timetable: fingerprint(options), missed, maxAttempts }
 }
 

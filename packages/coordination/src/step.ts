@@ -36,12 +36,12 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
   if (last === null) return { type: 'move', to: countFrom(now) }
   const time = new Date(last.tick).toISOString()
   if (last.tick > now + MAX_SKEW_MS) {
-    const consequence = `the schedule goes on from ${new Date(now).toISOString()}`
-    const reason = `its cursor is in the future, at ${time}; check the clocks of its machines`
+    const consequence = `the schedule resumes from ${new Date(now).toISOString()}`
+    const reason = `its cursor is in the future, at ${time}; check for clock skew`
     return { type: 'move', to: countFrom(now), trouble: { consequence, reason } }
   }
   if (last.attempts >= maxAttempts) {
-    const consequence = `the run of ${time} is given up`
+    const consequence = `the run scheduled for ${time} was abandoned`
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
     return { type: 'move', to: { ...last, attempts: 0 }, trouble: { consequence, reason } }
   }

@@ -28,7 +28,7 @@ export class Ticket {
     this.#lock = lock
     this.#lease = lease
     this.#key = `${lock.name}/${lease.id.toString(16)}`
-    const lose = (): void => this.#lose('its lease has ended', lease.ended.reason)
+    const lose = (): void => this.#lose('its lease expired or was revoked', lease.ended.reason)
     if (lease.ended.aborted) lose()
     else lease.ended.addEventListener('abort', lose)
   }
@@ -72,7 +72,7 @@ export class Ticket {
         (error: unknown) => this.#lose('its key cannot be watched', error),
       )
     } catch (error) {
-      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease has ended', error)
+      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease expired or was revoked', error)
       throw error
     }
   }
@@ -126,7 +126,10 @@ export class Ticket {
     try {
       await this.#lease.revoke({ timeoutMs: Math.min(this.#lease.ttl * 1_000, MAX_RELEASE_MS) })
     } catch (error) {
-      this.#lock.report(`the release failed, and is left to the TTL of ${this.#lease.ttl} s`, error)
+      this.#lock.report(
+        `the release failed, so the lock will expire after its TTL of ${this.#lease.ttl} s`,
+        error,
+      )
     }
   }
 

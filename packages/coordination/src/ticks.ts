@@ -37,7 +37,7 @@ export type Ticks = (after: number) => number
 export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
   if (next === undefined) return ticksOf({ next: parseCron(cron, timeZone) })
   if (cron !== undefined || timeZone !== undefined)
-    throw new TypeError('next excludes cron and timeZone')
+    throw new TypeError('next cannot be combined with cron or timeZone')
   checkType('next', next, 'function')
   return (after) => {
     const tick = next(new Date(after))

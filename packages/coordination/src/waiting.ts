@@ -51,7 +51,7 @@ export async function retryWhileFull<Result>(
     } catch (error) {
       if (!(error instanceof ClientError && error.message.endsWith('database space exceeded')))
         throw error
-      if (!isReported) report('waiting until the database has room', error)
+      if (!isReported) report('waiting for free space in the database', error)
     }
     await pause(clock, FULL_RETRY_MS, signal)
   }

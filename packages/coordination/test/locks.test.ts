@@ -318,7 +318,7 @@ describe('lead', () => {
       leaders.push(await locks.leader('a'))
     })
     expect(leaders).toEqual([null, { value: 'me', token: expect.any(Number) }])
-    expect(reported).toEqual([expect.stringContaining('no longer leads')])
+    expect(reported).toEqual([expect.stringContaining('lost leadership')])
   })
 
   test('retries after an outage and resolves on abort', async () => {
@@ -328,7 +328,7 @@ describe('lead', () => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
     })
-    expect(reported).toEqual(['a: the campaign failed, and is repeated: lost'])
+    expect(reported).toEqual(['a: the campaign failed and will be retried: lost'])
   })
 
   test('resolves on abort even if the cluster is unresponsive', async () => {
@@ -372,31 +372,27 @@ describe('schedule', () => {
   const revoke = async (key: string) => etcd.leases.revoke((await etcd.get(key))!.lease)
 
   test.each<[string, string, (run: ScheduledRun, stop: () => void) => unknown]>([
-    ['returns after an abort', 'counts', (_, stop) => stop()],
-    ['returns after losing leadership', 'counts', ({ key }) => revoke(key)],
+    ['returns after an abort', 'is marked complete', (_, stop) => stop()],
+    ['returns after losing leadership', 'is marked complete', ({ key }) => revoke(key)],
     [
       'makes a fenced write after an abort',
-      'counts',
+      'is marked complete',
       ({ held }, stop) => (stop(), etcd.txn({ compare: [held] })),
     ],
     [
       'makes a fenced write after losing leadership',
-      'is repeated',
+      'is retried',
       ({ key, held }) => revoke(key).then(() => etcd.txn({ compare: [held] })),
     ],
     [
       'uses its token after losing leadership',
-      'is repeated',
+      'is retried',
       ({ key, token }) => revoke(key).then(() => token),
     ],
-    [
-      'observes an abort and returns',
-      'is repeated',
-      ({ signal }, stop) => (stop(), signal.aborted),
-    ],
+    ['observes an abort and returns', 'is retried', ({ signal }, stop) => (stop(), signal.aborted)],
     [
       'throws after an abort',
-      'is repeated',
+      'is retried',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
   ])('a run that %s %s', async (_, verdict, first) => {
@@ -407,7 +403,12 @@ describe('schedule', () => {
       runs.push(`${+run.tick}.${run.attempt}`) === 1 && first(run, () => stop.abort())
     await locks.schedule('a', { ...options, signal: stop.signal }, job)
     await locks.schedule('a', options, job)
-    expect(runs).toEqual(['1.1', ...(verdict === 'counts' ? [] : ['1.2']), '2.1', '3.1'])
+    expect(runs).toEqual([
+      '1.1',
+      ...(verdict === 'is marked complete' ? [] : ['1.2']),
+      '2.1',
+      '3.1',
+    ])
   })
 
   test("a late completion does not overwrite the new leader's progress", async () => {
@@ -448,7 +449,7 @@ describe('schedule', () => {
     })
     const options = { ...(await overdue('at-least-once')), signal: stop.signal }
     await schedule('a', options, () => stop.abort())
-    expect(reported).toEqual([expect.stringContaining('has finished, but may be repeated')])
+    expect(reported).toEqual([expect.stringContaining('completed, but may be retried')])
   })
 
   test('abandons and reports a tick after maxAttempts interruptions', async () => {
@@ -460,7 +461,7 @@ describe('schedule', () => {
     })
     expect(runs).toEqual(['1.1', '2.1', '2.2', '2.3', '3.1'])
     expect(reported.at(-1)).toBe(
-      `a: the run of ${new Date(2).toISOString()} is given up: it was interrupted at attempt 3, and maxAttempts is 3`,
+      `a: the run scheduled for ${new Date(2).toISOString()} was abandoned: it was interrupted at attempt 3, and maxAttempts is 3`,
     )
   })
 
@@ -516,7 +517,7 @@ describe('schedule', () => {
     expect(ticks).toEqual([1, 2, 3])
     expect(reported).toEqual(
       Array(2).fill(
-        'a: waiting until the database has room: etcdserver: mvcc: database space exceeded',
+        'a: waiting for free space in the database: etcdserver: mvcc: database space exceeded',
       ),
     )
   })
@@ -526,7 +527,9 @@ describe('schedule', () => {
       Promise.reject(new Error('own')),
     )
     expect(reported).toEqual(
-      [1, 2, 3].map((tick) => `a: the run of ${new Date(tick).toISOString()} failed: own`),
+      [1, 2, 3].map(
+        (tick) => `a: the run scheduled for ${new Date(tick).toISOString()} failed: own`,
+      ),
     )
   })
 
@@ -550,6 +553,6 @@ describe('schedule', () => {
     await etcd.put('a.cursor', 'mine')
     await expect(
       locks.schedule('a', { cron: '@daily', runs: 'at-most-once' }, () => {}),
-    ).rejects.toThrow('no cursor')
+    ).rejects.toThrow('not a schedule cursor')
   })
 })

@@ -70,7 +70,7 @@ test.each([
   [{ cron: '0 0 31 2 *' }, 'no date matches'],
   [{ cron: '@daily', timeZone: 'Mars/Olympus' }, 'Mars/Olympus'],
   [{}, 'cron must be a string'],
-  [{ cron: '@daily', next: () => null }, 'next excludes cron'],
+  [{ cron: '@daily', next: () => null }, 'next cannot be combined with cron'],
   [{ next: (after: Date) => after }, 'next must return null or a Date after'],
   [{ next: () => 5 }, 'next must return null or a Date after'],
 ])('rejects the invalid timetable %j', (timetable, message) => {
