@@ -1,6 +1,6 @@
 /** The public database API. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { Assembly } from './open-database.ts'
+import { DatabaseImpl } from './open-database.ts'
 import type { MadeFrom, QueryTables, Transaction, TransactionTables, View } from './handles.ts'
 import type {
   CloseOptions,
@@ -19,7 +19,7 @@ import type {
   IndexReport,
   WalkEntry,
   WalkName,
-} from './walks/definition.ts'
+} from './scans/definition.ts'
 
 /** Maps queue names to payload types. */
 export type Payloads<Tables extends Definitions> = {
@@ -202,7 +202,7 @@ export function database<Tables extends Definitions>(
   etcd: EtcdClient,
   options: DatabaseOptions<Tables>,
 ): OpenDatabase<Tables> {
-  const open = new Assembly(etcd, options)
+  const open = new DatabaseImpl(etcd, options)
   const close = open.close.bind(open)
   return {
     transaction: open.transaction,

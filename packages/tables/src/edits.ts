@@ -55,10 +55,10 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
   await using db = open(etcd, prefix, { [name]: table() })
   await db.transaction(async (handles) => {
     const { context, stored } = TableHandle.expose(handles[name] as unknown as TableHandle, key)
-    const { draft, store } = context
-    const [catalog] = await Promise.all([readCatalog(draft), draft.get(stored)])
+    const { buffer, store } = context
+    const [catalog] = await Promise.all([readCatalog(buffer), buffer.get(stored)])
     refuse(findUnknown(catalog))
-    if (draft.attempt.snapshot.peek(stored)?.modRevision !== modRevision)
+    if (buffer.attempt.snapshot.peek(stored)?.modRevision !== modRevision)
       throw new ConflictError(
         modRevision === 0
           ? 'a row with this key already exists'

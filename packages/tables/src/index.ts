@@ -47,4 +47,4 @@ export {
 export type { IndexDeclaration, IndexPath } from './tables/index-options.ts'
 export { type Schema, typed } from './tables/schema.ts'
 export { ImportError, type ImportOptions, type ImportSource } from './transfer/definition.ts'
-export type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'
+export type { CheckIndexOptions, EachOptions, IndexReport } from './scans/definition.ts'

@@ -4,9 +4,15 @@ import { captureContext, detached, interruptible } from '@coracle/etcd-client/ca
 import { CallSite } from './base/call-site.ts'
 import { checkIndexName, checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
 import { Scope, sleepUntil, unlessAborted } from './base/waiting.ts'
-import { Bodies, fenced, type Handles, idempotent, type UserBody } from './bodies.ts'
-import type { Attempt, Body } from './commit/attempt.ts'
-import { Changes } from './commit/changes.ts'
+import {
+  CallbackRunner,
+  fenced,
+  type Handles,
+  idempotent,
+  type UserCallback,
+} from './callback-runner.ts'
+import type { Attempt, AttemptCallback } from './commit/attempt.ts'
+import { ChangeWatcher } from './commit/change-watcher.ts'
 import { type CallOptions, Scheduler } from './commit/scheduler.ts'
 import { openStore, type Store } from './commit/store.ts'
 import { type DeclaredIndex, EXPIRY } from './format/catalog.ts'
@@ -23,37 +29,37 @@ import {
 import type { WorkOptions } from './queues/definition.ts'
 import type { Finisher, Handler } from './queues/delivery.ts'
 import { JobStore } from './queues/job-store.ts'
-import { Probation } from './queues/probation.ts'
+import { PoisonJobGate } from './queues/poison-job-gate.ts'
 import { Worker } from './queues/worker.ts'
 import { Shutdown } from './shutdown.ts'
-import { Context, findContext, type Kind, outsideBodies } from './tables/context.ts'
+import { Context, findContext, type Kind, outsideCallbacks } from './tables/context.ts'
 import { Declarations } from './tables/declarations.ts'
 import { toDeclaredIndexes } from './tables/index-options.ts'
 import { dropIndex } from './tables/indexing.ts'
 import { type Run, runNested } from './tables/nesting.ts'
 import { findParent } from './tables/parent.ts'
 import type { ImportOptions, ImportSource } from './transfer/definition.ts'
-import { findMoment, formatRows, type Moment } from './transfer/export.ts'
+import { openTableSnapshot, formatRows, type TableSnapshot } from './transfer/export.ts'
 import { checkImport, Import } from './transfer/import.ts'
-import type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'
-import { IndexCheck } from './walks/index-check.ts'
-import { Sweeper } from './walks/sweeper.ts'
-import { toRoute, type Visit, Walk } from './walks/walk.ts'
-import type { Walker } from './walks/walker.ts'
+import type { CheckIndexOptions, EachOptions, IndexReport } from './scans/definition.ts'
+import { IndexCheck } from './scans/index-check.ts'
+import { Sweeper } from './scans/sweeper.ts'
+import { toScanSpec, type Visit, BatchScan } from './scans/batch-scan.ts'
+import type { BulkContext } from './scans/bulk-context.ts'
 
 type Stoppable = Pick<ReadOptions, 'signal'>
 
 const CALL_OPTIONS = ['signal', 'timeoutMs', 'within', 'nested']
 const NO_SITE = /* @__PURE__ */ new CallSite({ isKnown: false })
 
-export class Assembly {
+export class DatabaseImpl {
   readonly #store: Store
   readonly #scheduler: Scheduler
-  readonly #changes: Changes
+  readonly #changes: ChangeWatcher
   readonly #shutdown: Shutdown
   readonly #declarations: Declarations
-  readonly #bodies: Bodies
-  readonly #probation: Probation
+  readonly #callbacks: CallbackRunner
+  readonly #poisonGate: PoisonJobGate
   readonly #meters: Meters
   readonly #tables: Definitions
 
@@ -63,12 +69,12 @@ export class Assembly {
     const store = (this.#store = openStore(etcd, resolveOptions(options)))
     this.#tables = { ...options.tables }
     this.#scheduler = new Scheduler(store)
-    this.#changes = new Changes(store, () => this.#scheduler.takeSnapshot())
+    this.#changes = new ChangeWatcher(store, () => this.#scheduler.takeSnapshot())
     this.#shutdown = new Shutdown(store, this.#scheduler)
     const indexes = listIndexes(this.#tables)
     this.#declarations = new Declarations(store, this.#scheduler, indexes, this.#shutdown.closing)
-    this.#bodies = new Bodies(this.#tables, this.#declarations)
-    this.#probation = new Probation(store)
+    this.#callbacks = new CallbackRunner(this.#tables, this.#declarations)
+    this.#poisonGate = new PoisonJobGate(store)
     this.#meters = new Meters(store, this.#tables)
     for (const { table } of indexes.filter(({ name }) => name === EXPIRY)) {
       const sweeper = new Sweeper(store, table)
@@ -77,29 +83,29 @@ export class Assembly {
   }
 
   readonly transaction = async (
-    body: UserBody,
+    body: UserCallback,
     options: TransactionOptions = {},
   ): Promise<unknown> => {
     checkType('body', body, 'function')
     checkOptions('options', options, [...CALL_OPTIONS, 'idempotencyKey', 'held'])
     const { idempotencyKey, held } = options
-    let run: Run = (context) => this.#bodies.runTransaction(context, body)
+    let run: Run = (context) => this.#callbacks.runTransaction(context, body)
     if (held !== undefined) run = fenced(held, run)
     if (idempotencyKey !== undefined) run = idempotent(idempotencyKey, run)
     const parent = findParent(this.#store, 'transaction', options, this.transaction)
     return await this.#call('transaction', run, options, { parent })
   }
 
-  readonly read = async (query: UserBody, options: QueryOptions = {}): Promise<unknown> => {
+  readonly read = async (query: UserCallback, options: QueryOptions = {}): Promise<unknown> => {
     checkType('query', query, 'function')
     checkOptions('options', options, [...CALL_OPTIONS, 'consistency'])
     const { consistency = 'linearizable' } = options
     if (consistency !== 'linearizable' && consistency !== 'local')
       throw new TypeError(`consistency must be linearizable or local, not ${String(consistency)}`)
-    const run: Run = (context) => this.#bodies.runQuery(context, query)
+    const run: Run = (context) => this.#callbacks.runQuery(context, query)
     const isLocal = consistency === 'local'
     const parent = findParent(this.#store, 'query', options, this.read)
-    if (!this.#store.shortcut.isOpen)
+    if (!this.#store.directReader.isOpen)
       return await this.#call('query', run, options, { parent, isLocal })
     // Capture the stack only on failure, because capturing costs as much as an embedded read. The
     // async stack still includes the awaiting callers.
@@ -110,14 +116,14 @@ export class Assembly {
     }
   }
 
-  watch(query: UserBody, options: Stoppable = {}): AsyncIterable<unknown> {
+  watch(query: UserCallback, options: Stoppable = {}): AsyncIterable<unknown> {
     checkType('query', query, 'function')
     this.#checkStoppable(options)
     // Capture the async context, because a generator resumes in the context of the `next()` caller.
     const inContext = captureContext()
-    const run: Body = async (attempt) => {
+    const run: AttemptCallback = async (attempt) => {
       const context = new Context('query', attempt)
-      return { attempt, result: await inContext(() => this.#bodies.runQuery(context, query)) }
+      return { attempt, result: await inContext(() => this.#callbacks.runQuery(context, query)) }
     }
     const site = new CallSite()
     return interruptible((left) => this.#follow(run, site, left, options.signal))
@@ -126,20 +132,20 @@ export class Assembly {
   async work(name: string, handler: Handler<Handles>, options: WorkOptions = {}): Promise<void> {
     this.#checkDefined(name, 'queue')
     const store = this.#store
-    const [scheduler, changes, probation] = [this.#scheduler, this.#changes, this.#probation]
+    const [scheduler, changes, poisonGate] = [this.#scheduler, this.#changes, this.#poisonGate]
     const jobs = new JobStore(name, store, scheduler)
     const [finisher, counts] = [this.#finisher, this.#meters.findAttempts(name)]
-    const parts = { store, scheduler, changes, jobs, probation, finisher, counts }
-    const worker = new Worker(parts, handler, options)
+    const deps = { store, scheduler, changes, jobs, poisonGate, finisher, counts }
+    const worker = new Worker(deps, handler, options)
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, options.signal)
-    await withSite(this.#shutdown.follow(outsideBodies(store, () => worker.run(scope.signal))))
+    await withSite(this.#shutdown.follow(outsideCallbacks(store, () => worker.run(scope.signal))))
   }
 
   async each(over: string, options: EachOptions, visit: Visit): Promise<number> {
-    const route = toRoute(this.#store, this.#tables, over, { options, visit })
-    return await this.#walk('each', options, (walker) =>
-      new Walk(walker, this.#bodies, route).run(),
+    const spec = toScanSpec(this.#store, this.#tables, over, { options, visit })
+    return await this.#runBulk('each', options, (bulk) =>
+      new BatchScan(bulk, this.#callbacks, spec).run(),
     )
   }
 
@@ -148,15 +154,15 @@ export class Assembly {
     checkOptions('options', options, ['repair', 'signal'])
     const { repair = false } = options
     checkType('repair', repair, 'boolean')
-    return await this.#walk('checkIndex', options, (walker) =>
-      new IndexCheck(walker, name, { repair }).run(),
+    return await this.#runBulk('checkIndex', options, (bulk) =>
+      new IndexCheck(bulk, name, { repair }).run(),
     )
   }
 
   exportRows(table: string, options: Stoppable = {}): AsyncIterable<string> {
     this.#checkDefined(table, 'table')
     this.#checkStoppable(options)
-    this.#checkOutsideBodies('exportRows')
+    this.#checkNotNested('exportRows')
     return interruptible((left) => this.#export(table, left, options.signal))
   }
 
@@ -167,8 +173,8 @@ export class Assembly {
   ): Promise<number> {
     this.#checkDefined(table, 'table')
     checkImport(source, options)
-    return await this.#walk('importRows', options, (walker) =>
-      new Import(walker, this.#bodies, table, options).run(source),
+    return await this.#runBulk('importRows', options, (bulk) =>
+      new Import(bulk, this.#callbacks, table, options).run(source),
     )
   }
 
@@ -200,8 +206,8 @@ export class Assembly {
 
   readonly #finisher: Finisher<Handles> = (removeJob, body, parent) => {
     const run: Run = async (context) => {
-      await removeJob(context.draft)
-      return await this.#bodies.runTransaction(context, body)
+      await removeJob(context.buffer)
+      return await this.#callbacks.runTransaction(context, body)
     }
     return this.#call('transaction', run, {}, { parent, isAdmitted: true })
   }
@@ -241,22 +247,22 @@ export class Assembly {
   /**
    * Runs a multi-transaction bulk operation. Closing the database stops it between transactions.
    */
-  async #walk<Result>(
+  async #runBulk<Result>(
     call: string,
     { signal }: Stoppable,
-    walk: (walker: Walker) => Promise<Result>,
+    operation: (bulk: BulkContext) => Promise<Result>,
   ): Promise<Result> {
     checkSignal(signal)
-    this.#checkOutsideBodies(call)
+    this.#checkNotNested(call)
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, signal)
     const transact = async (run: Run): Promise<unknown> => {
       scope.signal.throwIfAborted()
       return await this.#call('transaction', run, { signal, timeoutMs: Infinity })
     }
-    const walking = walk({ store: this.#store, signal: scope.signal, transact } as Walker)
-    this.#shutdown.track(walking)
-    return await walking
+    const running = operation({ store: this.#store, signal: scope.signal, transact } as BulkContext)
+    this.#shutdown.track(running)
+    return await running
   }
 
   async *#export(
@@ -265,13 +271,13 @@ export class Assembly {
   ): AsyncGenerator<string, void> {
     using scope = new Scope(this.#shutdown.closing, ...stops)
     const { signal } = scope
-    const run: Run = (context) => findMoment(context, this.#declarations, table)
-    const moment = await this.#call('query', run, { signal })
-    yield* formatRows(this.#store, moment as Moment, signal)
+    const run: Run = (context) => openTableSnapshot(context, this.#declarations, table)
+    const snapshot = await this.#call('query', run, { signal })
+    yield* formatRows(this.#store, snapshot as TableSnapshot, signal)
   }
 
   async *#follow(
-    run: Body,
+    run: AttemptCallback,
     site: CallSite,
     ...stops: (AbortSignal | undefined)[]
   ): AsyncGenerator<unknown, void> {
@@ -307,7 +313,7 @@ export class Assembly {
       throw new TypeError(`${name} is not a ${kind} of this database`)
   }
 
-  #checkOutsideBodies(call: string): void {
+  #checkNotNested(call: string): void {
     if (findContext(this.#store) !== null)
       throw new TypeError(
         `${call} runs its own transactions, and cannot be nested in a transaction or query`,

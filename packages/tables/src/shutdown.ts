@@ -74,7 +74,7 @@ export class Shutdown {
       ),
     )
     const giveUpInSilence = async (): Promise<void> => {
-      await link.untilSilent(signal)
+      await link.untilUnresponsive(signal)
       if (!signal.aborted) halt(closedError(' while the cluster did not answer', link.failure))
     }
     tasks.add(giveUpInSilence())

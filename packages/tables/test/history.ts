@@ -69,7 +69,7 @@ export class History {
   }
 }
 
-export const LOST_ANSWER: ClientError = new ClientError(
+export const LOST_RESPONSE: ClientError = new ClientError(
   { code: Code.UNAVAILABLE, message: 'lost' },
   { outcome: 'unknown' },
 )
@@ -88,7 +88,7 @@ export function unreliable(etcd: EtcdClient, below: (bound: number) => number): 
       if (fate > 2) return await etcd.txn(txn, options)
       if (fate === 0) await etcd.txn(txn, options)
       if (fate === 1) delayed.push(() => etcd.txn(txn))
-      throw LOST_ANSWER
+      throw LOST_RESPONSE
     },
   }
 }

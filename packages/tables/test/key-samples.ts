@@ -12,7 +12,7 @@ export const HOUR_MS = 3_600_000
 /** A key, its value, and whether it has a lease. */
 type Sample = [string, string, boolean][]
 
-export interface SampleFolder {
+export interface SampleDirectory {
   /** A fresh temporary directory for each test. */
   readonly directory: string
   /** Dumps the server's data to a file and returns the keys. */
@@ -21,7 +21,7 @@ export interface SampleFolder {
   load(etcd: EtcdClient): Promise<() => Promise<unknown>>
 }
 
-export function useSampleFolder(): SampleFolder {
+export function useSampleDirectory(): SampleDirectory {
   let directory: string
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'coracle-tables-'))

@@ -1,7 +1,7 @@
 import { startServer } from '@coracle/etcd-api'
 import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { PublishedReservations } from '../src/commit/publication.ts'
+import { PublishedReservations } from '../src/commit/published-reservations.ts'
 import * as keys from '../src/format/keys.ts'
 import { database, table } from '../src/index.ts'
 import { range, toCode } from './support.ts'

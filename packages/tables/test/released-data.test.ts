@@ -7,12 +7,12 @@ import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { type Database, type Key, queue, table, typed } from '../src/index.ts'
 import { fetchContents, fetchJobs, fetchRows, Reader } from '../src/inspect.ts'
-import { HOUR_MS, NOW, useSampleFolder } from './key-samples.ts'
+import { HOUR_MS, NOW, useSampleDirectory } from './key-samples.ts'
 import { useServer } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()
-const sample = useSampleFolder()
+const sample = useSampleDirectory()
 
 /** Sorted in key order. */
 const KEYS: readonly Key[] = [
@@ -99,7 +99,7 @@ async function check(): Promise<void> {
   await checkRows(db)
   await checkIndexes(db)
   await checkJobs(db, endLeases)
-  await checkFilling()
+  await checkBackfill()
 }
 
 async function checkInspection(): Promise<void> {
@@ -175,7 +175,7 @@ async function checkJobs(db: Db, endClaims: () => Promise<unknown>): Promise<voi
   expect(await work(NOW + 2 * HOUR_MS, 0)).toEqual(['dead 1', 'delayed 1'])
 }
 
-async function checkFilling(): Promise<void> {
+async function checkBackfill(): Promise<void> {
   await using db = server.open(INDEXED_TAGS)
   await expect(db.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
   await db.transaction(({ tags }) => tags.delete(TAGS.length))

@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { JobError, type OpenDatabase, queue, table } from '../src/index.ts'
-import { HOUR_MS, NOW, useSampleFolder } from './key-samples.ts'
+import { HOUR_MS, NOW, useSampleDirectory } from './key-samples.ts'
 import { range, useServer } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released', 'format-2'))
 const server = useServer()
-const sample = useSampleFolder()
+const sample = useSampleDirectory()
 
 const USERS = [
   { key: 'ada', value: { contact: { mail: 'Ada@example.com' }, tags: ['a', 'b'] } },
@@ -82,7 +82,7 @@ async function check(cursor: string): Promise<void> {
   const endLeases = await sample.load(server.etcd)
   await using db = server.open(TABLES)
   await checkIndexes(db, cursor)
-  await checkWalks(db)
+  await checkScans(db)
   await checkJobs(db, endLeases)
   await checkExpiry(db)
 }
@@ -99,7 +99,7 @@ async function checkIndexes(db: Db, cursor: string): Promise<void> {
   expect((await server.etcd.range({ prefix: 'db/users' })).pairs).toEqual([])
 }
 
-async function checkWalks(db: Db): Promise<void> {
+async function checkScans(db: Db): Promise<void> {
   const listCounts = async () =>
     new Set((await db.read(({ counters }) => counters.list())).map(({ value }) => value))
   expect(await countUp(db, 'ended')).toBe(0)

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../src/index.ts'
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { AUDIT, FILL, newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
-import { History, LOST_ANSWER, unreliable } from './history.ts'
+import { History, LOST_RESPONSE, unreliable } from './history.ts'
 
 let cluster: EmbeddedCluster
 let databases = 0
@@ -233,7 +233,7 @@ test('the session key prevents a delayed commit from being applied twice', async
       txn(txn, options) {
         if (late !== undefined || !isCommit(txn)) return etcd.txn(txn, options)
         late = txn
-        return Promise.reject(LOST_ANSWER)
+        return Promise.reject(LOST_RESPONSE)
       },
     })
     await a.run([put(0, 1)])
@@ -272,7 +272,7 @@ test('a linearizable first read prevents stale results from a partitioned member
   await using three = await startCluster({ members: 3 })
   const leader = await three.leader()
   const follower = three.members.find((member) => member !== leader)!
-  async function readCutOff(sabotage: Sabotage): Promise<string | null> {
+  async function readPartitioned(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(follower.client)
     let onAnswer = (): void => {}
@@ -290,8 +290,8 @@ test('a linearizable first read prevents stale results from a partitioned member
     await Promise.all([answered().then(() => three.heal()), a.run([get(0), { type: 'throw' }])])
     return history.findAnomaly()
   }
-  expect(await readCutOff((etcd) => etcd)).toBeNull()
-  expect(await readCutOff(reading({ serializable: true }))).toBeTypeOf('string')
+  expect(await readPartitioned((etcd) => etcd)).toBeNull()
+  expect(await readPartitioned(reading({ serializable: true }))).toBeTypeOf('string')
 })
 
 test('random batched transactions remain strictly serializable when responses are lost', async () => {

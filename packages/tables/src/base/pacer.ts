@@ -14,25 +14,25 @@ const FEW_KEYS = 250
 export class Pacer {
   readonly #clock: Clock
   #lastTurn: Promise<void> = Promise.resolve()
-  #resting = 0
+  #yielded = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   /** Whether any task has yielded and is waiting to resume. */
-  get isResting(): boolean {
-    return this.#resting > 0
+  get hasYieldedTasks(): boolean {
+    return this.#yielded > 0
   }
 
   /**
    * Yields to the event loop. Only one task resumes per iteration, so concurrent tasks do not
    * increase event-loop lag.
    */
-  async rest(): Promise<void> {
-    this.#resting++
+  async yield(): Promise<void> {
+    this.#yielded++
     await (this.#lastTurn = this.#lastTurn.then(() => this.#clock.nextTurn()))
-    this.#resting--
+    this.#yielded--
   }
 
   /** Visits the items in order, yielding after each time slice. */
@@ -40,7 +40,7 @@ export class Pacer {
     let began = this.#clock.now()
     for (const item of items) {
       if (this.#clock.now() - began > SLICE_MS) {
-        await this.rest()
+        await this.yield()
         began = this.#clock.now()
       }
       visit(item)

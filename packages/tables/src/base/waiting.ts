@@ -4,7 +4,7 @@ import { isTransient } from './errors.ts'
 
 /** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
 export const RETRY_MS = 50
-const LOOK_AT_CLOCK_MS = 60_000
+const CLOCK_POLL_MS = 60_000
 
 export interface Deferred<Value> {
   readonly promise: Promise<Value>
@@ -21,7 +21,7 @@ export function deferred<Value = void>(): Deferred<Value> {
 }
 
 /** Retries an idempotent operation on transient errors until the signal aborts. */
-export async function persist<Result>(
+export async function retryTransient<Result>(
   clock: Clock,
   action: () => Promise<Result>,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ export async function persist<Result>(
 /** Sleeps until a wall-clock time or until the signal aborts. Tolerates clock adjustments. */
 export async function sleepUntil(clock: Clock, date: number, signal: AbortSignal): Promise<void> {
   while (clock.date() < date && !signal.aborted)
-    await clock.sleep(Math.min(Math.ceil(date - clock.date()), LOOK_AT_CLOCK_MS), signal)
+    await clock.sleep(Math.min(Math.ceil(date - clock.date()), CLOCK_POLL_MS), signal)
 }
 
 /** Races a promise against an abort signal. */

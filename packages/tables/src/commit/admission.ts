@@ -29,7 +29,7 @@ const EVICTION_FACTOR = 2
  */
 const EVIDENCE_SHARE = 0.1
 
-export class Admission {
+export class AdmissionControl {
   readonly #clock: Clock
   /** Start of the current saturation period, or null if not saturated. */
   #saturatedSince: number | null = null

@@ -25,10 +25,10 @@ interface Count {
   readonly others: number
 }
 
-export type Body = (attempt: Attempt) => unknown
+export type AttemptCallback = (attempt: Attempt) => unknown
 
 /** Outcomes that invalidate the attempt, regardless of the callback's result. */
-export type Void =
+export type Invalidated =
   /** A read failed. */
   | { readonly type: 'failed'; readonly error: unknown }
   /** The attempt must be retried once `until` resolves. */
@@ -37,7 +37,7 @@ export type Void =
 export type Outcome =
   | { readonly type: 'returned'; readonly value: unknown }
   | { readonly type: 'threw'; readonly error: unknown }
-  | Void
+  | Invalidated
 
 /** Thrown when a scan finds a non-UTF-8 key, which a commit could not validate. */
 export class BinaryKeyError extends TablesError {
@@ -69,7 +69,7 @@ export class Attempt {
   #snapshot: Snapshot
   #earlier: Writes
   #outcome: Outcome | null = null
-  #void: Void | null = null
+  #invalidated: Invalidated | null = null
   #refusal: Error | null = null
 
   constructor(
@@ -108,8 +108,8 @@ export class Attempt {
     return this.#outcome
   }
 
-  get isVoid(): boolean {
-    return this.#void !== null
+  get isInvalidated(): boolean {
+    return this.#invalidated !== null
   }
 
   /** Resolves when the user's call settles. */
@@ -131,14 +131,14 @@ export class Attempt {
   }
 
   /** Runs the callback and records its outcome. Never rejects. */
-  async run(body: Body): Promise<Outcome> {
+  async run(body: AttemptCallback): Promise<Outcome> {
     let outcome: Outcome
     try {
       outcome = { type: 'returned', value: await body(this) }
     } catch (error) {
       outcome = { type: 'threw', error }
     }
-    this.#outcome = this.#void ?? outcome
+    this.#outcome = this.#invalidated ?? outcome
     if (this.#outcome.type !== 'returned') this.writes.clear()
     return this.#outcome
   }
@@ -152,7 +152,7 @@ export class Attempt {
    * the call times out.
    */
   postpone(until: Promise<unknown>, cause?: unknown): void {
-    this.#void ??= { type: 'postponed', until, cause }
+    this.#invalidated ??= { type: 'postponed', until, cause }
   }
 
   /** Whether `date` had passed when the attempt started. If not, caps `validUntil` at that time. */
@@ -162,7 +162,7 @@ export class Attempt {
   }
 
   async get(key: string): Promise<string | undefined> {
-    if (!this.#isAtHand(key)) await this.#read(this.#snapshot.load(key))
+    if (!this.#isCached(key)) await this.#read(this.#snapshot.load(key))
     return this.#record(key)
   }
 
@@ -183,8 +183,8 @@ export class Attempt {
 
   /** Prefetches keys for `peek` without adding them to the read set. */
   async load(keys: readonly string[]): Promise<void> {
-    const missing = keys.filter((key) => !this.#isAtHand(key))
-    if (missing.length > 0 && !this.#snapshot.loadAtOnce(missing))
+    const missing = keys.filter((key) => !this.#isCached(key))
+    if (missing.length > 0 && !this.#snapshot.tryLoadSync(missing))
       await this.#read(this.#snapshot.loadAll(missing))
   }
 
@@ -308,7 +308,7 @@ export class Attempt {
     return written
   }
 
-  #isAtHand(key: string): boolean {
+  #isCached(key: string): boolean {
     return this.#earlier.has(key) || this.#snapshot.peek(key) !== undefined
   }
 
@@ -322,13 +322,13 @@ export class Attempt {
     try {
       return await reading
     } catch (error) {
-      this.#void ??= { type: 'failed', error }
+      this.#invalidated ??= { type: 'failed', error }
       throw error
     }
   }
 }
 
-export function isVoid(outcome: Outcome): outcome is Void {
+export function isInvalidated(outcome: Outcome): outcome is Invalidated {
   return outcome.type === 'failed' || outcome.type === 'postponed'
 }
 

@@ -65,17 +65,17 @@ export class Batch {
   async add(attempt: Attempt): Promise<string | null> {
     assert(attempt.snapshot === this.#snapshot, 'all attempts in a batch must share a snapshot')
     const { layout, pacer } = this.#store
-    const { maxTxnOps, maxRequestBytes } = this.#findRoom()
+    const { maxTxnOps, maxRequestBytes } = this.#findCapacity()
     const isLarge = attempt.writes.size + attempt.reads.size > SHARED.maxTxnOps
     const writes = new Map(attempt.writes)
     for (const [key, value] of attempt.writes)
       if (value === undefined) writes.set(layout.deletionMarker(key), this.#mayPut ? '' : undefined)
-    if (isLarge) await pacer.rest()
+    if (isLarge) await pacer.yield()
     let conditions = this.#listConditions(attempt, this.#mayPut ? MAX_COMPARED_KEYS : Infinity)
     if (this.#mayPut && this.writes.size === 0 && conditions.size + SESSION_OPS > maxTxnOps)
       conditions = this.#listConditions(attempt, 0)
 
-    if (isLarge) await pacer.rest()
+    if (isLarge) await pacer.yield()
     let bytes = this.#bytes
     let operations = this.writes.size + SESSION_OPS
     for (const id of conditions.keys()) bytes += measure(id)
@@ -89,7 +89,7 @@ export class Batch {
     if (comparisons > maxTxnOps) return `${comparisons} comparisons, and maxTxnOps is ${maxTxnOps}`
     if (bytes > maxRequestBytes) return `${bytes} bytes, and maxRequestBytes is ${maxRequestBytes}`
 
-    if (isLarge) await pacer.rest()
+    if (isLarge) await pacer.yield()
     this.#bytes = bytes
     for (const [key, value] of writes) this.writes.set(key, value)
     for (const [id, condition] of conditions) {
@@ -101,7 +101,7 @@ export class Batch {
     return null
   }
 
-  #findRoom(): Sizes {
+  #findCapacity(): Sizes {
     const store = this.#store
     if (this.writes.size + this.conditions.size === 0) return store
     return {

@@ -4,7 +4,13 @@ import { assert } from '../base/assert.ts'
 import type { CallSite } from '../base/call-site.ts'
 import { formatError, TablesError, unknownOutcome } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
-import { Attempt, type Body, isVoid, type Outcome, type Writes } from './attempt.ts'
+import {
+  Attempt,
+  type AttemptCallback,
+  isInvalidated,
+  type Outcome,
+  type Writes,
+} from './attempt.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -40,24 +46,24 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
 /**
  * `served` means the callback's result or error was delivered. `aborted` means the signal aborted.
  */
-export type Ending = 'served' | 'aborted' | 'failed'
+export type Completion = 'served' | 'aborted' | 'failed'
 
 /** Extra time to wait for the outcome if a call times out during its commit. */
 const GRACE_MS = 1_000
 
-export interface CallParts extends Deadline {
+export interface CallDeps extends Deadline {
   readonly store: Store
   readonly isAdmitted: boolean
   readonly site: CallSite
-  readonly onSettled: (call: Call, ending: Ending) => void
+  readonly onSettled: (call: Call, completion: Completion) => void
 }
 
 /** The state machine for a call. Other components request transitions through `enter`. */
 export class Call {
   readonly promise: Promise<unknown>
   readonly timeoutMs: number
-  readonly #parts: CallParts
-  readonly #body: Body
+  readonly #deps: CallDeps
+  readonly #body: AttemptCallback
   readonly #result = deferred<unknown>()
   readonly #arrivedAt: number
   readonly #stopListening: () => void
@@ -67,13 +73,13 @@ export class Call {
   #lastFailure: unknown
 
   /** The signal must not already be aborted. */
-  constructor(body: Body, parts: CallParts) {
-    const { store, signal, timeoutMs } = parts
+  constructor(body: AttemptCallback, deps: CallDeps) {
+    const { store, signal, timeoutMs } = deps
     // Preserve the caller's async context, because all callbacks run from a shared loop.
     const inContext = captureContext()
     this.promise = this.#result.promise
     this.timeoutMs = timeoutMs
-    this.#parts = parts
+    this.#deps = deps
     this.#body = (attempt) => inContext(() => body(attempt))
     this.#arrivedAt = store.clock.now()
     if (timeoutMs !== Infinity)
@@ -90,11 +96,11 @@ export class Call {
   }
 
   get isAdmitted(): boolean {
-    return this.#parts.isAdmitted
+    return this.#deps.isAdmitted
   }
 
   get ageMs(): number {
-    return this.#parts.store.clock.now() - this.#arrivedAt
+    return this.#deps.store.clock.now() - this.#arrivedAt
   }
 
   get remainingMs(): number {
@@ -121,10 +127,10 @@ export class Call {
 
   /** Runs the callback once. Never rejects. */
   async run(snapshot: Snapshot, earlier?: Writes): Promise<Outcome> {
-    const attempt = new Attempt(this.#parts.store, snapshot, this.promise, earlier)
+    const attempt = new Attempt(this.#deps.store, snapshot, this.promise, earlier)
     this.#attempt = null
     const outcome = await attempt.run(this.#body)
-    if (!isVoid(outcome)) this.#attempt = attempt
+    if (!isInvalidated(outcome)) this.#attempt = attempt
     return outcome
   }
 
@@ -137,7 +143,7 @@ export class Call {
       'a call must not complete before its commit',
     )
     if (outcome?.type === 'threw')
-      return this.#reject(this.#parts.site.extend(outcome.error), 'served')
+      return this.#reject(this.#deps.site.extend(outcome.error), 'served')
     assert(outcome?.type === 'returned', 'only a valid attempt may complete a call')
     this.#result.resolve(outcome.value)
     this.#settle('served')
@@ -147,32 +153,32 @@ export class Call {
   fail(error: unknown): void {
     if (this.#state === 'settled') return
     const told = this.#state === 'sent' ? unknownOutcome(error) : error
-    this.#reject(this.#parts.site.claim(told), 'failed')
+    this.#reject(this.#deps.site.claim(told), 'failed')
   }
 
   #timeOut(): void {
     if (this.#state === 'batched' || this.#state === 'sent')
-      this.#stopTimer = this.#parts.store.clock.after(GRACE_MS, () => this.#expire())
+      this.#stopTimer = this.#deps.store.clock.after(GRACE_MS, () => this.#expire())
     else this.#expire()
   }
 
   #expire(): void {
-    const cause = this.#parts.store.link.failure ?? this.#lastFailure
+    const cause = this.#deps.store.link.failure ?? this.#lastFailure
     if (this.#state === 'sent') return this.fail(cause)
     const reason = cause === undefined ? '' : `: ${formatError(cause)}`
     const message = `the call timed out after ${this.timeoutMs} ms, and has written nothing${reason}`
     this.fail(new TablesError('TIMEOUT', message, { cause }))
   }
 
-  #reject(error: unknown, ending: Ending): void {
+  #reject(error: unknown, completion: Completion): void {
     this.#result.reject(error)
-    this.#settle(ending)
+    this.#settle(completion)
   }
 
-  #settle(ending: Ending): void {
+  #settle(completion: Completion): void {
     this.#state = 'settled'
     this.#stopTimer()
     this.#stopListening()
-    this.#parts.onSettled(this, ending)
+    this.#deps.onSettled(this, completion)
   }
 }

@@ -6,19 +6,19 @@ import type { Call } from './call.ts'
 import { commitDeletions, onlyDeletes, restoreMarkers } from './full-database.ts'
 import { Session } from './session.ts'
 import type { Store } from './store.ts'
-import type { Turns } from './turns.ts'
+import type { ContentionLock } from './contention-lock.ts'
 
 export class Committer {
   readonly #store: Store
   readonly #session: Session
-  readonly #turns: Turns
+  readonly #contentionLock: ContentionLock
   /** The in-flight commit. It is aborted when no caller is waiting for it. */
   #commit: { readonly stop: AbortController; readonly waiting: Set<Call> } | null = null
 
-  constructor(store: Store, turns: Turns) {
+  constructor(store: Store, contentionLock: ContentionLock) {
     this.#store = store
     this.#session = new Session(store)
-    this.#turns = turns
+    this.#contentionLock = contentionLock
   }
 
   /**
@@ -31,7 +31,7 @@ export class Committer {
       const isContended = batch.latestRead > this.#store.link.lastCommit
       await this.#send(members, async (signal) => {
         const isCommitted = await this.#session.commit(batch, signal)
-        this.#turns.count(isCommitted, isContended)
+        this.#contentionLock.count(isCommitted, isContended)
         return isCommitted
       })
       if (members.some(({ isSettled }) => !isSettled)) await restoreMarkers(this.#store, batch)

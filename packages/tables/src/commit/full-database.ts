@@ -7,7 +7,7 @@ import { ClientError } from '@coracle/etcd-client'
 import { tooLarge, unknownOutcome } from '../base/errors.ts'
 import type { Attempt } from './attempt.ts'
 import { Batch } from './batch.ts'
-import { AT_ONCE } from './link.ts'
+import { FAIL_FAST } from './cluster-link.ts'
 import type { Store } from './store.ts'
 
 export function onlyDeletes({ writes }: Attempt): boolean {
@@ -41,7 +41,7 @@ export async function commitDeletions(
     failure: [{ get: witness.key }],
   }
   const { succeeded, results, revision } = await store.link
-    .txn(txn, { ...AT_ONCE, signal, rest: () => store.pacer.rest() })
+    .txn(txn, { ...FAIL_FAST, signal, rest: () => store.pacer.yield() })
     .catch((error: unknown) => {
       const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
       throw isRefused ? error : unknownOutcome(error)

@@ -5,7 +5,7 @@
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
 import { hasCode, isOutage } from '../base/errors.ts'
-import { AT_ONCE } from './link.ts'
+import { FAIL_FAST } from './cluster-link.ts'
 
 export interface Sizes {
   readonly maxTxnOps: number
@@ -20,7 +20,7 @@ const TIMEOUT_MS = 2_000
 const MAX_AGE_MS = 60_000
 const AFTER_FAILURE_MS = 1_000
 
-export interface LimitsParts {
+export interface LimitsDeps {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
@@ -29,22 +29,22 @@ export interface LimitsParts {
 }
 
 export class Limits {
-  readonly #parts: LimitsParts
+  readonly #deps: LimitsDeps
   readonly #given: GivenSizes
-  #learnt = ETCD_SIZES
-  #askedAt: number
+  #reported = ETCD_SIZES
+  #fetchedAt: number
   #hasFailed = false
-  #asking: Promise<void> | null = null
+  #fetching: Promise<void> | null = null
 
-  constructor(parts: LimitsParts, given: GivenSizes) {
-    this.#parts = parts
+  constructor(deps: LimitsDeps, given: GivenSizes) {
+    this.#deps = deps
     this.#given = given
     const areGiven = given.maxTxnOps !== undefined && given.maxRequestBytes !== undefined
-    this.#askedAt = areGiven ? Infinity : -Infinity
+    this.#fetchedAt = areGiven ? Infinity : -Infinity
   }
 
   get(name: keyof Sizes): number {
-    return this.#given[name] ?? Math.max(this.#learnt[name], LEAST_SIZES[name])
+    return this.#given[name] ?? Math.max(this.#reported[name], LEAST_SIZES[name])
   }
 
   /**
@@ -52,41 +52,41 @@ export class Limits {
    * against the wrong limits.
    */
   keepFresh(): Promise<void> | null {
-    const asking = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
-    return this.#askedAt === -Infinity ? asking : null
+    const fetching = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
+    return this.#fetchedAt === -Infinity ? fetching : null
   }
 
   /** Fetches the limits, or returns null if they were fetched within `maxAgeMs`. Never rejects. */
   refresh(maxAgeMs: number): Promise<void> | null {
-    if (this.#asking === null && this.#parts.clock.now() - this.#askedAt > maxAgeMs)
-      this.#asking = this.#learn().finally(() => (this.#asking = null))
-    return this.#asking
+    if (this.#fetching === null && this.#deps.clock.now() - this.#fetchedAt > maxAgeMs)
+      this.#fetching = this.#load().finally(() => (this.#fetching = null))
+    return this.#fetching
   }
 
   /** At startup, waits for the cluster instead of falling back to etcd's lower limits. */
-  async #learn(): Promise<void> {
-    await this.#ask()
-    if (this.#hasFailed && this.#askedAt === -Infinity) {
-      const [probed] = await Promise.allSettled([this.#parts.probe()])
+  async #load(): Promise<void> {
+    await this.#fetch()
+    if (this.#hasFailed && this.#fetchedAt === -Infinity) {
+      const [probed] = await Promise.allSettled([this.#deps.probe()])
       if (probed.status === 'rejected' && isOutage(probed.reason)) return
-      await this.#ask()
+      await this.#fetch()
     }
-    this.#askedAt = this.#parts.clock.now()
+    this.#fetchedAt = this.#deps.clock.now()
   }
 
   /**
    * Keeps the current limits on failure. The error can be ignored, because the commit will hit it
    * too.
    */
-  async #ask(): Promise<void> {
-    const { etcd, closed } = this.#parts
+  async #fetch(): Promise<void> {
+    const { etcd, closed } = this.#deps
     this.#hasFailed = false
     try {
-      const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...AT_ONCE }
+      const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...FAIL_FAST }
       const answer = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
-      this.#learnt = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
+      this.#reported = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
     } catch (error) {
-      if (hasCode(error, Code.UNIMPLEMENTED)) this.#learnt = ETCD_SIZES
+      if (hasCode(error, Code.UNIMPLEMENTED)) this.#reported = ETCD_SIZES
       this.#hasFailed = isOutage(error)
     }
   }

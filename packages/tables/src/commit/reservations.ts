@@ -8,10 +8,10 @@
  */
 import { busy } from '../base/errors.ts'
 import { type Deferred, deferred } from '../base/waiting.ts'
-import { Admission } from './admission.ts'
+import { AdmissionControl } from './admission.ts'
 import type { Attempt } from './attempt.ts'
 import type { Call } from './call.ts'
-import { Publication, PublishedReservations } from './publication.ts'
+import { PublishedReservation, PublishedReservations } from './published-reservations.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -29,7 +29,7 @@ interface Reservation {
   lost: Attempt
   /** Whether the callback has run since its read set was reserved. */
   hasRun: boolean
-  publication: Publication | null
+  publication: PublishedReservation | null
 }
 
 export class Reservations {
@@ -46,12 +46,12 @@ export class Reservations {
    * Separate admission control, because slow transactions can pile up on one row while the main
    * backlog is empty.
    */
-  readonly #admission: Admission
+  readonly #admission: AdmissionControl
   #nextPlace = 0
 
   constructor(store: Store) {
     this.#store = store
-    this.#admission = new Admission(store.clock)
+    this.#admission = new AdmissionControl(store.clock)
   }
 
   noteSlow(attempt: Attempt): void {
@@ -82,7 +82,7 @@ export class Reservations {
   /**
    * Records a conflict. Returns a promise to await before retrying, or null to retry immediately.
    */
-  noteLoss(call: Call, snapshot: Snapshot): Promise<void> | null {
+  recordConflict(call: Call, snapshot: Snapshot): Promise<void> | null {
     const lost = call.attempt
     if (lost === null || !this.#slow.has(lost)) return null
     const own = this.#own.get(call) ?? this.#reserve(call, lost)
@@ -92,7 +92,7 @@ export class Reservations {
     own.hasRun = !own.hasRun
     if (own.hasRun) return null
     own.publication?.end()
-    own.publication = new Publication(this.#store, lost)
+    own.publication = new PublishedReservation(this.#store, lost)
     return own.publication.isVisible.then(() => this.#pause())
   }
 

@@ -2,7 +2,13 @@
 import { assert } from '../base/assert.ts'
 import { tooLarge } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
-import { type Attempt, isVoid, type Outcome, type Void, type Writes } from './attempt.ts'
+import {
+  type Attempt,
+  isInvalidated,
+  type Outcome,
+  type Invalidated,
+  type Writes,
+} from './attempt.ts'
 import { Batch } from './batch.ts'
 import type { Call } from './call.ts'
 import type { Reservations } from './reservations.ts'
@@ -18,7 +24,7 @@ export interface Host {
   /** Requeues the call once the promise resolves. */
   hold(call: Call, until: Promise<unknown>): void
   /** Handles a failed or postponed attempt. */
-  recover(call: Call, outcome: Void): void
+  recover(call: Call, outcome: Invalidated): void
 }
 
 /**
@@ -93,7 +99,7 @@ export class Round {
         this.#host.requeue(call)
       else {
         this.#start(call, new Map(this.batch.writes))
-        await this.#awaitBodies()
+        await this.#awaitCallbacks()
         if (this.#takeReady(call)) await this.#admit(call)
       }
     }
@@ -113,7 +119,7 @@ export class Round {
     await Promise.allSettled([this.snapshot.open()])
     this.#tickMs = Math.max(MIN_TICK_MS, clock.now() - askedAt)
     await Promise.all(moves)
-    await this.#awaitBodies()
+    await this.#awaitCallbacks()
   }
 
   /**
@@ -128,7 +134,7 @@ export class Round {
     }
     if (call.isSettled) return
     if (isCurrent) return this.#complete(call, attempt)
-    const wait = this.#reservations.noteLoss(call, this.snapshot)
+    const wait = this.#reservations.recordConflict(call, this.snapshot)
     if (wait === null) this.#start(call)
     else this.#host.hold(call, wait)
   }
@@ -149,7 +155,7 @@ export class Round {
   #ran(call: Call, outcome: Outcome): void {
     const isSlow = !this.#running.delete(call)
     if (this.#running.size === 0) this.#wake()
-    if (isVoid(outcome)) return this.#host.recover(call, outcome)
+    if (isInvalidated(outcome)) return this.#host.recover(call, outcome)
     const attempt = call.attempt as Attempt
     if (!isSlow || !attempt.needsCommit) return this.#complete(call, attempt)
     this.#reservations.noteSlow(attempt)
@@ -214,25 +220,25 @@ export class Round {
    * Waits until the callbacks finish, block on something other than a read, or exhaust the tick
    * budget.
    */
-  async #awaitBodies(): Promise<void> {
+  async #awaitCallbacks(): Promise<void> {
     if (this.#running.size === 0) return
     const { clock, pacer } = this.#store
     const { fetches } = this.snapshot
     const { promise, resolve } = deferred()
     const stopTicking = this.#countTicks((this.#wake = resolve))
-    const awaitLull = async (): Promise<void> => {
+    const awaitIdle = async (): Promise<void> => {
       do await fetches.settled().then(() => clock.nextTurn())
-      while ((!fetches.isEmpty || pacer.isResting) && this.#wake === resolve)
+      while ((!fetches.isEmpty || pacer.hasYieldedTasks) && this.#wake === resolve)
     }
-    await Promise.race([promise, awaitLull()])
+    await Promise.race([promise, awaitIdle()])
     this.#wake = () => {}
     stopTicking()
-    const hasSlowBodies = this.#running.size > 0
+    const hasSlowCallbacks = this.#running.size > 0
     this.#running.clear()
     // Pin the validation snapshot now. A slow callback may be awaiting an independent transaction
     // that modifies its read set. If validation saw that commit, the retry would run that
     // transaction again.
-    if (hasSlowBodies && this.snapshot.isLocal)
+    if (hasSlowCallbacks && this.snapshot.isLocal)
       await Promise.allSettled([this.#takeConfirmation().open()])
   }
 

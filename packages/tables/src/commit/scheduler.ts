@@ -4,17 +4,17 @@ import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
 import { busy, formatError, isTooLarge, isTransient, tooLarge } from '../base/errors.ts'
 import { RETRY_MS } from '../base/waiting.ts'
-import { Admission } from './admission.ts'
-import { type Body, isVoid, type Void } from './attempt.ts'
+import { AdmissionControl } from './admission.ts'
+import { type AttemptCallback, isInvalidated, type Invalidated } from './attempt.ts'
 import { Backlog } from './backlog.ts'
-import { Call, type Deadline, type Ending } from './call.ts'
+import { Call, type Deadline, type Completion } from './call.ts'
 import { Committer } from './committer.ts'
-import { Holds } from './holds.ts'
+import { BlockedCalls } from './blocked-calls.ts'
 import { Reservations } from './reservations.ts'
 import { type Host, Round } from './round.ts'
 import { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
-import { Turns } from './turns.ts'
+import { ContentionLock } from './contention-lock.ts'
 
 const MAX_CALLS = 100_000
 const MAX_WIDTH = 1_024
@@ -34,10 +34,10 @@ export interface CallOptions extends Deadline {
 export class Scheduler implements Host {
   readonly #store: Store
   readonly #backlog = new Backlog()
-  readonly #holds: Holds
-  readonly #admission: Admission
+  readonly #blocked: BlockedCalls
+  readonly #admission: AdmissionControl
   readonly #reservations: Reservations
-  readonly #turns: Turns
+  readonly #contentionLock: ContentionLock
   readonly #committer: Committer
   /** Pending calls. */
   readonly #transactions = new Set<Call>()
@@ -56,11 +56,11 @@ export class Scheduler implements Host {
 
   constructor(store: Store) {
     this.#store = store
-    this.#holds = new Holds(store.halt)
-    this.#admission = new Admission(store.clock)
+    this.#blocked = new BlockedCalls(store.halt)
+    this.#admission = new AdmissionControl(store.clock)
     this.#reservations = new Reservations(store)
-    this.#turns = new Turns(store)
-    this.#committer = new Committer(store, this.#turns)
+    this.#contentionLock = new ContentionLock(store)
+    this.#committer = new Committer(store, this.#contentionLock)
     this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
     onAbort(store.closed, () => {
       for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
@@ -68,7 +68,7 @@ export class Scheduler implements Host {
   }
 
   /** Queues a transaction. Throws BUSY if it is unlikely to finish before its timeout. */
-  transact(body: Body, options: CallOptions): Promise<unknown> {
+  transact(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const { timeoutMs, after, isAdmitted = false } = options
     const budget = { timeoutMs, remainingMs: timeoutMs, isAdmitted }
     if (!this.#admission.admits(this.#transactions.size + 1, budget)) throw busy(TOO_LATE)
@@ -83,7 +83,7 @@ export class Scheduler implements Host {
   }
 
   /** Runs a read-only callback, independently of commit rounds. */
-  read(body: Body, options: CallOptions): Promise<unknown> {
+  read(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
     const query = (): void => this.#query(call, options.isLocal ?? false)
     if (options.after) this.#holdThen(call, options.after, query)
@@ -117,7 +117,7 @@ export class Scheduler implements Host {
     this.#holdThen(call, until, () => this.requeue(call))
   }
 
-  recover(call: Call, outcome: Void): void {
+  recover(call: Call, outcome: Invalidated): void {
     if (outcome.type === 'postponed') {
       // Release the reservation, because the awaited operation may need to write the reserved keys.
       this.#reservations.release(call, { isServed: false })
@@ -128,7 +128,7 @@ export class Scheduler implements Host {
     } else call.fail(outcome.error)
   }
 
-  #accept(calls: Set<Call>, body: Body, options: CallOptions): Call {
+  #accept(calls: Set<Call>, body: AttemptCallback, options: CallOptions): Call {
     const store = this.#store
     const { signal, timeoutMs, isAdmitted = false } = options
     signal?.throwIfAborted()
@@ -148,19 +148,19 @@ export class Scheduler implements Host {
     return call
   }
 
-  readonly #forget = (call: Call, ending: Ending): void => {
-    this.#holds.delete(call)
+  readonly #forget = (call: Call, completion: Completion): void => {
+    this.#blocked.delete(call)
     if (this.#queries.delete(call)) return
     this.#transactions.delete(call)
     this.#committer.forget(call)
-    this.#reservations.release(call, { isServed: ending === 'served' })
-    if (ending === 'served') this.#admission.noteServed()
-    if (ending === 'aborted') this.#backlog.noteAbort()
+    this.#reservations.release(call, { isServed: completion === 'served' })
+    if (completion === 'served') this.#admission.noteServed()
+    if (completion === 'aborted') this.#backlog.noteAbort()
   }
 
   #holdThen(call: Call, until: Promise<unknown>, resume: () => void, cause?: unknown): void {
     call.enter('held', cause)
-    this.#holds.add(call, until, resume)
+    this.#blocked.add(call, until, resume)
   }
 
   #query(call: Call, isLocal: boolean): void {
@@ -172,7 +172,7 @@ export class Scheduler implements Host {
       const ready = snapshot instanceof Promise ? await snapshot : snapshot
       if (call.isSettled) return
       const outcome = await call.run(ready)
-      if (!isVoid(outcome)) call.conclude()
+      if (!isInvalidated(outcome)) call.conclude()
       else if (outcome.type === 'postponed')
         this.#holdThen(call, outcome.until, again, outcome.cause)
       else if (!isTransient(outcome.error)) call.fail(outcome.error)
@@ -187,13 +187,14 @@ export class Scheduler implements Host {
    */
   #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
     const store = this.#store
-    const { shortcut, link } = store
-    if (!shortcut.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
-    if (isLocal || shortcut.findRevision(Infinity) !== null) return new Snapshot(store, { isLocal })
+    const { directReader, link } = store
+    if (!directReader.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
+    if (isLocal || directReader.findRevision(Infinity) !== null)
+      return new Snapshot(store, { isLocal })
     // Concurrent queries share one catch-up and one snapshot.
     return (this.#catchingUp ??= Promise.resolve().then(async () => {
       this.#catchingUp = null
-      const latest = await shortcut.catchUp()
+      const latest = await directReader.catchUp()
       return latest === null ? this.takeSnapshot() : new Snapshot(store, { latest })
     }))
   }
@@ -210,9 +211,9 @@ export class Scheduler implements Host {
       // Yield so that callers from the previous round can submit their next transactions.
       await clock.nextTurn()
       const { isEmpty } = this.#backlog
-      if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
+      if (isEmpty || this.#contentionLock.isUsedUp) this.#contentionLock.end()
       if (isEmpty) break
-      await Promise.all([this.#store.limits.keepFresh(), this.#turns.maybeTake()])
+      await Promise.all([this.#store.limits.keepFresh(), this.#contentionLock.maybeAcquire()])
       const calls = this.#takeCalls()
       this.#hasFailed = false
       if (calls.length > 0) await this.#runRound(calls)
@@ -254,7 +255,7 @@ export class Scheduler implements Host {
     else if (calls.length === this.#width)
       this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
     try {
-      if (members.length > 0 && !this.#turns.mustYield(snapshot))
+      if (members.length > 0 && !this.#contentionLock.mustYield(snapshot))
         await this.#committer.commit(batch, members)
       for (const call of members) this.requeue(call)
     } catch (error) {
@@ -267,9 +268,9 @@ export class Scheduler implements Host {
    * linearizable snapshot, as do rounds during an outage, when a commit's outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
-    const { shortcut, link } = this.#store
+    const { directReader, link } = this.#store
     const areNew = calls.every(({ attempt }) => attempt === null)
-    return areNew && shortcut.isOpen && link.failure === undefined
+    return areNew && directReader.isOpen && link.failure === undefined
   }
 
   #handleFailure(members: readonly Call[], error: unknown): void {

@@ -8,9 +8,9 @@ import {
 } from '@coracle/etcd-client'
 import { assert } from '../base/assert.ts'
 import { hasCode, isFull, unknownOutcome } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
+import { retryTransient } from '../base/waiting.ts'
 import type { Batch } from './batch.ts'
-import { AT_ONCE, CLEAN_UP } from './link.ts'
+import { FAIL_FAST, CLEAN_UP } from './cluster-link.ts'
 import type { Store } from './store.ts'
 
 /**
@@ -84,9 +84,9 @@ export class Session {
     }
     try {
       const { succeeded, revision, results } = await this.#store.link.txn(txn, {
-        ...AT_ONCE,
+        ...FAIL_FAST,
         signal,
-        rest: () => this.#store.pacer.rest(),
+        rest: () => this.#store.pacer.yield(),
       })
       if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
       // A proxy may have sent the request twice.
@@ -111,7 +111,7 @@ export class Session {
   }
 
   #grant(ttl: number): Promise<GrantedLease> {
-    return this.#store.link.ask((etcd, options) => etcd.leases.grant(ttl, options), AT_ONCE)
+    return this.#store.link.request((etcd, options) => etcd.leases.grant(ttl, options), FAIL_FAST)
   }
 
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
@@ -128,7 +128,7 @@ export class Session {
     }
     let pair: Pair | undefined
     try {
-      const { results } = await persist(
+      const { results } = await retryTransient(
         clock,
         () => link.txn(wasFull ? { success: [get] } : fence, { signal }),
         signal,

@@ -5,7 +5,7 @@ import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import type { Range } from '../format/keys.ts'
 import { ETCD_SIZES } from './limits.ts'
 import {
-  type Beginning,
+  type InitialRead,
   FIRST_PAGE_ROWS,
   type ScanOptions,
   type SnapshotOptions,
@@ -42,7 +42,7 @@ export class Snapshot {
   /** Start time of the first read. */
   begunAt: number = Infinity
   /** Whether any process holds or is waiting for the contention lock. */
-  hasTurnQueue = false
+  hasLockQueue = false
   reservations: readonly Stored[] = []
   readonly isLocal: boolean
   readonly fetches: Tasks = new Tasks()
@@ -78,21 +78,21 @@ export class Snapshot {
 
   /** Loads a key into the cache. */
   load(key: string): Promise<void> {
-    return this.loadAtOnce([key]) ? LOADED : this.#request(key)
+    return this.tryLoadSync([key]) ? LOADED : this.#request(key)
   }
 
   /** Tries to load the keys synchronously. Returns true on success. */
-  loadAtOnce(keys: readonly string[]): boolean {
+  tryLoadSync(keys: readonly string[]): boolean {
     if (keys.length > FIRST_PAGE_ROWS || keys.some(({ length }) => length > SHORT_KEY)) return false
     if (this.#first === null && this.#unsent.length === 0) {
-      const beginning = this.#source.beginAtOnce(this.#addCatalog(keys))
+      const beginning = this.#source.tryBeginSync(this.#addCatalog(keys))
       if (beginning === null) return false
       this.#first = LOADED
       this.begunAt = this.#store.clock.now()
       this.#takeOver(beginning)
       return true
     }
-    const stored = this.revision === 0 ? null : this.#source.getAtOnce(keys, this.revision)
+    const stored = this.revision === 0 ? null : this.#source.tryGetSync(keys, this.revision)
     stored?.forEach(this.#remember)
     return stored !== null
   }
@@ -193,10 +193,10 @@ export class Snapshot {
     return keys.includes(catalog) ? keys : [...keys, catalog]
   }
 
-  #takeOver({ revision, stored, reservations, hasTurnQueue }: Beginning): void {
+  #takeOver({ revision, stored, reservations, hasLockQueue }: InitialRead): void {
     this.revision = revision
     this.reservations = reservations
-    this.hasTurnQueue = hasTurnQueue
+    this.hasLockQueue = hasLockQueue
     stored.forEach(this.#remember)
   }
 

@@ -23,12 +23,12 @@ export interface SnapshotOptions {
   readonly isForCommit?: boolean
 }
 
-export interface Beginning {
+export interface InitialRead {
   readonly revision: number
   /** One result per requested key. */
   readonly stored: readonly Stored[]
   readonly reservations: readonly Stored[]
-  readonly hasTurnQueue: boolean
+  readonly hasLockQueue: boolean
 }
 
 /** The unread part of a range. Bounds may be binary, because a page can end on a non-UTF-8 key. */
@@ -43,7 +43,7 @@ export const FIRST_PAGE_ROWS = 250
 const MAX_PAGE_ROWS = 1_000
 const PAGE_BYTES = 1 << 20
 const MAX_RESERVATIONS = 100
-const NO_RIVALS = { reservations: [], hasTurnQueue: false }
+const NO_CONTENTION = { reservations: [], hasLockQueue: false }
 const WITHOUT_LEADER: CallOptions = { metadata: { hasleader: 'false' } }
 
 export class Source {
@@ -56,33 +56,35 @@ export class Source {
   }
 
   /** Synchronous version of `begin`. Returns null if the fast path is unavailable. */
-  beginAtOnce(keys: readonly string[]): Beginning | null {
-    const { shortcut } = this.#store
-    const mustWait = this.#options.isForCommit || shortcut.isSpent
-    const revision = mustWait ? null : shortcut.findRevision(this.#findLeast())
-    const stored = revision === null ? null : shortcut.get(keys, revision)
-    return stored && { revision: revision as number, stored, ...NO_RIVALS }
+  tryBeginSync(keys: readonly string[]): InitialRead | null {
+    const { directReader } = this.#store
+    const mustWait = this.#options.isForCommit || directReader.isSpent
+    const revision = mustWait ? null : directReader.findRevision(this.#findLeast())
+    const stored = revision === null ? null : directReader.get(keys, revision)
+    return stored && { revision: revision as number, stored, ...NO_CONTENTION }
   }
 
   /** Synchronous version of `get`. Returns null if the fast path is unavailable. */
-  getAtOnce(keys: readonly string[], revision: number): Stored[] | null {
-    const { shortcut } = this.#store
-    return shortcut.isSpent ? null : shortcut.get(keys, revision)
+  tryGetSync(keys: readonly string[], revision: number): Stored[] | null {
+    const { directReader } = this.#store
+    return directReader.isSpent ? null : directReader.get(keys, revision)
   }
 
   /** Chooses the revision, and reads the first keys. */
-  async begin(keys: readonly string[]): Promise<Beginning> {
-    const { shortcut, link } = this.#store
+  async begin(keys: readonly string[]): Promise<InitialRead> {
+    const { directReader, link } = this.#store
     const { isLocal = false } = this.#options
     const { lastCommit } = link
-    const revision = shortcut.findRevision(this.#findLeast()) ?? (await shortcut.catchUp())
+    const revision = directReader.findRevision(this.#findLeast()) ?? (await directReader.catchUp())
     if (revision !== null) return await this.#beginAt(revision, keys)
-    const local = isLocal ? await this.#requestBeginning(keys, true) : null
-    return local && local.revision >= lastCommit ? local : await this.#requestBeginning(keys, false)
+    const local = isLocal ? await this.#requestInitialRead(keys, true) : null
+    return local && local.revision >= lastCommit
+      ? local
+      : await this.#requestInitialRead(keys, false)
   }
 
   async get(keys: readonly string[], revision: number): Promise<Stored[]> {
-    const stored = this.#store.shortcut.get(keys, revision)
+    const stored = this.#store.directReader.get(keys, revision)
     if (stored !== null) return stored
     const { results } = await this.#requestAt(revision, (etcd, at, options) =>
       etcd.txn({ success: keys.map((get) => ({ get, ...at })) }, options),
@@ -106,7 +108,7 @@ export class Source {
         : { ...range, from: after(last) }
       const bytes = page.reduce((sum, { key, value = '' }) => sum + key.length + value.length, 0)
       rows = Math.min(Math.ceil((page.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
-      await this.#store.pacer.rest()
+      await this.#store.pacer.yield()
     }
     return reverse && !isDescending ? found.reverse() : found
   }
@@ -124,22 +126,22 @@ export class Source {
     return isLocal ? this.#store.link.lastCommit : latest
   }
 
-  async #beginAt(revision: number, keys: readonly string[]): Promise<Beginning> {
+  async #beginAt(revision: number, keys: readonly string[]): Promise<InitialRead> {
     const stored = await this.get(keys, revision)
-    if (!this.#options.isForCommit) return { revision, stored, ...NO_RIVALS }
+    if (!this.#options.isForCommit) return { revision, stored, ...NO_CONTENTION }
     const [reservations = [], queue = []] = await Promise.all(
-      this.#listRivals().map(({ range, limit }) =>
+      this.#listContentionRanges().map(({ range, limit }) =>
         this.scan(range, { limit, reverse: false }, revision),
       ),
     )
-    return { revision, stored, reservations, hasTurnQueue: queue.length > 0 }
+    return { revision, stored, reservations, hasLockQueue: queue.length > 0 }
   }
 
-  async #requestBeginning(keys: readonly string[], serializable: boolean): Promise<Beginning> {
-    const rivals = this.#options.isForCommit ? this.#listRivals() : []
+  async #requestInitialRead(keys: readonly string[], serializable: boolean): Promise<InitialRead> {
+    const contentionRanges = this.#options.isForCommit ? this.#listContentionRanges() : []
     const success: Operation[] = [
       ...keys.map((get) => ({ get, serializable })),
-      ...rivals.map(({ range, limit }) => ({ get: range, limit, serializable })),
+      ...contentionRanges.map(({ range, limit }) => ({ get: range, limit, serializable })),
     ]
     const { results, revision } = await this.#request(serializable, (etcd, options) =>
       etcd.txn({ success }, options),
@@ -149,12 +151,12 @@ export class Source {
       revision,
       stored: keys.map((key, at) => toStored(key, results[at]?.[0])),
       reservations: reservations.map(toFound),
-      hasTurnQueue: queue.length > 0,
+      hasLockQueue: queue.length > 0,
     }
   }
 
   /** Returns the key ranges of the reservations and the contention lock queue. */
-  #listRivals(): { readonly range: Range; readonly limit: number }[] {
+  #listContentionRanges(): { readonly range: Range; readonly limit: number }[] {
     const { reservations, locks } = this.#store.layout
     return [
       { range: prefixRange(reservations), limit: MAX_RESERVATIONS },
@@ -167,10 +169,10 @@ export class Source {
     { limit, reverse }: ScanOptions,
     revision: number,
   ): Promise<{ readonly page: Stored[]; readonly more: boolean }> {
-    const { shortcut, pacer, clock } = this.#store
+    const { directReader, pacer, clock } = this.#store
     const isText = typeof from === 'string' && typeof to === 'string'
-    if (shortcut.isSpent) await clock.nextTurn()
-    const page = isText ? shortcut.scan({ from, to, limit, reverse }, revision) : null
+    if (directReader.isSpent) await clock.nextTurn()
+    const page = isText ? directReader.scan({ from, to, limit, reverse }, revision) : null
     if (page !== null) return { page, more: page.length === limit }
     const order = reverse ? 'descending' : 'ascending'
     const { pairs, more } = await this.#requestAt(revision, (etcd, at, options) =>
@@ -207,7 +209,7 @@ export class Source {
     const { etcd, link, closed } = this.#store
     return serializable && this.#options.isLocal
       ? send(etcd, { ...WITHOUT_LEADER, signal: closed })
-      : link.ask(send)
+      : link.request(send)
   }
 }
 

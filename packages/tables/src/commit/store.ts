@@ -6,8 +6,8 @@ import { Pacer } from '../base/pacer.ts'
 import { Tasks } from '../base/waiting.ts'
 import { Layout } from '../format/layout.ts'
 import { type GivenSizes, Limits, type Sizes } from './limits.ts'
-import { Link } from './link.ts'
-import { Shortcut } from './shortcut.ts'
+import { ClusterLink } from './cluster-link.ts'
+import { DirectReader } from './direct-reader.ts'
 
 /** Validated database options with defaults applied. */
 export interface Settings {
@@ -26,8 +26,8 @@ export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
    * The raw client, for locks and cleanup. Requests that a call waits on must go through `link`.
    */
   readonly etcd: EtcdClient
-  readonly link: Link
-  readonly shortcut: Shortcut
+  readonly link: ClusterLink
+  readonly directReader: DirectReader
   readonly clock: Clock
   readonly pacer: Pacer
   readonly layout: Layout
@@ -62,7 +62,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     if (!warnings.has(what)) report(what)
     warnings.add(what)
   }
-  const link = new Link({ etcd, clock, closed: closed.signal, report })
+  const link = new ClusterLink({ etcd, clock, closed: closed.signal, report })
   const layout = new Layout(settings.prefix)
   const probe = (): Promise<unknown> => link.txn({ success: [{ get: layout.catalog }] })
   const limits = new Limits({ etcd, clock, closed: closed.signal, probe }, settings.limits)
@@ -77,7 +77,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     },
     etcd,
     link,
-    shortcut: new Shortcut(etcd, link, clock),
+    directReader: new DirectReader(etcd, link, clock),
     clock,
     pacer: new Pacer(clock),
     layout,

@@ -3,7 +3,7 @@ import { tracingChannel } from 'node:diagnostics_channel'
 import { LockLostError } from '@coracle/coordination'
 import { ClientError } from '@coracle/etcd-client'
 import { TablesError, type TablesErrorCode } from '../base/errors.ts'
-import type { Attempt, Body } from '../commit/attempt.ts'
+import type { Attempt, AttemptCallback } from '../commit/attempt.ts'
 import type { Store } from '../commit/store.ts'
 import type { Kind } from '../tables/context.ts'
 import { type Run, runOutermost } from '../tables/nesting.ts'
@@ -65,7 +65,7 @@ export class CallMeter {
   follow(
     run: Run,
     signal: AbortSignal | undefined,
-    schedule: (body: Body) => Promise<unknown>,
+    schedule: (body: AttemptCallback) => Promise<unknown>,
   ): Promise<unknown> {
     const database = this.#store.prefix
     const trace = {
@@ -117,7 +117,7 @@ export class CallMeter {
     trace: Trace,
     run: Run,
     signal: AbortSignal | undefined,
-    schedule: (body: Body) => Promise<unknown>,
+    schedule: (body: AttemptCallback) => Promise<unknown>,
   ): Promise<unknown> {
     const { clock } = this.#store
     const began = clock.now()
@@ -139,7 +139,7 @@ export class CallMeter {
     }
   }
 
-  #toBody(trace: Trace, run: Run): Body {
+  #toBody(trace: Trace, run: Run): AttemptCallback {
     let previous: Attempt | undefined
     const noteTables: Run = (context) => {
       trace.tables = context.shared.tables
@@ -147,7 +147,7 @@ export class CallMeter {
     }
     return (attempt) => {
       // Retries caused by an outage or an index backfill are not conflicts.
-      if (previous?.isVoid === false) {
+      if (previous?.isInvalidated === false) {
         trace.conflicts++
         this.#conflicts++
       }

@@ -3,7 +3,7 @@ import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isTablesError, TablesError } from '../base/errors.ts'
 import { Scope, unlessAborted } from '../base/waiting.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
 import { findParent, type NestingOptions } from '../tables/parent.ts'
@@ -19,7 +19,7 @@ export type Handler<Tables> = (payload: unknown, delivery: Delivery<Tables>) => 
  * parent.
  */
 export type Finisher<Tables> = (
-  removeJob: (draft: Draft) => Promise<void>,
+  removeJob: (buffer: WriteBuffer) => Promise<void>,
   body: (tables: Tables) => unknown,
   parent: Context | null,
 ) => Promise<unknown>
@@ -27,7 +27,7 @@ export type Finisher<Tables> = (
 /** Job attempts by outcome. `failed` attempts are retried. */
 export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
 
-export interface DeliveryParts<Tables> extends RetryPolicy {
+export interface DeliveryDeps<Tables> extends RetryPolicy {
   readonly store: Store
   readonly jobs: JobStore
   readonly handler: Handler<Tables>
@@ -35,7 +35,7 @@ export interface DeliveryParts<Tables> extends RetryPolicy {
   readonly counts: AttemptCounts
   readonly timeoutMs: number
   /** Retries a queue write during outages. */
-  readonly persist: (write: () => Promise<void>) => Promise<void>
+  readonly retryTransient: (write: () => Promise<void>) => Promise<void>
 }
 
 /**
@@ -48,43 +48,44 @@ export interface Interruption {
   readonly isStop: () => boolean
 }
 
-type Ending =
+type Completion =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
 
 /** Returns true once the outcome is stored, or false if the worker no longer owns the job. */
 export async function deliver<Tables>(
-  parts: DeliveryParts<Tables>,
+  deps: DeliveryDeps<Tables>,
   claimed: StoredJob,
   { signal, isStop }: Interruption,
 ): Promise<boolean> {
-  const { jobs, persist, maxAttempts } = parts
-  const { report } = parts.store
+  const { jobs, retryTransient, maxAttempts } = deps
+  const { report } = deps.store
   const { job } = claimed
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
-    return await fail(parts, claimed, uncounted, new Error('its worker stopped or lost its claim'))
+    return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
   // Do not count attempts interrupted by shutdown, so that deployments cannot dead-letter jobs.
   const giveBack = (): Promise<boolean> =>
-    unlessLost(persist(() => jobs.reschedule(claimed, uncounted, 0)))
+    unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
-  const ending = await runHandler(parts, claimed, signal)
-  if (ending.type !== 'threw') parts.counts.done++
-  if (ending.type === 'returned') return await unlessLost(persist(() => jobs.finish(claimed)))
-  if (ending.type === 'threw') {
-    const isCutShort = isStop() && !(ending.error instanceof JobError)
-    return await (isCutShort ? giveBack() : fail(parts, claimed, job, ending.error))
+  const completion = await runHandler(deps, claimed, signal)
+  if (completion.type !== 'threw') deps.counts.done++
+  if (completion.type === 'returned')
+    return await unlessLost(retryTransient(() => jobs.finish(claimed)))
+  if (completion.type === 'threw') {
+    const isCutShort = isStop() && !(completion.error instanceof JobError)
+    return await (isCutShort ? giveBack() : fail(deps, claimed, job, completion.error))
   }
-  if (ending.type === 'threw-when-finished')
-    report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, ending.error)
+  if (completion.type === 'threw-when-finished')
+    report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, completion.error)
   return true
 }
 
 async function runHandler<Tables>(
-  { store, jobs, handler, finisher, timeoutMs }: DeliveryParts<Tables>,
+  { store, jobs, handler, finisher, timeoutMs }: DeliveryDeps<Tables>,
   claimed: StoredJob,
   interrupted: AbortSignal,
-): Promise<Ending> {
+): Promise<Completion> {
   using timeout = new Timeout(store, timeoutMs)
   using scope = timeoutMs === Infinity ? null : new Scope(interrupted, timeout.signal)
   const signal = scope?.signal ?? interrupted
@@ -99,7 +100,7 @@ async function runHandler<Tables>(
     checkOptions('options', options, ['within', 'nested'])
     timeout.signal.throwIfAborted()
     const parent = findParent(store, 'transaction', options, finish)
-    const value = await finisher((draft) => jobs.remove(draft, claimed), body, parent)
+    const value = await finisher((buffer) => jobs.remove(buffer, claimed), body, parent)
     isFinished ||= parent === null
     return value
   }
@@ -143,7 +144,7 @@ class Timeout extends AbortController implements Disposable {
 }
 
 async function fail<Tables>(
-  { store: { clock, report }, jobs, persist, counts, ...policy }: DeliveryParts<Tables>,
+  { store: { clock, report }, jobs, retryTransient, counts, ...policy }: DeliveryDeps<Tables>,
   claimed: StoredJob,
   before: StoredJob['job'],
   error: unknown,
@@ -151,7 +152,7 @@ async function fail<Tables>(
   const job = withFailure(before, error, clock.date())
   const delayMs = findDelay(policy, job.attempts, error)
   const isStored = await unlessLost(
-    persist(() =>
+    retryTransient(() =>
       delayMs === null ? jobs.moveToDead(claimed, job) : jobs.reschedule(claimed, job, delayMs),
     ),
   )

@@ -1,5 +1,5 @@
 /** Builds the writes that enqueue a new, failed or requeued job. */
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Key } from '../format/keys.ts'
 import type { QueueLayout, StoredJob } from './jobs.ts'
 
@@ -9,22 +9,26 @@ export type JobEntry = Omit<StoredJob, 'isSuspect'>
  * Returns the writes that enqueue a job. If it has a deduplication key, call `loadHolder` first.
  */
 export function listWrites(
-  draft: Draft,
+  buffer: WriteBuffer,
   layout: QueueLayout,
   { key, text, job }: JobEntry,
 ): [key: string, value: string][] {
   const writes: [string, string][] = [[key, text]]
   if (job.group !== undefined) writes.push([layout.flag(job.group), ''])
   if (job.key === undefined) return writes
-  const isFree = recallHolder(draft, layout, job.key) === null
+  const isFree = recallHolder(buffer, layout, job.key) === null
   const pointer = isFree ? layout.holder(job.key) : layout.sibling(job.key, job.id)
   return [...writes, [pointer, layout.toPointer(key)]]
 }
 
 /** Prefetches the keys for `recallHolder`. */
-export async function loadHolder(draft: Draft, layout: QueueLayout, key: Key): Promise<void> {
-  const pointer = await draft.get(layout.holder(key))
-  if (pointer !== undefined) await draft.get(layout.jobs + pointer)
+export async function loadHolder(
+  buffer: WriteBuffer,
+  layout: QueueLayout,
+  key: Key,
+): Promise<void> {
+  const pointer = await buffer.get(layout.holder(key))
+  if (pointer !== undefined) await buffer.get(layout.jobs + pointer)
 }
 
 /**
@@ -32,11 +36,11 @@ export async function loadHolder(draft: Draft, layout: QueueLayout, key: Key): P
  * in a transaction see each other's writes.
  */
 export function recallHolder(
-  draft: Draft,
+  buffer: WriteBuffer,
   layout: QueueLayout,
   key: Key,
 ): Omit<JobEntry, 'job'> | null {
-  const pointer = draft.recall(layout.holder(key))
-  const text = pointer === undefined ? undefined : draft.recall(layout.jobs + pointer)
+  const pointer = buffer.recall(layout.holder(key))
+  const text = pointer === undefined ? undefined : buffer.recall(layout.jobs + pointer)
   return text === undefined ? null : { key: layout.jobs + pointer, text }
 }

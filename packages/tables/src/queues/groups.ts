@@ -8,7 +8,7 @@
 import type { Operation, Txn } from '@coracle/etcd-client'
 import type { Stored } from '../commit/snapshot.ts'
 import { narrow, successor } from '../format/keys.ts'
-import type { DatedJob, Survey } from './survey.ts'
+import type { DatedJob, JobScan } from './job-scan.ts'
 
 interface Group {
   readonly name: string
@@ -17,7 +17,7 @@ interface Group {
   readonly next: readonly DatedJob[]
 }
 
-export class GroupRound {
+export class GroupScheduler {
   readonly #concurrency: number
   /** Round-robin cursor: the last flag key served. */
   #latest = ''
@@ -26,26 +26,26 @@ export class GroupRound {
     this.#concurrency = concurrencyPerGroup
   }
 
-  async search(survey: Survey): Promise<void> {
-    if (survey.room === 0) return
-    const [flags] = await Promise.all([this.#readFlags(survey), ringAlarms(survey)])
-    const share = Math.floor(survey.room / flags.length)
+  async search(scan: JobScan): Promise<void> {
+    if (scan.capacity === 0) return
+    const [flags] = await Promise.all([this.#readFlags(scan), fireTimers(scan)])
+    const share = Math.floor(scan.capacity / flags.length)
     const groups = await Promise.all(
       flags.map(async (each) => ({
         ...each,
-        next: await this.#readNext(survey, each.name, share),
+        next: await this.#readNext(scan, each.name, share),
       })),
     )
     for (const group of groups) {
-      if (survey.room === 0) return
+      if (scan.capacity === 0) return
       this.#latest = group.flag.key
-      serve(survey, group)
+      serve(scan, group)
     }
   }
 
   /** Reads the next ready flags in round-robin order. */
-  async #readFlags(survey: Survey): Promise<Omit<Group, 'next'>[]> {
-    const { layout, room } = survey
+  async #readFlags(scan: JobScan): Promise<Omit<Group, 'next'>[]> {
+    const { layout, capacity } = scan
     const parse = (flag: Stored): Omit<Group, 'next'> => ({
       name: layout.parseFlag(flag.key),
       flag,
@@ -53,41 +53,41 @@ export class GroupRound {
     const turn = successor(this.#latest)
     const parts = [narrow(layout.flags, { from: turn }), narrow(layout.flags, { to: turn })]
     const flags = await Promise.all(
-      parts.map((range) => survey.read(range, { limit: room, reverse: false }, parse)),
+      parts.map((range) => scan.read(range, { limit: capacity, reverse: false }, parse)),
     )
-    return flags.flat().slice(0, room)
+    return flags.flat().slice(0, capacity)
   }
 
-  async #readNext(survey: Survey, group: string, share: number): Promise<DatedJob[]> {
-    const { attempt, layout } = survey
+  async #readNext(scan: JobScan, group: string, share: number): Promise<DatedJob[]> {
+    const { attempt, layout } = scan
     const running = await attempt.count(layout.runningIn(group))
     const limit = Math.max(0, Math.min(share, this.#concurrency - running))
-    return await survey.readJobs(layout.pendingIn(group), { limit, reverse: false })
+    return await scan.readJobs(layout.pendingIn(group), { limit, reverse: false })
   }
 }
 
-function serve(survey: Survey, { name, flag, next }: Group): void {
-  const { layout, revision } = survey
-  const due = next.filter(({ dueAt }) => survey.isDue(dueAt))
+function serve(scan: JobScan, { name, flag, next }: Group): void {
+  const { layout, revision } = scan
+  const due = next.filter(({ dueAt }) => scan.isDue(dueAt))
   // Enforce the group limit by requiring that no other job in the group started since the count.
   const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
-  for (const each of due) survey.offer({ ...each, isSuspect: false, condition })
+  for (const each of due) scan.offer({ ...each, isSuspect: false, condition })
   if (due.length > 0) return
   const alarms = next
     .slice(0, 1)
     .map(({ dueAt }) => ({ put: layout.alarm(dueAt, name), value: '' }))
-  survey.chores.push(replace(flag, alarms))
+  scan.groupUpdates.push(replace(flag, alarms))
 }
 
-async function ringAlarms(survey: Survey): Promise<void> {
-  const { layout, room } = survey
-  const alarms = await survey.read(layout.alarms, { limit: room, reverse: false }, (stored) => ({
+async function fireTimers(scan: JobScan): Promise<void> {
+  const { layout, capacity } = scan
+  const alarms = await scan.read(layout.alarms, { limit: capacity, reverse: false }, (stored) => ({
     ...layout.parseAlarm(stored.key),
     stored,
   }))
   for (const { dueAt, group, stored } of alarms)
-    if (survey.isDue(dueAt))
-      survey.chores.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
+    if (scan.isDue(dueAt))
+      scan.groupUpdates.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
 }
 
 /** Replaces a key only if it is unchanged since the scan, to avoid a lost wake-up. */

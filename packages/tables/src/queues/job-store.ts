@@ -5,8 +5,8 @@
  * worker can complete or reschedule a job only if the count is unchanged.
  */
 import { TablesError } from '../base/errors.ts'
-import type { Body } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import type { AttemptCallback } from '../commit/attempt.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import { readCatalog } from '../tables/values.ts'
@@ -28,17 +28,17 @@ export class JobStore {
   }
 
   /** Deletes a claimed job within a transaction. Throws JOB_LOST if the job changed. */
-  async remove(draft: Draft, { key, text, job }: StoredJob): Promise<void> {
-    if ((await draft.get(key)) !== text)
+  async remove(buffer: WriteBuffer, { key, text, job }: StoredJob): Promise<void> {
+    if ((await buffer.get(key)) !== text)
       throw new TablesError(
         'JOB_LOST',
         `the job ${job.id} is finished, or another worker has taken it`,
       )
-    draft.set(key, undefined)
-    if (job.key !== undefined) draft.set(this.layout.sibling(job.key, job.id), undefined)
-    draft.set(this.layout.claim(job.id), undefined)
+    buffer.set(key, undefined)
+    if (job.key !== undefined) buffer.set(this.layout.sibling(job.key, job.id), undefined)
+    buffer.set(this.layout.claim(job.id), undefined)
     // Mark the group as ready, because a concurrency slot is now free.
-    if (job.group !== undefined) draft.set(this.layout.flag(job.group), '')
+    if (job.group !== undefined) buffer.set(this.layout.flag(job.group), '')
   }
 
   finish(claimed: StoredJob): Promise<void> {
@@ -52,24 +52,24 @@ export class JobStore {
     // The key must change, or workers would treat the attempt as a crash.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
-    return this.#replace(claimed, async (draft) => {
-      if (job.key !== undefined) await loadHolder(draft, layout, job.key)
-      for (const write of listWrites(draft, layout, { key, text: JSON.stringify(job), job }))
-        draft.set(...write)
+    return this.#replace(claimed, async (buffer) => {
+      if (job.key !== undefined) await loadHolder(buffer, layout, job.key)
+      for (const write of listWrites(buffer, layout, { key, text: JSON.stringify(job), job }))
+        buffer.set(...write)
     })
   }
 
   moveToDead(claimed: StoredJob, job: Job): Promise<void> {
     const key = this.layout.deadJob(job.id)
-    return this.#replace(claimed, (draft) => draft.set(key, JSON.stringify(job)))
+    return this.#replace(claimed, (buffer) => buffer.set(key, JSON.stringify(job)))
   }
 
-  async #replace(claimed: StoredJob, write: (draft: Draft) => unknown): Promise<void> {
-    const body: Body = async (attempt) => {
-      const draft = new Draft(attempt)
-      await this.remove(draft, claimed)
-      await readCatalog(draft)
-      await write(draft)
+  async #replace(claimed: StoredJob, write: (buffer: WriteBuffer) => unknown): Promise<void> {
+    const body: AttemptCallback = async (attempt) => {
+      const buffer = new WriteBuffer(attempt)
+      await this.remove(buffer, claimed)
+      await readCatalog(buffer)
+      await write(buffer)
     }
     const { timeoutMs } = this.#store
     await this.#scheduler.transact(body, { signal: undefined, timeoutMs, isAdmitted: true })

@@ -1,7 +1,7 @@
 /** The queue handle passed to a callback. */
 import { checkOptions, checkType } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { contains, encodeKey, type Key, prefixRange, type Range } from '../format/keys.ts'
 import type { Context } from '../tables/context.ts'
 import type { ListOptions } from '../tables/definition.ts'
@@ -54,68 +54,70 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const payload = validate(`${this.#name}.payload`, this.#definition.schema, input)
     const entry = this.#toEntry(nextJobId(), { payload, key, group }, delayMs)
     if (key === undefined) return this.#enqueue(entry)
-    return this.#context.read(async (draft) => {
-      await loadHolder(draft, this.#layout, key)
-      const holder = recallHolder(draft, this.#layout, key)
+    return this.#context.read(async (buffer) => {
+      await loadHolder(buffer, this.#layout, key)
+      const holder = recallHolder(buffer, this.#layout, key)
       return holder === null ? this.#enqueue(entry) : this.#resetAttempts(holder)
     })
   }
 
   cancel(target: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const { id, dueAt, group, key }: Partial<Job> = target ?? {}
       checkGroup(group)
       if (typeof id === 'string' && typeof dueAt === 'number')
-        return (await this.#cancelAt(draft, this.#layout.job({ id, dueAt, group }))) === 'cancelled'
+        return (
+          (await this.#cancelAt(buffer, this.#layout.job({ id, dueAt, group }))) === 'cancelled'
+        )
       if (key === undefined || id !== undefined)
         throw new TypeError('cancel takes a job from a list or page, with its dueAt, or { key }')
-      return await this.#cancelAll(draft, key)
+      return await this.#cancelAll(buffer, key)
     })
   }
 
   count(options: { readonly group?: string | undefined } = {}): Promise<number> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['group'])
-      return draft.count(this.#select('count', options))
+      return buffer.count(this.#select('count', options))
     })
   }
 
   countDead(): Promise<number> {
-    return this.#context.read((draft) => draft.count(prefixRange(this.#layout.dead)))
+    return this.#context.read((buffer) => buffer.count(prefixRange(this.#layout.dead)))
   }
 
   page(options: JobPageOptions & { readonly group?: string | undefined } = {}): Promise<JobPage> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of page', options, ['group', 'cursor', 'limit', 'reverse'])
-      return this.#page(draft, this.#name, this.#select('page', options), options)
+      return this.#page(buffer, this.#name, this.#select('page', options), options)
     })
   }
 
   pageDead(options: JobPageOptions = {}): Promise<JobPage> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of pageDead', options, ['cursor', 'limit', 'reverse'])
-      return this.#page(draft, `${this.#name}.dead`, prefixRange(this.#layout.dead), options)
+      return this.#page(buffer, `${this.#name}.dead`, prefixRange(this.#layout.dead), options)
     })
   }
 
   list(options: { readonly limit?: number } = {}): Promise<Job[]> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of list', options, ['limit'])
-      return this.#list(draft, this.#layout.jobs, options)
+      return this.#list(buffer, this.#layout.jobs, options)
     })
   }
 
   listDead(options: { readonly limit?: number; readonly after?: string } = {}): Promise<Job[]> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of listDead', options, ['limit', 'after'])
-      return this.#list(draft, this.#layout.dead, options)
+      return this.#list(buffer, this.#layout.dead, options)
     })
   }
 
   retry(id: string): Promise<boolean> {
-    return this.#takeDead(id, async (draft, [key, text]) => {
+    return this.#takeDead(id, async (buffer, [key, text]) => {
       const job = parseJob(key, text)
-      if (job.key !== undefined) await loadHolder(draft, this.#layout, job.key)
+      if (job.key !== undefined) await loadHolder(buffer, this.#layout, job.key)
       this.#enqueue(this.#toEntry(id, job, 0))
     })
   }
@@ -137,7 +139,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   #enqueue(entry: JobEntry): string {
     const { current, shared } = this.#context
     const { id, key, group } = entry.job
-    for (const write of listWrites(current.draft, this.#layout, entry))
+    for (const write of listWrites(current.buffer, this.#layout, entry))
       this.#context.write(...write)
     if (key !== undefined || group !== undefined) shared.features.add(KEYS_AND_GROUPS)
     return id
@@ -158,14 +160,14 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
   }
 
-  async #cancelAll(draft: Draft, key: Key): Promise<boolean> {
+  async #cancelAll(buffer: WriteBuffer, key: Key): Promise<boolean> {
     const layout = this.#layout
-    const pointers = await draft.scan(layout.pointers(key), { limit: Infinity, reverse: false })
+    const pointers = await buffer.scan(layout.pointers(key), { limit: Infinity, reverse: false })
     const outcomes = await Promise.all(
       pointers.map(async ([stored, pointer]) => {
-        const outcome = await this.#cancelAt(draft, layout.jobs + pointer)
+        const outcome = await this.#cancelAt(buffer, layout.jobs + pointer)
         // Clean up dangling pointers, which release 0.4 workers leave after finishing a job.
-        if (outcome === 'missing' && draft.recall(stored) === pointer)
+        if (outcome === 'missing' && buffer.recall(stored) === pointer)
           this.#context.write(stored, undefined)
         return outcome
       }),
@@ -173,20 +175,20 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return outcomes.includes('cancelled') && !outcomes.includes('running')
   }
 
-  async #cancelAt(draft: Draft, key: string): Promise<'cancelled' | 'running' | 'missing'> {
+  async #cancelAt(buffer: WriteBuffer, key: string): Promise<'cancelled' | 'running' | 'missing'> {
     const layout = this.#layout
-    const text = await draft.get(key)
+    const text = await buffer.get(key)
     if (text === undefined) return 'missing'
     const job = parseJob(key, text)
     // A grouped job keeps its concurrency slot even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
     // Skip the claim lookup for unattempted jobs. Claiming modifies the job, which already causes a
     // conflict.
-    if (job.attempts > 0 && (await draft.get(layout.claim(job.id))) !== undefined) return 'running'
+    if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
       const holder = layout.holder(job.key)
       // Reuse the scanned value, because another read would add a comparison to the commit.
-      const pointer = draft.recall(holder) ?? (await draft.get(holder))
+      const pointer = buffer.recall(holder) ?? (await buffer.get(holder))
       const isHolder = pointer === layout.toPointer(key)
       this.#context.write(isHolder ? holder : layout.sibling(job.key, job.id), undefined)
     }
@@ -204,35 +206,44 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return group === undefined ? prefixRange(this.#layout.jobs) : this.#layout.pendingIn(group)
   }
 
-  #takeDead(id: string, use: (draft: Draft, dead: Found) => unknown): Promise<boolean> {
-    return this.#context.read(async (draft) => {
+  #takeDead(id: string, use: (buffer: WriteBuffer, dead: Found) => unknown): Promise<boolean> {
+    return this.#context.read(async (buffer) => {
       checkType('id', id, 'string')
       const key = this.#layout.deadJob(id)
-      const text = await draft.get(key)
+      const text = await buffer.get(key)
       if (text === undefined) return false
       this.#context.write(key, undefined)
-      await use(draft, [key, text])
+      await use(buffer, [key, text])
       return true
     })
   }
 
-  async #list(draft: Draft, space: string, options: ListOptions<string, string>): Promise<Job[]> {
+  async #list(
+    buffer: WriteBuffer,
+    space: string,
+    options: ListOptions<string, string>,
+  ): Promise<Job[]> {
     const locate = (id: string): string => this.#layout.deadJob(id)
     const listing = planListing(prefixRange(space), options, { bound: locate, cursor: locate })
-    const found = await draft.scan(listing.range, listing)
-    return await draft.store.pacer.map(found, (each) => this.#toJob(each))
+    const found = await buffer.scan(listing.range, listing)
+    return await buffer.store.pacer.map(found, (each) => this.#toJob(each))
   }
 
-  async #page(draft: Draft, name: string, whole: Range, options: JobPageOptions): Promise<JobPage> {
-    const { layout, pacer } = draft.store
+  async #page(
+    buffer: WriteBuffer,
+    name: string,
+    whole: Range,
+    options: JobPageOptions,
+  ): Promise<JobPage> {
+    const { layout, pacer } = buffer.store
     const selection: Selection<never, never> = {
-      store: draft.store,
+      store: buffer.store,
       name,
       space: layout.space(name),
       whole,
       bound: String,
       cursor: String,
-      scan: (range, scanOptions) => draft.scan(range, scanOptions),
+      scan: (range, scanOptions) => buffer.scan(range, scanOptions),
       toRows: (found) => pacer.map(found, (each) => ({ key: each[0], value: this.#toJob(each) })),
     }
     const { rows, next } = await page(selection, options)

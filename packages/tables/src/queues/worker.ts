@@ -7,46 +7,46 @@ import { onAbort } from '@coracle/etcd-client/carrier'
 import { checkType } from '../base/checks.ts'
 import { hasCode, isFull, isTablesError, isTransient } from '../base/errors.ts'
 import { RETRY_MS, Scope, settleAll, Tasks, unlessAborted, whenAborted } from '../base/waiting.ts'
-import type { Changes } from '../commit/changes.ts'
-import { CLEAN_UP } from '../commit/link.ts'
+import type { ChangeWatcher } from '../commit/change-watcher.ts'
+import { CLEAN_UP } from '../commit/cluster-link.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import type { WorkOptions } from './definition.ts'
 import {
   type AttemptCounts,
   deliver,
-  type DeliveryParts,
+  type DeliveryDeps,
   type Finisher,
   type Handler,
 } from './delivery.ts'
 import type { JobStore } from './job-store.ts'
 import type { StoredJob } from './jobs.ts'
-import { Line } from './line.ts'
-import type { Probation } from './probation.ts'
-import { Scout } from './scout.ts'
-import type { Survey } from './survey.ts'
+import { IdleWorkerQueue } from './idle-worker-queue.ts'
+import type { PoisonJobGate } from './poison-job-gate.ts'
+import { JobClaimer } from './job-claimer.ts'
+import type { JobScan } from './job-scan.ts'
 import { resolveWorkOptions, type WorkSettings } from './work-options.ts'
 
-export interface WorkerParts<Tables> {
+export interface WorkerDeps<Tables> {
   readonly store: Store
   readonly scheduler: Scheduler
-  readonly changes: Changes
+  readonly changes: ChangeWatcher
   readonly jobs: JobStore
-  readonly probation: Probation
+  readonly poisonGate: PoisonJobGate
   readonly finisher: Finisher<Tables>
   readonly counts: AttemptCounts
 }
 
 /** A worker lease and the jobs claimed under it. */
-interface Tenure {
+interface WorkerSession {
   readonly lease: Lease
   /** Aborts when the worker stops or the lease is lost. */
   readonly scope: Scope
   readonly handlers: Tasks
-  readonly scout: Scout
-  readonly line: Line
+  readonly claimer: JobClaimer
+  readonly idleQueue: IdleWorkerQueue
   /** Whether other workers were detected. A lone worker skips the idle queue to save writes. */
-  hasRivals: boolean
+  hasOtherWorkers: boolean
 }
 
 /** Caps each sleep, because timers ignore wall-clock adjustments. */
@@ -57,31 +57,31 @@ const OBSTACLE_RETRY_MS = 1_000
 export class Worker<Tables> {
   readonly #store: Store
   readonly #jobs: JobStore
-  readonly #probation: Probation
-  readonly #delivery: DeliveryParts<Tables>
+  readonly #poisonGate: PoisonJobGate
+  readonly #delivery: DeliveryDeps<Tables>
   readonly #settings: WorkSettings
-  readonly #newScout: (lease: Lease) => Scout
+  readonly #newClaimer: (lease: Lease) => JobClaimer
   /** Ids of running jobs, including jobs claimed under earlier leases. */
   readonly #running = new Set<string>()
   /** Lease cleanup tasks. Each waits for its lease's handlers to finish. */
-  readonly #tenures = new Tasks()
+  readonly #sessions = new Tasks()
   readonly #stop = new AbortController()
   /** The last reported blocking condition, used to suppress duplicates. Reset when a job starts. */
   #awaited: string | null = null
   /** Wakes the worker loop. */
   #wake = (): void => {}
 
-  constructor(parts: WorkerParts<Tables>, handler: Handler<Tables>, options: WorkOptions) {
+  constructor(deps: WorkerDeps<Tables>, handler: Handler<Tables>, options: WorkOptions) {
     checkType('handler', handler, 'function')
     const settings = resolveWorkOptions(options)
-    const { store, jobs, probation, finisher, counts } = parts
-    const persist = (write: () => Promise<void>): Promise<void> => this.#persist(write)
+    const { store, jobs, poisonGate, finisher, counts } = deps
+    const retryTransient = (write: () => Promise<void>): Promise<void> => this.#retryWrite(write)
     this.#store = store
     this.#jobs = jobs
-    this.#probation = probation
+    this.#poisonGate = poisonGate
     this.#settings = settings
-    this.#delivery = { ...settings, store, jobs, handler, finisher, counts, persist }
-    this.#newScout = (lease) => new Scout(parts, jobs.layout, lease, settings)
+    this.#delivery = { ...settings, store, jobs, handler, finisher, counts, retryTransient }
+    this.#newClaimer = (lease) => new JobClaimer(deps, jobs.layout, lease, settings)
   }
 
   /**
@@ -99,7 +99,7 @@ export class Worker<Tables> {
     } finally {
       stopListening()
       this.#stop.abort()
-      await this.#tenures.settled()
+      await this.#sessions.settled()
     }
   }
 
@@ -108,9 +108,9 @@ export class Worker<Tables> {
     const { signal } = this.#stop
     try {
       const { ttl } = this.#settings
-      return await this.#store.link.ask((etcd, options) => etcd.lease(ttl, options), { signal })
+      return await this.#store.link.request((etcd, options) => etcd.lease(ttl, options), { signal })
     } catch (error) {
-      if (!signal.aborted) await this.#waitOut(error)
+      if (!signal.aborted) await this.#backOff(error)
       return null
     }
   }
@@ -120,31 +120,31 @@ export class Worker<Tables> {
    * concurrency slots.
    */
   async #runWith(lease: Lease): Promise<void> {
-    const tenure = {
+    const session = {
       lease,
       scope: new Scope(this.#stop.signal, lease.ended),
       handlers: new Tasks(),
-      scout: this.#newScout(lease),
-      line: new Line(this.#store, this.#jobs.layout.line, lease),
-      hasRivals: false,
+      claimer: this.#newClaimer(lease),
+      idleQueue: new IdleWorkerQueue(this.#store, this.#jobs.layout.line, lease),
+      hasOtherWorkers: false,
     }
     try {
-      while (!tenure.scope.signal.aborted) await this.#step(tenure)
+      while (!session.scope.signal.aborted) await this.#step(session)
     } catch (error) {
       // Abort as a shutdown, so that running jobs are not charged an attempt.
       this.#stop.abort(error)
       throw error
     } finally {
-      this.#tenures.add(this.#end(tenure))
+      this.#sessions.add(this.#end(session))
     }
   }
 
-  async #end({ lease, scope, handlers, line }: Tenure): Promise<void> {
+  async #end({ lease, scope, handlers, idleQueue }: WorkerSession): Promise<void> {
     using open = new Scope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
     // Leave the idle queue now, so that the next worker need not wait for these handlers to drain.
-    this.#store.tasks.add(Promise.allSettled([line.leave(CLEAN_UP)]))
+    this.#store.tasks.add(Promise.allSettled([idleQueue.leave(CLEAN_UP)]))
     // Release the jobs as soon as the database closes, because their handlers can no longer
     // complete them.
     await Promise.race([handlers.settled(), closed])
@@ -155,69 +155,70 @@ export class Worker<Tables> {
     await handlers.settled()
   }
 
-  async #step(tenure: Tenure): Promise<void> {
-    const { scope } = tenure
+  async #step(session: WorkerSession): Promise<void> {
+    const { scope } = session
     using waiting = new Scope(scope.signal)
     this.#wake = () => waiting.abort()
     try {
-      await this.#startOrWait(tenure, waiting.signal)
+      await this.#startOrWait(session, waiting.signal)
     } catch (error) {
       // The lease expired before the keep-alive loop detected it.
       if (hasCode(error, Code.NOT_FOUND)) scope.abort(error)
-      else if (!scope.signal.aborted) await this.#waitOut(error)
+      else if (!scope.signal.aborted) await this.#backOff(error)
     }
   }
 
   /** Starts due jobs, or waits for new work. `woken` aborts when a handler finishes. */
-  async #startOrWait(tenure: Tenure, woken: AbortSignal): Promise<void> {
-    const { scout, line, scope } = tenure
+  async #startOrWait(session: WorkerSession, woken: AbortSignal): Promise<void> {
+    const { claimer, idleQueue, scope } = session
     const { clock } = this.#store
     const count = this.#settings.concurrency - this.#running.size
-    if (count === 0) return await line.leave().then(() => whenAborted(woken))
-    const { ended } = this.#probation
+    if (count === 0) return await idleQueue.leave().then(() => whenAborted(woken))
+    const { ended } = this.#poisonGate
     const wanted = { count, running: this.#running, maySuspectRun: ended === null }
-    const survey = await unlessAborted(scout.survey(wanted), scope.signal)
-    const hasWork = survey.found.length + survey.chores.length > 0
+    const scan = await unlessAborted(claimer.scan(wanted), scope.signal)
+    const hasWork = scan.found.length + scan.groupUpdates.length > 0
     if (hasWork) {
-      const taken = this.#take(survey, tenure)
+      const taken = this.#take(scan, session)
       // Leave the idle queue while the claims are in flight, so that the next worker can start
       // sooner.
-      const isDone = survey.found.length === count || line.isShiftOver
-      await settleAll(isDone ? [taken, line.leave()] : [taken])
+      const isDone = scan.found.length === count || idleQueue.shouldRotate
+      await settleAll(isDone ? [taken, idleQueue.leave()] : [taken])
       if (await taken) return
     }
-    tenure.hasRivals ||= hasWork || survey.claims > this.#settings.concurrency - count
-    if (tenure.hasRivals && !line.isFirst) return await line.wait(survey.revision, scope.signal)
+    session.hasOtherWorkers ||= hasWork || scan.claims > this.#settings.concurrency - count
+    if (session.hasOtherWorkers && !idleQueue.isFirst)
+      return await idleQueue.wait(scan.revision, scope.signal)
     if (hasWork) return
     await Promise.race([
-      clock.sleep(Math.min(survey.nextAt - clock.date(), MAX_SLEEP_MS), woken),
-      scout.waitForChange(survey, woken),
+      clock.sleep(Math.min(scan.nextAt - clock.date(), MAX_SLEEP_MS), woken),
+      claimer.waitForChange(scan, woken),
       ...(ended === null ? [] : [ended]),
     ])
   }
 
   /** Claims and starts jobs. Returns false if other workers won every race. */
-  async #take(survey: Survey, tenure: Tenure): Promise<boolean> {
-    const hasSuspect = survey.found.some(({ isSuspect }) => isSuspect)
+  async #take(scan: JobScan, session: WorkerSession): Promise<boolean> {
+    const hasSuspect = scan.found.some(({ isSuspect }) => isSuspect)
     // Another worker in this process started a suspected poison job during the scan.
-    if (hasSuspect && this.#probation.ended !== null) return true
-    const endProbation = hasSuspect ? this.#probation.begin() : (): void => {}
+    if (hasSuspect && this.#poisonGate.ended !== null) return true
+    const releaseGate = hasSuspect ? this.#poisonGate.begin() : (): void => {}
     let suspect: Promise<void> | undefined
     try {
-      const taken = await tenure.scout.claim(survey)
+      const taken = await session.claimer.claim(scan)
       for (const claimed of taken) {
-        const handled = this.#handle(claimed, tenure)
-        tenure.handlers.add(handled)
+        const handled = this.#handle(claimed, session)
+        session.handlers.add(handled)
         if (claimed.isSuspect) suspect = handled
       }
-      return (await tenure.scout.doChores(survey)) || taken.length > 0
+      return (await session.claimer.updateGroups(scan)) || taken.length > 0
     } finally {
-      Promise.resolve(suspect).then(endProbation, endProbation)
+      Promise.resolve(suspect).then(releaseGate, releaseGate)
     }
   }
 
   /** Processes a claimed job. Never rejects. */
-  async #handle(claimed: StoredJob, { scout, scope: { signal } }: Tenure): Promise<void> {
+  async #handle(claimed: StoredJob, { claimer, scope: { signal } }: WorkerSession): Promise<void> {
     const { clock, report } = this.#store
     const { id } = claimed.job
     const isStop = (): boolean => signal.aborted && signal.reason === this.#stop.signal.reason
@@ -227,12 +228,12 @@ export class Worker<Tables> {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
       // Release the claim in case the job was deleted externally. An orphaned claim would skew the
       // claim count.
-      if (!isStored && !signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
+      if (!isStored && !signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
       // If releasing also fails, the next scan rediscovers the claim.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
-      if (!signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
+      if (!signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } finally {
       this.#running.delete(id)
       this.#wake()
@@ -240,19 +241,19 @@ export class Worker<Tables> {
   }
 
   /** Retries a write on recoverable errors, until the worker stops. */
-  async #persist(write: () => Promise<void>): Promise<void> {
+  async #retryWrite(write: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
         return await write()
       } catch (error) {
         if (this.#stop.signal.aborted) throw error
-        await this.#waitOut(error)
+        await this.#backOff(error)
       }
     }
   }
 
   /** Backs off after a recoverable error, and rethrows other errors. */
-  async #waitOut(error: unknown): Promise<void> {
+  async #backOff(error: unknown): Promise<void> {
     const { clock, report } = this.#store
     const { signal } = this.#stop
     if (isTransient(error)) return await clock.sleep(RETRY_MS, signal)

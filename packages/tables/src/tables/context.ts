@@ -6,7 +6,7 @@
  */
 import { type Deferred, deferred } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { type Frame, Frames } from './frames.ts'
 
@@ -23,7 +23,7 @@ export function findContext(store: Store): Context | null {
 }
 
 /** Runs an action outside any enclosing transaction or query. */
-export function outsideBodies<Result>(store: Store, action: () => Result): Result {
+export function outsideCallbacks<Result>(store: Store, action: () => Result): Result {
   if (findContext(store) === null) return action()
   return frames.run({ store, body: null, isOutermost: true }, action)
 }
@@ -60,7 +60,7 @@ interface Shared {
 
 export class Context {
   readonly store: Store
-  readonly draft: Draft
+  readonly buffer: WriteBuffer
   readonly kind: Kind
   readonly shared: Shared
   readonly #parent: Context | null
@@ -80,7 +80,9 @@ export class Context {
   ) {
     const isNested = within instanceof Context
     this.kind = kind
-    this.draft = isNested ? new Draft(within.draft.attempt, within.draft) : new Draft(within)
+    this.buffer = isNested
+      ? new WriteBuffer(within.buffer.attempt, within.buffer)
+      : new WriteBuffer(within)
     this.store = within.store
     this.shared = isNested
       ? within.shared
@@ -105,7 +107,7 @@ export class Context {
 
   get isLocalQuery(): boolean {
     return (
-      this.#parent?.isLocalQuery ?? (this.kind === 'query' && this.draft.attempt.snapshot.isLocal)
+      this.#parent?.isLocalQuery ?? (this.kind === 'query' && this.buffer.attempt.snapshot.isLocal)
     )
   }
 
@@ -145,18 +147,19 @@ export class Context {
       return await frames.run(frame, action)
     } finally {
       this.#state = 'returned'
-      const mayHaveHelpers = this.#hasChildren || this.#pending > 0 || this.draft.attempt.isVoid
-      if (this.kind === 'query' || !mayHaveHelpers) frame.body = null
-      else this.#leaveAfterHelpers(frame).catch(this.store.halt)
+      const mayHavePendingWork =
+        this.#hasChildren || this.#pending > 0 || this.buffer.attempt.isInvalidated
+      if (this.kind === 'query' || !mayHavePendingWork) frame.body = null
+      else this.#exitWhenIdle(frame).catch(this.store.halt)
     }
   }
 
   /** Runs a table or queue operation, and tracks it as pending until it completes. */
-  read<Result>(operation: (draft: Draft) => Promise<Result>): Promise<Result> {
+  read<Result>(operation: (buffer: WriteBuffer) => Promise<Result>): Promise<Result> {
     const { current } = this
     return current.track(() => {
       this.checkReader(current)
-      if (current.draft.attempt.outcome === null) return operation(current.draft)
+      if (current.buffer.attempt.outcome === null) return operation(current.buffer)
       const message = 'the transaction has ended: await everything that uses its tables'
       throw current.refuse(new TypeError(message))
     })
@@ -181,7 +184,7 @@ export class Context {
   }
 
   write(key: string, value: string | undefined): void {
-    this.findWriter().draft.set(key, value)
+    this.findWriter().buffer.set(key, value)
   }
 
   /** Returns the context that should receive a write. Throws if writing is not allowed. */
@@ -202,7 +205,7 @@ export class Context {
     if (this.kind === 'query')
       return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)
     this.#refusal ??= error
-    if (this.#parent === null) this.draft.attempt.refuse(error)
+    if (this.#parent === null) this.buffer.attempt.refuse(error)
     else if (this.#state === 'merged') this.#parent.refuse(error)
     return error
   }
@@ -212,13 +215,13 @@ export class Context {
    * rollback-only.
    */
   async drain(): Promise<void> {
-    if (this.#pending > 0) await this.#awaitHelpers()
+    if (this.#pending > 0) await this.#awaitPending()
     if (this.#refusal !== null) throw this.#refusal
   }
 
   /** Merges a nested transaction's writes into its parent. */
   merge(): void {
-    this.draft.merge()
+    this.buffer.merge()
     this.#state = 'merged'
   }
 
@@ -226,14 +229,14 @@ export class Context {
    * Keeps the context active until unawaited work finishes, for example after `Promise.all`
    * rejects. Otherwise a late nested call would commit independently instead of failing.
    */
-  async #leaveAfterHelpers(frame: Frame<Context>): Promise<void> {
-    await this.#awaitHelpers()
+  async #exitWhenIdle(frame: Frame<Context>): Promise<void> {
+    await this.#awaitPending()
     // An invalidated attempt is retried in full, so its late nested calls must never commit.
-    if (this.draft.attempt.isVoid) await this.draft.attempt.callEnded
+    if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callEnded
     frame.body = null
   }
 
-  async #awaitHelpers(): Promise<void> {
+  async #awaitPending(): Promise<void> {
     do {
       if (this.#pending > 0) await (this.#idle ??= deferred()).promise
       await promisesSettled()

@@ -14,9 +14,9 @@ import {
   notReady,
   TablesError,
 } from '../base/errors.ts'
-import { persist, settleAll, unlessAborted } from '../base/waiting.ts'
-import type { Attempt, Body } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import { retryTransient, settleAll, unlessAborted } from '../base/waiting.ts'
+import type { Attempt, AttemptCallback } from '../commit/attempt.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import {
@@ -29,7 +29,7 @@ import {
   type StoredIndex,
 } from '../format/catalog.ts'
 import { checkStoredExpiries } from './expiry-check.ts'
-import { checkSame, declareIndexes, fillIndex } from './indexing.ts'
+import { checkSame, declareIndexes, backfillIndex } from './indexing.ts'
 import { peekCatalog, readCatalog } from './values.ts'
 
 /** Timeout for re-verifying indexes that were already ready. */
@@ -113,13 +113,13 @@ export class Declarations {
    * Postpones an attempt whose puts would bypass a declared index. Returns true if it was
    * postponed.
    */
-  maybePostponePuts(draft: Draft, catalog: Catalog): boolean {
+  maybePostponePuts(buffer: WriteBuffer, catalog: Catalog): boolean {
     for (const [name, declared] of this.#indexes) {
       const stored = findIndex(catalog, name)
-      if (stored?.ready || !hasPut(draft, declared.table)) continue
+      if (stored?.ready || !hasPut(buffer, declared.table)) continue
       const wait = this.#restore(name, stored)
       if (wait === null || (stored !== undefined && !stored.unique)) continue
-      draft.attempt.postpone(wait)
+      buffer.attempt.postpone(wait)
       return true
     }
     return false
@@ -167,11 +167,12 @@ export class Declarations {
 
   #declare(): Promise<void> {
     const { clock, closed, tasks } = this.#store
-    const body: Body = (attempt) => declareIndexes(new Draft(attempt), [...this.#indexes.values()])
+    const body: AttemptCallback = (attempt) =>
+      declareIndexes(new WriteBuffer(attempt), [...this.#indexes.values()])
     const transact = (): Promise<unknown> =>
       this.#scheduler.transact(body, { signal: closed, timeoutMs: Infinity })
     if (this.#declaring === null) {
-      this.#declaring = detached(() => persist(clock, transact, closed))
+      this.#declaring = detached(() => retryTransient(clock, transact, closed))
         .then((added) => this.#noteAdded(added as StoredIndex[]))
         .finally(() => (this.#declaring = null))
       tasks.add(this.#declaring)
@@ -193,17 +194,17 @@ export class Declarations {
 
   #fill(name: string): Promise<void> {
     if (!this.#filling.has(name)) {
-      const filling = detached(() => this.#fillAnew(name))
+      const filling = detached(() => this.#runBackfill(name))
       this.#filling.set(name, filling)
       this.#store.tasks.add(filling)
     }
     return this.#filling.get(name) as Promise<void>
   }
 
-  async #fillAnew(name: string): Promise<void> {
+  async #runBackfill(name: string): Promise<void> {
     const declared = this.#indexes.get(name) as DeclaredIndex
     try {
-      while (!(await fillIndex(this.#store, this.#scheduler, declared, this.#closing)))
+      while (!(await backfillIndex(this.#store, this.#scheduler, declared, this.#closing)))
         await unlessAborted(this.#declare(), this.#closing)
       if (declared.name === EXPIRY)
         await checkStoredExpiries(this.#store, this.#scheduler, declared, this.#closing)
@@ -227,8 +228,8 @@ export class Declarations {
    */
   async #confirm(): Promise<boolean> {
     if (this.#indexes.size === 0) return true
-    const areReady: Body = async (attempt) => {
-      const catalog = await readCatalog(new Draft(attempt))
+    const areReady: AttemptCallback = async (attempt) => {
+      const catalog = await readCatalog(new WriteBuffer(attempt))
       return [...this.#indexes].every(([name, declared]) => {
         const stored = findIndex(catalog, name)
         checkSame(stored, declared)
@@ -255,7 +256,7 @@ export class Declarations {
   }
 }
 
-function hasPut({ ownWrites, store }: Draft, table: string): boolean {
+function hasPut({ ownWrites, store }: WriteBuffer, table: string): boolean {
   const space = store.layout.space(table)
   return [...ownWrites].some(([key, value]) => value !== undefined && key.startsWith(space))
 }

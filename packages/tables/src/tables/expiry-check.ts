@@ -4,16 +4,16 @@
  * while it runs.
  */
 import { formatError, isFull, isTransient, TablesError } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
+import { retryTransient } from '../base/waiting.ts'
 import type { Attempt, Found } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import { type DeclaredIndex, findExpiryField, formatIndexName } from '../format/catalog.ts'
 import { listImplausibleRanges } from '../format/expiry-times.ts'
 import { parseJson } from '../format/json.ts'
 import { prefixRange, type Range } from '../format/keys.ts'
-import { checkExpiry, describeDoubtfulTime } from './expiry.ts'
+import { checkExpiry, describeSuspiciousTime } from './expiry.ts'
 import { skipPast } from './listing.ts'
 import { FIRST_PAGE_ROWS, nextPageRows } from './page-size.ts'
 import { readCatalog } from './values.ts'
@@ -31,7 +31,7 @@ export async function checkStoredExpiries(
 ): Promise<void> {
   const deadline = { signal, timeoutMs: Infinity }
   const read = <Result>(query: (attempt: Attempt) => Promise<Result>): Promise<Result> =>
-    persist(store.clock, () => scheduler.read(query, deadline) as Promise<Result>, signal)
+    retryTransient(store.clock, () => scheduler.read(query, deadline) as Promise<Result>, signal)
   if (!(await read((attempt) => needsScan(attempt, index)))) return
   const marker = store.layout.checkMarker(formatIndexName(index))
   try {
@@ -69,14 +69,14 @@ async function needsScan(attempt: Attempt, index: DeclaredIndex): Promise<boolea
   const space = layout.space(name)
   const hasAny = async (ranges: Range[]): Promise<boolean> =>
     (await Promise.all(ranges.map((range) => attempt.count(range)))).some((count) => count > 0)
-  const [isInvalid, isDoubtful, marker] = await Promise.all([
+  const [isInvalid, isSuspicious, marker] = await Promise.all([
     hasAny(listImplausibleRanges(space, { date, strict: store.strict })),
     hasAny(listImplausibleRanges(space, { date, strict: true })),
     attempt.get(layout.checkMarker(name)),
-    readCatalog(new Draft(attempt)),
+    readCatalog(new WriteBuffer(attempt)),
   ])
   if (isInvalid) return true
-  if (isDoubtful) store.warn(describeDoubtfulTime(index.table))
+  if (isSuspicious) store.warn(describeSuspiciousTime(index.table))
   if (marker !== undefined) return false
   const [rows, entries] = await Promise.all(
     [layout.space(index.table), space].map((each) => attempt.count(prefixRange(each))),

@@ -6,14 +6,14 @@
  * with a slower clock would see duplicates.
  */
 import type { Attempt } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { type Catalog, findExpiryField, type StoredIndex } from '../format/catalog.ts'
 import { isPlausible } from '../format/expiry-times.ts'
 import { toTime } from '../format/fields.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
-import { listMoves, type Move, planEntries } from './moves.ts'
+import { listIndexUpdates, type IndexUpdate, planEntries } from './index-updates.ts'
 
 /** `field` is undefined for tables without expiry. */
 export function hasExpired(attempt: Attempt, field: string | undefined, row: unknown): boolean {
@@ -39,10 +39,10 @@ export function checkExpiry(
     throw new TypeError(
       `${subject}.${field} must be milliseconds since 1970, but is a time in the 1970s: multiply seconds by 1000, or use 0 to expire the row now`,
     )
-  if (!isPlausible(time, { date, strict: true })) store.rejectOrWarn(describeDoubtfulTime(table))
+  if (!isPlausible(time, { date, strict: true })) store.rejectOrWarn(describeSuspiciousTime(table))
 }
 
-export function describeDoubtfulTime(table: string): string {
+export function describeSuspiciousTime(table: string): string {
   return (
     `a row of ${table} expires in January 1970 or after the year 9999, which suggests a duration or a wrong unit: ` +
     'use milliseconds since 1970, 0 to expire the row now, or null to keep it'
@@ -54,21 +54,25 @@ export function describeDoubtfulTime(table: string): string {
  * updates by default.
  */
 export async function evictDuplicates(
-  draft: Draft,
+  buffer: WriteBuffer,
   catalog: Catalog,
   index: StoredIndex,
-  moves?: readonly Move[],
+  updates?: readonly IndexUpdate[],
 ): Promise<void> {
   const field = index.unique ? findExpiryField(catalog.indexes, index.table) : undefined
   if (field === undefined) return
-  const { duplicates } = await planEntries(draft, index, moves ?? (await listMoves(draft, index)))
-  const space = draft.store.layout.space(index.table)
+  const { duplicates } = await planEntries(
+    buffer,
+    index,
+    updates ?? (await listIndexUpdates(buffer, index)),
+  )
+  const space = buffer.store.layout.space(index.table)
   const keys = duplicates
     .flatMap(({ key, holder }) => [key, JSON.parse(holder) as Key])
     .map((key) => space + encodeKey(key))
-  const texts = await draft.getAll(keys)
+  const texts = await buffer.getAll(keys)
   keys.forEach((stored, at) => {
     const row = parseJson(stored, texts[at] ?? 'null')
-    if (hasExpired(draft.attempt, field, row)) draft.set(stored, undefined)
+    if (hasExpired(buffer.attempt, field, row)) buffer.set(stored, undefined)
   })
 }

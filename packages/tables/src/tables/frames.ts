@@ -2,25 +2,25 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Store } from '../commit/store.ts'
 
-export interface Frame<Body> {
+export interface Frame<Value> {
   readonly store: Store
   /** Whether this is a top-level call. Lookups do not continue past it. */
   readonly isOutermost: boolean
   /**
    * Cleared when the callback finishes, so that its timers and sockets do not retain the context.
    */
-  body: Body | null
+  body: Value | null
 }
 
-interface Chain<Body> {
-  readonly frame: Frame<Body>
-  readonly outer: Chain<Body> | undefined
+interface Chain<Value> {
+  readonly frame: Frame<Value>
+  readonly outer: Chain<Value> | undefined
 }
 
-export class Frames<Body> {
-  readonly #chains = new AsyncLocalStorage<Chain<Body>>()
+export class Frames<Value> {
+  readonly #chains = new AsyncLocalStorage<Chain<Value>>()
 
-  run<Result>(frame: Frame<Body>, action: () => Result): Result {
+  run<Result>(frame: Frame<Value>, action: () => Result): Result {
     let outer = this.#chains.getStore()
     // Skip finished frames, or a sequence of calls that schedule each other would grow the chain
     // without bound.
@@ -29,7 +29,7 @@ export class Frames<Body> {
   }
 
   /** Returns the innermost active context for the database. */
-  find(store: Store): Body | null {
+  find(store: Store): Value | null {
     for (let chain = this.#chains.getStore(); chain !== undefined; chain = chain.outer) {
       const { frame } = chain
       if (frame.store === store && (frame.body !== null || frame.isOutermost)) return frame.body

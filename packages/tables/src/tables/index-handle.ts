@@ -1,7 +1,7 @@
 /** The index handle passed to a callback. */
 import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { formatField, isEach, toIndexed } from '../format/fields.ts'
 import { parseJson } from '../format/json.ts'
@@ -29,15 +29,15 @@ import {
   planListing,
   type Selection,
 } from './listing.ts'
-import { dependOnEntries } from './moves.ts'
-import { findOwnEntries, type OwnEntries, toDuplicateKey } from './own-entries.ts'
+import { dependOnEntries } from './index-updates.ts'
+import { findOwnEntries, type OwnEntries, toDuplicateKey } from './index-overlay.ts'
 import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
 
 /** An index overlaid with the transaction's uncommitted writes. */
 interface View extends OwnEntries {
-  readonly draft: Draft
+  readonly buffer: WriteBuffer
   readonly index: StoredIndex
 }
 
@@ -65,68 +65,68 @@ export class IndexHandle {
     bounds: Bounds<Scalar>,
     row: Entry,
   ): Promise<boolean> {
-    return handle.#context.read(async (draft) => {
+    return handle.#context.read(async (buffer) => {
       const index = handle.#declarations.require(
-        draft.attempt,
-        await readCatalog(draft),
+        buffer.attempt,
+        await readCatalog(buffer),
         handle.#name,
       )
-      const view = { draft, index, own: new Map(), hasDuplicates: false }
+      const view = { buffer, index, own: new Map(), hasDuplicates: false }
       const selection = handle.#select(view, [values].flat(), bounds)
       const { range } = planListing(selection.whole, bounds, selection)
-      const entries = toEntryKeys(draft.store.layout, index, row.key, row.value)
+      const entries = toEntryKeys(buffer.store.layout, index, row.key, row.value)
       return entries.some((entry) => contains(range, entry))
     })
   }
 
   get(values: Values): Promise<Entry | undefined> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const parts = [values].flat()
-      const view = await this.#open(draft)
+      const view = await this.#open(buffer)
       const { index, own } = view
       if (parts.length !== index.on.length)
         throw new TypeError(`${this.#name}.get needs one value for each of ${formatFields(index)}`)
       if (!index.unique || view.hasDuplicates)
         return (await list(this.#select(view, parts, {}), { limit: 1 }))[0]
       const entry = this.#locate(index, parts)
-      dependOnEntries(draft, index, (other) => other === entry)
-      const owner = own.has(entry) ? own.get(entry) : await draft.attempt.get(entry)
+      dependOnEntries(buffer, index, (other) => other === entry)
+      const owner = own.has(entry) ? own.get(entry) : await buffer.attempt.get(entry)
       if (owner === undefined) return undefined
       return (await this.#readRows(view, [[entry, owner]]))[0] ?? undefined
     })
   }
 
   list(...args: [Values?, ListOptions<Scalar, Entry>?]): Promise<Entry[]> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of list', args, LIST_OPTIONS)
-      return await list(this.#select(await this.#open(draft), parts, options), options)
+      return await list(this.#select(await this.#open(buffer), parts, options), options)
     })
   }
 
   page(...args: [Values?, PageOptions<Scalar>?]): Promise<Page> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of page', args, PAGE_OPTIONS)
-      return await page(this.#select(await this.#open(draft), parts, options), options)
+      return await page(this.#select(await this.#open(buffer), parts, options), options)
     })
   }
 
   count(...args: [Values?, Bounds<Scalar>?]): Promise<number> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
-      const view = await this.#open(draft)
+      const view = await this.#open(buffer)
       const selection = this.#select(view, parts, options)
       const { range } = planListing(selection.whole, options, selection)
       // A count does not load its rows, so conservatively depend on every write to the table.
-      const rows = draft.store.layout.space(view.index.table)
-      draft.dependOn((stored) => stored.startsWith(rows))
-      return await draft.attempt.count(range, view.own)
+      const rows = buffer.store.layout.space(view.index.table)
+      buffer.dependOn((stored) => stored.startsWith(rows))
+      return await buffer.attempt.count(range, view.own)
     })
   }
 
   #select(view: View, parts: readonly Scalar[], bounds: Bounds<Scalar>): Selection<Scalar, Entry> {
-    const { draft, index, own } = view
+    const { buffer, index, own } = view
     const { from, to } = bounds
-    checkBoundsDefined(draft.store, this.#name, bounds)
+    checkBoundsDefined(buffer.store, this.#name, bounds)
     const start = this.#locate(index, parts)
     if (parts.length + Number(from !== undefined || to !== undefined) > index.on.length)
       throw new TypeError(
@@ -134,7 +134,7 @@ export class IndexHandle {
       )
     const whole = parts.length === 0 ? prefixRange(start) : tupleRange(start)
     return {
-      store: draft.store,
+      store: buffer.store,
       name: this.#name,
       space: this.#space,
       whole,
@@ -146,39 +146,39 @@ export class IndexHandle {
         )
       },
       scan: (range, options) => {
-        dependOnEntries(draft, index, (entry) => contains(range, entry))
-        return draft.attempt.scan(range, options, own)
+        dependOnEntries(buffer, index, (entry) => contains(range, entry))
+        return buffer.attempt.scan(range, options, own)
       },
       toRows: (entries) => this.#readRows(view, entries),
     }
   }
 
-  async #open(draft: Draft): Promise<View> {
-    const index = this.#declarations.require(draft.attempt, await readCatalog(draft), this.#name)
-    const { own, hasDuplicates } = await findOwnEntries(draft, index)
-    return { draft, index, own, hasDuplicates }
+  async #open(buffer: WriteBuffer): Promise<View> {
+    const index = this.#declarations.require(buffer.attempt, await readCatalog(buffer), this.#name)
+    const { own, hasDuplicates } = await findOwnEntries(buffer, index)
+    return { buffer, index, own, hasDuplicates }
   }
 
   /**
    * Loads the rows for index entries. Returns null for expired rows and for entries made stale by
    * external writes.
    */
-  async #readRows({ draft, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
-    const { layout, pacer } = draft.store
+  async #readRows({ buffer, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
+    const { layout, pacer } = buffer.store
     const space = layout.space(index.table)
     const owners = await pacer.mapKeys(entries, ([entry, owner]) => {
       const key = parseOwner(entry, owner)
       return { entry, key, stored: space + encodeKey(key) }
     })
-    const texts = await draft.getAll(owners.map(({ stored }) => stored))
-    const expiry = this.#declarations.findExpiry(draft.attempt, index.table)
+    const texts = await buffer.getAll(owners.map(({ stored }) => stored))
+    const expiry = this.#declarations.findExpiry(buffer.attempt, index.table)
     return await pacer.map(owners, ({ entry, key, stored }, at) => {
       const text = texts[at]
       const value = text === undefined ? undefined : parseJson(stored, text)
       const isCurrent = toStoredEntryKeys(layout, index, key, value).some(
         (due) => due === entry || toDuplicateKey(due, key) === entry,
       )
-      return isCurrent && !hasExpired(draft.attempt, expiry, value) ? { key, value } : null
+      return isCurrent && !hasExpired(buffer.attempt, expiry, value) ? { key, value } : null
     })
   }
 
@@ -186,8 +186,8 @@ export class IndexHandle {
     return this.#space + encodeParts(parts.map((part, at) => toIndexed(on[at], part)))
   }
 
-  #locateRow({ draft, index, own }: View, after: Entry, whole: Range): string {
-    const entries = toEntryKeys(draft.store.layout, index, after?.key, after?.value)
+  #locateRow({ buffer, index, own }: View, after: Entry, whole: Range): string {
+    const entries = toEntryKeys(buffer.store.layout, index, after?.key, after?.value)
     const entry = index.on.some(isEach) ? entries.find((each) => contains(whole, each)) : entries[0]
     if (entry === undefined) throw new TypeError(`after must be a result of ${this.#name}.list`)
     if (own.size === 0) return entry

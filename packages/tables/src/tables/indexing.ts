@@ -1,8 +1,8 @@
 /** Index lifecycle: creation, backfill and removal. */
 import { formatError, TablesError } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
-import { BinaryKeyError, type Body, type Found } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import { retryTransient } from '../base/waiting.ts'
+import { BinaryKeyError, type AttemptCallback, type Found } from '../commit/attempt.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import {
@@ -20,13 +20,13 @@ import {
 import { formatField, isSameField } from '../format/fields.ts'
 import { parseJson } from '../format/json.ts'
 import { encodeKey, prefixRange } from '../format/keys.ts'
-import { runAlone } from './alone.ts'
+import { runExclusive } from './exclusive.ts'
 import { parseRowKey, toStoredEntryKeys } from './entries.ts'
 import { evictDuplicates } from './expiry.ts'
 import { checkIndexPaths } from './index-paths.ts'
 import { skipPast } from './listing.ts'
-import { applyMoves, type Move, writeEntries } from './moves.ts'
-import { Stride } from './stride.ts'
+import { applyIndexUpdates, type IndexUpdate, writeEntries } from './index-updates.ts'
+import { AdaptiveBatchSize } from './adaptive-batch-size.ts'
 import { readCatalog } from './values.ts'
 
 /**
@@ -34,23 +34,24 @@ import { readCatalog } from './values.ts'
  * immediately.
  */
 export async function declareIndexes(
-  draft: Draft,
+  buffer: WriteBuffer,
   declared: readonly DeclaredIndex[],
 ): Promise<StoredIndex[]> {
-  const { layout } = draft.store
-  const catalog = await readCatalog(draft)
+  const { layout } = buffer.store
+  const catalog = await readCatalog(buffer)
   const added: StoredIndex[] = []
   for (const index of declared) {
     const name = formatIndexName(index)
     if (findIndex(catalog, name) !== undefined) continue
-    added.push({ ...index, ready: await isEmpty(draft, index.table) })
+    added.push({ ...index, ready: await isEmpty(buffer, index.table) })
     // Discard old backfill progress, because the index was not maintained while it was missing from
     // the catalog.
     const progress = [layout.fillCursor(name), layout.checkMarker(name)]
-    await draft.attempt.load(progress)
-    for (const key of progress) if (draft.attempt.peek(key) !== undefined) draft.set(key, undefined)
+    await buffer.attempt.load(progress)
+    for (const key of progress)
+      if (buffer.attempt.peek(key) !== undefined) buffer.set(key, undefined)
   }
-  if (added.length > 0) draft.set(layout.catalog, formatCatalog(withIndexes(catalog, added)))
+  if (added.length > 0) buffer.set(layout.catalog, formatCatalog(withIndexes(catalog, added)))
   return added
 }
 
@@ -58,28 +59,31 @@ export async function declareIndexes(
  * Backfills an index. Returns true when it is ready, or false if it is not in the catalog. One pass
  * is enough, because writers maintain the index from the moment it is declared.
  */
-export async function fillIndex(
+export async function backfillIndex(
   store: Store,
   scheduler: Scheduler,
   declared: DeclaredIndex,
   signal: AbortSignal,
 ): Promise<boolean> {
   const deadline = { signal, timeoutMs: Infinity }
-  const read: Body = (attempt) => readIndex(new Draft(attempt), declared)
-  const stride = new Stride(store)
+  const read: AttemptCallback = (attempt) => readIndex(new WriteBuffer(attempt), declared)
+  const batchSize = new AdaptiveBatchSize(store)
   const step = (begin: () => number): Promise<unknown> =>
-    scheduler.transact((attempt) => fillSome(new Draft(attempt), declared, begin()), deadline)
+    scheduler.transact(
+      (attempt) => backfillBatch(new WriteBuffer(attempt), declared, begin()),
+      deadline,
+    )
   const fill = async (): Promise<void> => {
-    for (let isDone: unknown = false; !isDone;) isDone = await stride.step(step)
+    for (let isDone: unknown = false; !isDone;) isDone = await batchSize.step(step)
   }
   const fillUntilReady = async (): Promise<boolean> => {
     for (;;) {
       const index = (await scheduler.read(read, deadline)) as StoredIndex | undefined
       if (index?.ready !== false) return index !== undefined
-      await runAlone(store, formatIndexName(declared), signal, fill)
+      await runExclusive(store, formatIndexName(declared), signal, fill)
     }
   }
-  return await persist(store.clock, fillUntilReady, signal)
+  return await retryTransient(store.clock, fillUntilReady, signal)
 }
 
 /** Removes an index and its entries atomically, so that it can safely be recreated at any time. */
@@ -89,7 +93,9 @@ export async function dropIndex(
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    const pair = await link.ask((etcd, options) => etcd.get(layout.catalog, options), { signal })
+    const pair = await link.request((etcd, options) => etcd.get(layout.catalog, options), {
+      signal,
+    })
     const catalog = parseCatalog(layout.catalog, pair?.text)
     if (pair === null || findIndex(catalog, name) === undefined) return
     const compare = [{ key: layout.catalog, modRevision: pair.modRevision }]
@@ -104,20 +110,20 @@ export async function dropIndex(
 }
 
 /** Returns the updates that add existing rows to an index. */
-export async function listArrivals(
-  { store }: Draft,
+export async function listInsertions(
+  { store }: WriteBuffer,
   index: StoredIndex,
   rows: readonly Found[],
-): Promise<Move[]> {
+): Promise<IndexUpdate[]> {
   const { layout, pacer } = store
-  const moves = await pacer.map(rows, ([stored, text]) => {
+  const updates = await pacer.map(rows, ([stored, text]) => {
     const key = parseRowKey(layout.space(index.table), stored)
     const row = parseJson(stored, text)
     if (index.name !== EXPIRY) checkStoredPaths(store, index, stored, row)
     const entries = toStoredEntryKeys(layout, index, key, row)
     return entries.map((to) => ({ key, from: undefined, to }))
   })
-  return moves.flat()
+  return updates.flat()
 }
 
 /**
@@ -156,10 +162,10 @@ function isSame({ on, unique }: DeclaredIndex, other: DeclaredIndex): boolean {
  * Treats a malformed key as a row, so that it fails the backfill instead of index registration,
  * which all calls wait for.
  */
-async function isEmpty(draft: Draft, table: string): Promise<boolean> {
-  const rows = prefixRange(draft.store.layout.space(table))
+async function isEmpty(buffer: WriteBuffer, table: string): Promise<boolean> {
+  const rows = prefixRange(buffer.store.layout.space(table))
   try {
-    return (await draft.scan(rows, { limit: 1, reverse: false })).length === 0
+    return (await buffer.scan(rows, { limit: 1, reverse: false })).length === 0
   } catch (error) {
     if (error instanceof BinaryKeyError) return false
     throw error
@@ -167,40 +173,51 @@ async function isEmpty(draft: Draft, table: string): Promise<boolean> {
 }
 
 /** Backfills the next batch of rows. Returns true when the backfill is complete. */
-async function fillSome(draft: Draft, declared: DeclaredIndex, limit: number): Promise<boolean> {
-  const { layout } = draft.store
-  const index = await readIndex(draft, declared)
+async function backfillBatch(
+  buffer: WriteBuffer,
+  declared: DeclaredIndex,
+  limit: number,
+): Promise<boolean> {
+  const { layout } = buffer.store
+  const index = await readIndex(buffer, declared)
   if (index?.ready !== false) return true
   const name = formatIndexName(index)
   const space = layout.space(index.table)
   const cursor = layout.fillCursor(name)
-  const done = await draft.get(cursor)
+  const done = await buffer.get(cursor)
   const rest =
     done === undefined
       ? prefixRange(space)
       : skipPast(prefixRange(space), layout.prefix + done, false)
-  const rows = await draft.scan(rest, { limit, reverse: false })
-  await enter(draft, index, await listArrivals(draft, index, rows))
+  const rows = await buffer.scan(rest, { limit, reverse: false })
+  await enter(buffer, index, await listInsertions(buffer, index, rows))
   const last = rows[limit - 1]?.[0]
-  draft.set(cursor, last?.slice(layout.prefix.length))
+  buffer.set(cursor, last?.slice(layout.prefix.length))
   if (last !== undefined) return false
-  const others = withoutIndex(await readCatalog(draft), name)
-  draft.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
+  const others = withoutIndex(await readCatalog(buffer), name)
+  buffer.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
   return true
 }
 
 /** Writes backfill entries, deleting any expired rows that would violate uniqueness. */
-async function enter(draft: Draft, index: StoredIndex, moves: readonly Move[]): Promise<void> {
-  const catalog = await readCatalog(draft)
-  const space = draft.store.layout.space(index.table)
-  await evictDuplicates(draft, catalog, index, moves)
-  const staying = moves.filter(({ key }) => !draft.ownWrites.has(space + encodeKey(key)))
-  await writeEntries(draft, findIndexesOf(catalog, index.table))
-  await applyMoves(draft, index, staying)
+async function enter(
+  buffer: WriteBuffer,
+  index: StoredIndex,
+  updates: readonly IndexUpdate[],
+): Promise<void> {
+  const catalog = await readCatalog(buffer)
+  const space = buffer.store.layout.space(index.table)
+  await evictDuplicates(buffer, catalog, index, updates)
+  const staying = updates.filter(({ key }) => !buffer.ownWrites.has(space + encodeKey(key)))
+  await writeEntries(buffer, findIndexesOf(catalog, index.table))
+  await applyIndexUpdates(buffer, index, staying)
 }
 
-async function readIndex(draft: Draft, declared: DeclaredIndex): Promise<StoredIndex | undefined> {
-  const stored = findIndex(await readCatalog(draft), formatIndexName(declared))
+async function readIndex(
+  buffer: WriteBuffer,
+  declared: DeclaredIndex,
+): Promise<StoredIndex | undefined> {
+  const stored = findIndex(await readCatalog(buffer), formatIndexName(declared))
   checkSame(stored, declared)
   return stored
 }

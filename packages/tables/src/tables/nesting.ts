@@ -77,7 +77,7 @@ export function runNested(
 
 /** Spreads nested calls across event-loop iterations. Returns a promise if this call must yield. */
 function findSlice({ shared, store }: Context): Promise<void> | null {
-  if (++shared.nestedCalls % CALLS_PER_SLICE === 0) shared.slice = store.pacer.rest()
+  if (++shared.nestedCalls % CALLS_PER_SLICE === 0) shared.slice = store.pacer.yield()
   return shared.slice
 }
 
@@ -85,9 +85,9 @@ async function runOnce(context: Context, run: Run, signal?: AbortSignal): Promis
   signal?.throwIfAborted()
   const running = run(context)
   const [outcome] = await Promise.allSettled([signal ? unlessAborted(running, signal) : running])
-  const { draft } = context
-  if (draft.attempt.outcome !== null && draft.ownWrites.size > 0) throw notAwaited()
-  if (draft.isStale) return STALE
+  const { buffer } = context
+  if (buffer.attempt.outcome !== null && buffer.ownWrites.size > 0) throw notAwaited()
+  if (buffer.isStale) return STALE
   if (outcome.status === 'rejected') throw outcome.reason
   context.merge()
   return outcome.value

@@ -4,7 +4,7 @@
  */
 import { TablesError } from '../base/errors.ts'
 import { measureDeletion } from '../commit/batch.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { isEach } from '../format/fields.ts'
@@ -17,15 +17,18 @@ const FEW_INDEXES = 6
 const SHORT_ROW_SHARE = 0.01
 
 /** Throws TOO_LARGE in strict mode, and warns otherwise. Call it after the entries are written. */
-export async function checkRowGrowth(draft: Draft, all: readonly StoredIndex[]): Promise<void> {
-  const { store, attempt } = draft
+export async function checkRowGrowth(
+  buffer: WriteBuffer,
+  all: readonly StoredIndex[],
+): Promise<void> {
+  const { store, attempt } = buffer
   for (const table of new Set(all.map((index) => index.table))) {
     const space = store.layout.space(table)
     const indexes = all.filter((index) => index.table === table)
     const hasFewEntries =
       indexes.length <= FEW_INDEXES && !indexes.some(({ on }) => on.some(isEach))
     const safeLength = hasFewEntries ? store.maxRequestBytes * SHORT_ROW_SHARE : 0
-    const rows = [...draft.ownWrites].filter(
+    const rows = [...buffer.ownWrites].filter(
       ([stored, text]) =>
         text && stored.startsWith(space) && stored.length + text.length > safeLength,
     )

@@ -10,7 +10,7 @@ export interface Schema<Input = unknown, Output = Input> {
   }
 }
 
-interface Verdict {
+interface ValidationResult {
   readonly value?: unknown
   readonly issues?: readonly {
     readonly message: string
@@ -41,16 +41,16 @@ export function checkSchema(name: string, schema: Schema | undefined): void {
  */
 export function validate(subject: string, schema: Schema | undefined, input: unknown): unknown {
   if (schema === undefined) return input
-  const verdict = schema['~standard'].validate(input) as Verdict | Promise<Verdict>
-  if ('then' in verdict) {
+  const result = schema['~standard'].validate(input) as ValidationResult | Promise<ValidationResult>
+  if ('then' in result) {
     // Suppress an unhandled rejection. The TypeError below is reported instead.
-    verdict.catch(() => {})
+    result.catch(() => {})
     throw new TypeError(`the schema of ${subject} must validate synchronously`)
   }
-  if (verdict.issues === undefined) return verdict.value
-  const { path = [], message } = verdict.issues[0] ?? {}
+  if (result.issues === undefined) return result.value
+  const { path = [], message } = result.issues[0] ?? {}
   const steps = Array.from(path, (step) => (typeof step === 'object' ? step.key : step))
   throw new TypeError(`${subject}${formatPath(steps)} is invalid: ${message}`, {
-    cause: verdict.issues,
+    cause: result.issues,
   })
 }

@@ -1,6 +1,6 @@
 /** The table handle passed to a callback. */
 import { checkOptions } from '../base/checks.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { parseJson } from '../format/json.ts'
 import {
   contains,
@@ -78,35 +78,35 @@ export class TableHandle implements TableReader, TableWriter {
   }
 
   get(key: Key): Promise<unknown> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const stored = this.#locate(key)
-      const text = await draft.get(stored)
+      const text = await buffer.get(stored)
       if (text === undefined) return undefined
       const row = parseJson(stored, text)
-      const expiry = this.#declarations.findExpiry(draft.attempt, this.#name)
-      return hasExpired(draft.attempt, expiry, row) ? undefined : row
+      const expiry = this.#declarations.findExpiry(buffer.attempt, this.#name)
+      return hasExpired(buffer.attempt, expiry, row) ? undefined : row
     })
   }
 
   list(options: TableListOptions = {}): Promise<Entry[]> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
-      return list(this.#select(draft, 'list', options), options)
+      return list(this.#select(buffer, 'list', options), options)
     })
   }
 
   page(options: TablePageOptions = {}): Promise<Page> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of page', options, ['prefix', ...PAGE_OPTIONS])
-      return page(this.#select(draft, 'page', options), options)
+      return page(this.#select(buffer, 'page', options), options)
     })
   }
 
   count(options: TableBounds = {}): Promise<number> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
-      const selection = this.#select(draft, 'count', options)
-      return draft.count(planListing(selection.whole, options, selection).range)
+      const selection = this.#select(buffer, 'count', options)
+      return buffer.count(planListing(selection.whole, options, selection).range)
     })
   }
 
@@ -162,8 +162,8 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#useSpace() + encodeKey(key)
   }
 
-  #select(draft: Draft, verb: string, options: TableBounds): Selection<Key, Key> {
-    const { attempt, store } = draft
+  #select(buffer: WriteBuffer, verb: string, options: TableBounds): Selection<Key, Key> {
+    const { attempt, store } = buffer
     const [name, space] = [this.#name, this.#space]
     const { prefix } = options
     const whole = this.#toRange(prefix)
@@ -188,7 +188,7 @@ export class TableHandle implements TableReader, TableWriter {
       bound: (bound) =>
         check(space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
       cursor: (key) => check(this.#locate(key)),
-      scan: (range, how) => draft.scan(range, how),
+      scan: (range, how) => buffer.scan(range, how),
       toRows: (found) => {
         const expiry = this.#declarations.findExpiry(attempt, name)
         return store.pacer.map(found, ([stored, text]) => {
@@ -214,7 +214,7 @@ export class TableHandle implements TableReader, TableWriter {
   /** Returns the row as last seen by this transaction, or null if it is unread or corrupt. */
   #recall(stored: string): unknown {
     try {
-      return JSON.parse(this.#context.current.draft.recall(stored) ?? 'null')
+      return JSON.parse(this.#context.current.buffer.recall(stored) ?? 'null')
     } catch {
       return null
     }

@@ -1,7 +1,7 @@
 /** Catalog access and size-checked value serialisation. */
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { type Catalog, formatCatalog, parseCatalog, PUT_BACK } from '../format/catalog.ts'
 import { formatJson } from '../format/json.ts'
@@ -18,19 +18,19 @@ const parsed = new WeakMap<
  * Reads the catalog and adds it to the read set, so that concurrent index creation causes a
  * conflict.
  */
-export async function readCatalog(draft: Draft): Promise<Catalog> {
-  return recallCatalog(draft.attempt, await draft.get(draft.store.layout.catalog))
+export async function readCatalog(buffer: WriteBuffer): Promise<Catalog> {
+  return recallCatalog(buffer.attempt, await buffer.get(buffer.store.layout.catalog))
 }
 
 /**
  * Adds a feature flag to the catalog in the same transaction, locking out releases that do not
  * support it.
  */
-export async function declareFeature(draft: Draft, feature: string): Promise<void> {
-  const catalog = await readCatalog(draft)
+export async function declareFeature(buffer: WriteBuffer, feature: string): Promise<void> {
+  const catalog = await readCatalog(buffer)
   if (catalog.features.includes(feature)) return
   const features = [...catalog.features, feature]
-  draft.set(draft.store.layout.catalog, formatCatalog({ ...catalog, features }))
+  buffer.set(buffer.store.layout.catalog, formatCatalog({ ...catalog, features }))
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { Code } from '@coracle/etcd-client'
 import { hasCode, TablesError } from '../base/errors.ts'
-import { persist, unlessAborted } from '../base/waiting.ts'
+import { retryTransient, unlessAborted } from '../base/waiting.ts'
 import { Source } from '../commit/source.ts'
 import type { Store } from '../commit/store.ts'
 import type { Stored } from '../commit/stored.ts'
@@ -20,20 +20,20 @@ import { readCatalog } from '../tables/values.ts'
 import { formatLine } from './json-lines.ts'
 
 /** A point-in-time view of a table. */
-export interface Moment {
+export interface TableSnapshot {
   readonly table: string
   readonly revision: number
   readonly hasExpired: (row: unknown) => boolean
 }
 
 /** Pins the export's revision. Runs as an ordinary query, with the same timeout and errors. */
-export async function findMoment(
-  { draft }: Context,
+export async function openTableSnapshot(
+  { buffer }: Context,
   declarations: Declarations,
   table: string,
-): Promise<Moment> {
-  await readCatalog(draft)
-  const { attempt } = draft
+): Promise<TableSnapshot> {
+  await readCatalog(buffer)
+  const { attempt } = buffer
   const expiry = declarations.findExpiry(attempt, table)
   const { revision } = attempt.snapshot
   return { table, revision, hasExpired: (row) => hasExpired(attempt, expiry, row) }
@@ -41,17 +41,17 @@ export async function findMoment(
 
 export async function* formatRows(
   store: Store,
-  moment: Moment,
+  snapshot: TableSnapshot,
   signal: AbortSignal,
 ): AsyncGenerator<string, void> {
-  const space = store.layout.space(moment.table)
+  const space = store.layout.space(snapshot.table)
   for (let rest = prefixRange(space), limit = FIRST_PAGE_ROWS; ;) {
-    const page = await unlessAborted(readPage(store, moment, { rest, limit, signal }), signal)
+    const page = await unlessAborted(readPage(store, snapshot, { rest, limit, signal }), signal)
     let bytes = 0
     for (const { key: stored, value: text = '', keyBytes } of page) {
       if (keyBytes) throw new TablesError('UNREADABLE', `the key ${stored} is not UTF-8`)
       const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
-      if (!moment.hasExpired(row.value)) yield formatLine(row)
+      if (!snapshot.hasExpired(row.value)) yield formatLine(row)
       bytes += stored.length + text.length
     }
     const last = page[limit - 1]
@@ -64,7 +64,7 @@ export async function* formatRows(
 /** Reads a page, retrying during outages. */
 async function readPage(
   store: Store,
-  { table, revision }: Moment,
+  { table, revision }: TableSnapshot,
   { rest, limit, signal }: { rest: Range; limit: number; signal: AbortSignal },
 ): Promise<Stored[]> {
   const scan = (): Promise<Stored[] | null> =>
@@ -74,7 +74,7 @@ async function readPage(
         if (hasCode(error, Code.OUT_OF_RANGE)) return null
         throw error
       })
-  const page = await persist(store.clock, scan, signal)
+  const page = await retryTransient(store.clock, scan, signal)
   if (page !== null) return page
   throw new TablesError(
     'TIMEOUT',

@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { checkInteger, checkOptions, checkType } from '../base/checks.ts'
 import { formatError, isFull, isTablesError } from '../base/errors.ts'
 import { unlessAborted } from '../base/waiting.ts'
-import type { Bodies } from '../bodies.ts'
+import type { CallbackRunner } from '../callback-runner.ts'
 import { isPlainObject } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
-import { Stride } from '../tables/stride.ts'
+import { AdaptiveBatchSize } from '../tables/adaptive-batch-size.ts'
 import { TableHandle } from '../tables/table-handle.ts'
-import type { Walker } from '../walks/walker.ts'
+import type { BulkContext } from '../scans/bulk-context.ts'
 import { ImportError, type ImportOptions, type ImportSource, type Line } from './definition.ts'
 import { parseLine, splitLines } from './json-lines.ts'
 import { SchemaCheck } from './schema-check.ts'
@@ -34,24 +34,24 @@ export function checkImport(source: ImportSource, options: ImportOptions): void 
 }
 
 export class Import {
-  readonly #walker: Walker
-  readonly #bodies: Bodies
+  readonly #bulk: BulkContext
+  readonly #callbacks: CallbackRunner
   readonly #table: string
   readonly #options: ImportOptions
-  readonly #stride: Stride
+  readonly #batchSize: AdaptiveBatchSize
   readonly #schemaCheck: SchemaCheck
   readonly #waiting: Line[] = []
   /** The current line number. */
   #line = 1
   #imported = 0
 
-  constructor(walker: Walker, bodies: Bodies, table: string, options: ImportOptions) {
-    this.#walker = walker
-    this.#bodies = bodies
+  constructor(bulk: BulkContext, callbacks: CallbackRunner, table: string, options: ImportOptions) {
+    this.#bulk = bulk
+    this.#callbacks = callbacks
     this.#table = table
     this.#options = { ...options }
-    this.#stride = new Stride(walker.store)
-    this.#schemaCheck = new SchemaCheck(walker.store, table, { isExport: !options.convert })
+    this.#batchSize = new AdaptiveBatchSize(bulk.store)
+    this.#schemaCheck = new SchemaCheck(bulk.store, table, { isExport: !options.convert })
   }
 
   /** Returns the number of imported rows. */
@@ -60,7 +60,7 @@ export class Import {
     try {
       for (let hasMore = true; hasMore;) {
         const [read] = await Promise.allSettled([
-          unlessAborted(this.#read(lines), this.#walker.signal),
+          unlessAborted(this.#read(lines), this.#bulk.signal),
         ])
         // Flush the valid lines before reporting a read error.
         await this.#writeWaiting()
@@ -86,7 +86,7 @@ export class Import {
       bytes += line.length + 1
       const parsed = parseLine(line)
       if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
-      if (++this.#line % LINES_PER_TURN === 0) await this.#walker.store.pacer.rest()
+      if (++this.#line % LINES_PER_TURN === 0) await this.#bulk.store.pacer.yield()
     }
     return true
   }
@@ -96,10 +96,10 @@ export class Import {
     for (let most = Infinity; this.#waiting.length > 0;) {
       let rows: readonly Line[] = []
       try {
-        await this.#stride.step((begin) =>
-          this.#walker.transact((context) => {
+        await this.#batchSize.step((begin) =>
+          this.#bulk.transact((context) => {
             rows = this.#waiting.slice(0, Math.min(begin(), most))
-            return this.#bodies.runTransaction(context, (tables) =>
+            return this.#callbacks.runTransaction(context, (tables) =>
               this.#put(tables[this.#table] as TableHandle, rows),
             )
           }),
@@ -114,7 +114,7 @@ export class Import {
   }
 
   async #put(table: TableHandle, rows: readonly Line[]): Promise<void> {
-    const { pacer } = this.#walker.store
+    const { pacer } = this.#bulk.store
     const put = (key: Key, value: unknown): void => {
       const { input, row } = TableHandle.importRow(table, key, value)
       this.#schemaCheck.compare(input, row)

@@ -1,22 +1,22 @@
 /** Distinguishes valid index entries from stale entries left by external tools. */
 import { isTablesError } from '../base/errors.ts'
 import type { Found } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { findOldEntries, parseOwner } from '../tables/entries.ts'
 
 /** Returns the row's storage key for each index entry, or undefined if the entry is stale. */
 export async function findOwners(
-  draft: Draft,
+  buffer: WriteBuffer,
   index: StoredIndex,
   entries: readonly Found[],
 ): Promise<(string | undefined)[]> {
-  const { layout, pacer } = draft.store
+  const { layout, pacer } = buffer.store
   const locate = (key: Key): string => layout.space(index.table) + encodeKey(key)
   const keys = await pacer.map(entries, maybeParseOwner)
   const stored = keys.filter((key) => key !== undefined).map(locate)
-  const texts = (await draft.getAll(stored)).values()
+  const texts = (await buffer.getAll(stored)).values()
   return await pacer.map(entries, ([entry], at) => {
     const key = keys[at]
     if (key === undefined) return undefined

@@ -2,7 +2,7 @@
 import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
 
-export interface Walker {
+export interface BulkContext {
   readonly store: Store
   /** Aborts when the caller cancels or the database starts closing. */
   readonly signal: AbortSignal

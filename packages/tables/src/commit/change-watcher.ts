@@ -36,7 +36,7 @@ type Moment = Pick<Snapshot, 'begunAt' | 'revision'>
 /** How long to keep an idle watch open, so that a re-running query can reuse it. */
 const LINGER_MS = 1_000
 
-export class Changes {
+export class ChangeWatcher {
   readonly #store: Store
   readonly #takeSnapshot: () => Snapshot
   readonly #feeds = new Map<string, Feed>()

@@ -6,7 +6,7 @@ import type { Call } from './call.ts'
 
 type Waiters = Map<Call, () => void>
 
-export class Holds {
+export class BlockedCalls {
   readonly #byPromise = new WeakMap<Promise<unknown>, Waiters>()
   readonly #byCall = new WeakMap<Call, Waiters>()
   readonly #halt: (reason: unknown) => void

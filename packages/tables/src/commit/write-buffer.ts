@@ -13,14 +13,14 @@ type Dependency = (key: string, value: string | undefined) => boolean
 
 /** A nested transaction's read set, used to detect concurrent writes to its parent. */
 interface Nesting {
-  readonly parent: Draft
+  readonly parent: WriteBuffer
   /** Length of the parent's write log when the nested transaction began. */
   readonly since: number
   readonly keys: Set<string>
   readonly others: Dependency[]
 }
 
-export class Draft {
+export class WriteBuffer {
   readonly attempt: Attempt
   readonly store: Store
   readonly #own: Map<string, string | undefined>
@@ -32,7 +32,7 @@ export class Draft {
    */
   #positions: Map<string, number> | null = null
 
-  constructor(attempt: Attempt, parent?: Draft) {
+  constructor(attempt: Attempt, parent?: WriteBuffer) {
     this.attempt = attempt
     this.store = attempt.store
     this.#own = parent ? new Map() : attempt.writes

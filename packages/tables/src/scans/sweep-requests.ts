@@ -8,7 +8,7 @@
 import type { Condition, Operation, Txn } from '@coracle/etcd-client'
 import type { Attempt, Found } from '../commit/attempt.ts'
 import { measureDeletion } from '../commit/batch.ts'
-import { Draft } from '../commit/draft.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { type Catalog, findIndexesOf, type StoredIndex } from '../format/catalog.ts'
 import { findOldEntries, parseRowKey } from '../tables/entries.ts'
@@ -40,7 +40,7 @@ export async function planDeletions(
 ): Promise<Deletion[]> {
   const { store } = attempt
   const indexes = findIndexesOf(catalog, expiry.table)
-  const owners = await findOwners(new Draft(attempt), expiry, due)
+  const owners = await findOwners(new WriteBuffer(attempt), expiry, due)
   return await store.pacer.map(due, ([entry, owner], at) => {
     const row = owners[at]
     const compare = [entry, row ?? entry].map((key) => toUnchanged(attempt, key))

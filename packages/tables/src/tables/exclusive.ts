@@ -4,14 +4,14 @@
  */
 import { coordination } from '@coracle/coordination'
 import { isFull } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
+import { retryTransient } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /**
  * Runs `work` under the named lock, passing a signal that aborts if the lock is lost. If the
  * database is too full to grant a lock, runs `work` immediately with null.
  */
-export async function runAlone<Result>(
+export async function runExclusive<Result>(
   { etcd, layout, clock }: Store,
   name: string,
   signal: AbortSignal,
@@ -22,7 +22,7 @@ export async function runAlone<Result>(
   const hold = (): Promise<unknown> =>
     lock(name, { signal }, (grant) => Promise.allSettled([(working ??= work(grant.signal))]))
   try {
-    await persist(clock, hold, signal)
+    await retryTransient(clock, hold, signal)
   } catch (error) {
     // Ignore lock errors once the work has run.
     if (working === undefined && !isFull(error)) throw error

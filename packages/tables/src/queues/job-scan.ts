@@ -28,7 +28,7 @@ export interface Candidate extends DatedJob, StoredJob {
 }
 
 /** Thrown when a queue contains a malformed entry written by an external tool. */
-export class ForeignKeyError extends Error {
+export class MalformedEntryError extends Error {
   readonly stored: Stored
 
   constructor(stored: Stored, cause: unknown) {
@@ -43,12 +43,12 @@ const MAX_JOBS = 64
 /** Maximum number of job-key-sized strings in a claim, for estimating request size. */
 const KEYS_PER_CLAIM = 10
 
-export class Survey {
+export class JobScan {
   readonly attempt: Attempt
   readonly layout: QueueLayout
   readonly found: Candidate[] = []
   /** Pending updates to group flags and timers. */
-  readonly chores: Txn[] = []
+  readonly groupUpdates: Txn[] = []
   /** The snapshot revision. */
   readonly revision: number
   /** The next job's due time, in milliseconds since the Unix epoch. */
@@ -58,7 +58,7 @@ export class Survey {
   /** The worker id stored in claims. */
   readonly worker: string
   readonly #wanted: Wanted
-  #room: number
+  #capacity: number
   #bytes = 0
 
   /** The snapshot must be open, and `wanted` must have been captured before it was opened. */
@@ -68,7 +68,7 @@ export class Survey {
     this.revision = attempt.snapshot.revision
     this.worker = worker
     this.#wanted = wanted
-    this.#room = Math.min(
+    this.#capacity = Math.min(
       wanted.count,
       MAX_JOBS,
       Math.floor(attempt.store.maxTxnOps * SHARE_OF_OPERATIONS),
@@ -76,8 +76,8 @@ export class Survey {
   }
 
   /** Number of additional jobs that the scan can accept. */
-  get room(): number {
-    return this.#room
+  get capacity(): number {
+    return this.#capacity
   }
 
   /** Whether `dueAt` has passed. If not, records it as a wake-up time. */
@@ -107,15 +107,15 @@ export class Survey {
   /** Adds the job if it is eligible and fits in the request. */
   offer(candidate: Candidate): void {
     const { key, text, job } = candidate
-    if (this.#room === 0 || !this.accepts(candidate)) return
+    if (this.#capacity === 0 || !this.accepts(candidate)) return
     const holder = job.key === undefined ? '' : this.layout.holder(job.key)
     this.#bytes += Buffer.byteLength(text + key.repeat(KEYS_PER_CLAIM) + holder.repeat(3))
     if (this.found.length > 0 && this.#bytes > this.attempt.store.maxRequestBytes / 2) {
-      this.#room = 0
+      this.#capacity = 0
       return
     }
     this.found.push(candidate)
-    this.#room--
+    this.#capacity--
   }
 
   /** Scans and parses a range. Throws a {@link MalformedEntryError} if `parse` throws. */
@@ -130,7 +130,7 @@ export class Survey {
       try {
         return parse(stored)
       } catch (error) {
-        throw new ForeignKeyError(stored, error)
+        throw new MalformedEntryError(stored, error)
       }
     })
   }

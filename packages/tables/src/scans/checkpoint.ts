@@ -1,7 +1,7 @@
 /** The persistent checkpoint of a named scan. Its value is part of the storage format. */
 import { TablesError } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
-import type { Draft } from '../commit/draft.ts'
+import { retryTransient } from '../base/waiting.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import { compareKeys, encodeKey, encodeParts, SEPARATOR } from '../format/keys.ts'
@@ -22,7 +22,7 @@ export const BEGINNING: Position = { cursor: undefined, isDone: false }
 
 type ScanBounds = Pick<EachOptions, 'from' | 'to'>
 
-interface BookmarkOptions {
+interface CheckpointOptions {
   /** The table or index name, followed by the prefix. */
   readonly over: readonly unknown[]
   readonly bounds: ScanBounds
@@ -30,7 +30,7 @@ interface BookmarkOptions {
   readonly once: boolean | undefined
 }
 
-export class Bookmark {
+export class Checkpoint {
   /**
    * Name of the lock that serialises scans with this name. Slashes are escaped, because lock names
    * cannot contain them.
@@ -45,9 +45,9 @@ export class Bookmark {
   readonly #key: string
   readonly #over: readonly unknown[]
   readonly #bounds: ScanBounds
-  readonly #once: BookmarkOptions['once']
+  readonly #once: CheckpointOptions['once']
 
-  constructor(store: Store, name: string, { over, bounds, once }: BookmarkOptions) {
+  constructor(store: Store, name: string, { over, bounds, once }: CheckpointOptions) {
     this.lock = `.walk.${encodeKey(name).replaceAll('/', '%2f')}`
     this.#store = store
     this.#key = store.layout.walk(encodeKey(name))
@@ -62,20 +62,20 @@ export class Bookmark {
     const { link, clock } = this.#store
     const key = this.#key
     const clear = async (): Promise<void> => {
-      const pair = await link.ask((etcd, options) => etcd.get(key, options), { signal })
+      const pair = await link.request((etcd, options) => etcd.get(key, options), { signal })
       if (pair !== null && !this.#parse(pair.text).isDone) return
       const compare = [{ key, modRevision: pair?.modRevision ?? 0 }]
       await link.txn({ compare, success: [{ delete: { prefix: this.markers } }] }, { signal })
     }
-    await persist(clock, clear, signal)
+    await retryTransient(clock, clear, signal)
   }
 
   /**
    * Returns the position to resume from. The stored checkpoint wins if another process or a restore
    * changed it.
    */
-  async read(draft: Draft, own: Position): Promise<Position> {
-    const stored = await draft.get(this.#key)
+  async read(buffer: WriteBuffer, own: Position): Promise<Position> {
+    const stored = await buffer.get(this.#key)
     if (stored === own.stored) return own
     return stored === undefined ? BEGINNING : this.#parse(stored)
   }
@@ -84,14 +84,18 @@ export class Bookmark {
    * Saves or deletes the checkpoint and returns the updated position. Deleting works even when the
    * database is full.
    */
-  write(draft: Draft, position: Position, { mayPut }: { readonly mayPut: boolean }): Position {
+  write(
+    buffer: WriteBuffer,
+    position: Position,
+    { mayPut }: { readonly mayPut: boolean },
+  ): Position {
     const { cursor, isDone } = position
     const isForgotten = isDone && this.#once !== true
     if (!isForgotten && !mayPut) return position
     const stored = isForgotten
       ? undefined
       : JSON.stringify({ over: this.#over, cursor, done: isDone, bounds: this.#bounds })
-    if (stored !== position.stored) draft.set(this.#key, stored)
+    if (stored !== position.stored) buffer.set(this.#key, stored)
     return { cursor, isDone, stored }
   }
 

@@ -5,7 +5,7 @@
  * Named scans persist a marker per row along with the checkpoint, so that another process can
  * resume them.
  */
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 
 export class VisitedRows {
   /** Key prefix for markers, or null for an unnamed scan. */
@@ -21,7 +21,7 @@ export class VisitedRows {
    * Returns the keys already visited. Markers need no read validation, because they change only
    * with the checkpoint.
    */
-  async filter({ attempt }: Draft, keys: readonly string[]): Promise<string[]> {
+  async filter({ attempt }: WriteBuffer, keys: readonly string[]): Promise<string[]> {
     const prefix = this.#prefix
     if (prefix !== null) await attempt.load(keys.map((key) => prefix + key))
     return keys.filter(
@@ -31,9 +31,9 @@ export class VisitedRows {
   }
 
   /** Writes markers if possible. Returns the other keys, to be passed to `remember` after the commit. */
-  mark(draft: Draft, keys: string[], { mayPut }: { readonly mayPut: boolean }): string[] {
+  mark(buffer: WriteBuffer, keys: string[], { mayPut }: { readonly mayPut: boolean }): string[] {
     if (this.#prefix === null || !mayPut) return keys
-    for (const key of keys) draft.set(this.#prefix + key, 'true')
+    for (const key of keys) buffer.set(this.#prefix + key, 'true')
     return []
   }
 

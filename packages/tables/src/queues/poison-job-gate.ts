@@ -7,9 +7,9 @@ import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /** Maximum time that a suspect job blocks other suspect jobs. */
-const PROBATION_MS = 60_000
+const MAX_HOLD_MS = 60_000
 
-export class Probation {
+export class PoisonJobGate {
   readonly #store: Store
   #ended: Promise<void> | null = null
 
@@ -26,7 +26,7 @@ export class Probation {
   begin(): () => void {
     const scope = new Scope(this.#store.closed)
     const end = (): void => scope[Symbol.dispose]()
-    this.#ended = this.#store.clock.sleep(PROBATION_MS, scope.signal).finally(() => {
+    this.#ended = this.#store.clock.sleep(MAX_HOLD_MS, scope.signal).finally(() => {
       this.#ended = null
       end()
     })

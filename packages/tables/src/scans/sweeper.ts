@@ -16,19 +16,19 @@ import {
   isTransient,
   TablesError,
 } from '../base/errors.ts'
-import { persist, Scope, settleAll, unlessAborted } from '../base/waiting.ts'
+import { retryTransient, Scope, settleAll, unlessAborted } from '../base/waiting.ts'
 import { Attempt, type Found } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
-import { AT_ONCE } from '../commit/link.ts'
-import { PublishedReservations } from '../commit/publication.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
+import { FAIL_FAST } from '../commit/cluster-link.ts'
+import { PublishedReservations } from '../commit/published-reservations.ts'
 import { Snapshot } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
-import { Turns } from '../commit/turns.ts'
+import { ContentionLock } from '../commit/contention-lock.ts'
 import { EXPIRY, findIndex, formatIndexName } from '../format/catalog.ts'
 import { listDueRanges, listImplausibleRanges } from '../format/expiry-times.ts'
 import { contains, type Range } from '../format/keys.ts'
-import { runAlone } from '../tables/alone.ts'
-import { describeDoubtfulTime } from '../tables/expiry.ts'
+import { runExclusive } from '../tables/exclusive.ts'
+import { describeSuspiciousTime } from '../tables/expiry.ts'
 import { skipPast } from '../tables/listing.ts'
 import { FIRST_PAGE_ROWS, nextPageRows } from '../tables/page-size.ts'
 import { readCatalog } from '../tables/values.ts'
@@ -49,7 +49,7 @@ interface Page {
 
 export class Sweeper {
   readonly #store: Store
-  readonly #turns: Turns
+  readonly #contentionLock: ContentionLock
   readonly #reservations = new PublishedReservations()
   readonly #table: string
   /** The qualified name of the expiry index. */
@@ -61,7 +61,7 @@ export class Sweeper {
 
   constructor(store: Store, table: string) {
     this.#store = store
-    this.#turns = new Turns(store)
+    this.#contentionLock = new ContentionLock(store)
     this.#table = table
     this.#name = formatIndexName({ table, name: EXPIRY })
   }
@@ -71,7 +71,9 @@ export class Sweeper {
     const store = this.#store
     while (!signal.aborted) {
       try {
-        await runAlone(store, `.sweep.${this.#table}`, signal, (held) => this.#serve(held, signal))
+        await runExclusive(store, `.sweep.${this.#table}`, signal, (held) =>
+          this.#serve(held, signal),
+        )
       } catch (error) {
         const isLasting = !isTransient(error)
         if (signal.aborted || (isLasting && hasCode(error, Code.CANCELLED))) return
@@ -98,7 +100,7 @@ export class Sweeper {
       let next: Page | null = { range, limit: FIRST_PAGE_ROWS }
       while (next !== null && !stop.aborted) {
         const page: Page = next
-        next = await persist(clock, () => this.#deletePage(page, signal), signal)
+        next = await retryTransient(clock, () => this.#deletePage(page, signal), signal)
       }
     }
     this.#reportOversized()
@@ -111,12 +113,12 @@ export class Sweeper {
   async #deletePage({ range, limit }: Page, signal: AbortSignal): Promise<Page | null> {
     const store = this.#store
     const attempt = new Attempt(store, new Snapshot(store, { isForCommit: true }))
-    const catalog = await readCatalog(new Draft(attempt))
+    const catalog = await readCatalog(new WriteBuffer(attempt))
     const index = findIndex(catalog, this.#name)
     if (index === undefined) return null
     const due = await attempt.scan(range, { limit, reverse: false })
     if (due.length === 0) return null
-    this.#warnOfDoubtfulTimes(attempt, due)
+    this.#warnOfSuspiciousTimes(attempt, due)
     await store.limits.keepFresh()
     const deletions = await planDeletions(attempt, catalog, index, due)
     await this.#sendAll(attempt, await this.#pack(attempt, deletions), signal)
@@ -146,7 +148,7 @@ export class Sweeper {
     requests: SweepRequest[],
     signal: AbortSignal,
   ): Promise<void> {
-    if (this.#turns.mustYield(snapshot)) await this.#turns.maybeTake()
+    if (this.#contentionLock.mustYield(snapshot)) await this.#contentionLock.maybeAcquire()
     try {
       while (requests.length > 0) {
         const some = requests.splice(0, MAX_REQUESTS_IN_FLIGHT)
@@ -156,20 +158,20 @@ export class Sweeper {
           ),
         )
       }
-      this.#turns.count(true, true)
+      this.#contentionLock.count(true, true)
     } finally {
-      this.#turns.end()
+      this.#contentionLock.end()
     }
   }
 
   async #send(request: SweepRequest, signal: AbortSignal): Promise<void> {
     const { link, pacer } = this.#store
-    await pacer.rest()
+    await pacer.yield()
     try {
-      await link.txn(request.toTxn({ mayPut: true }), { ...AT_ONCE, signal })
+      await link.txn(request.toTxn({ mayPut: true }), { ...FAIL_FAST, signal })
     } catch (error) {
       if (!isFull(error)) throw error
-      await link.txn(request.toTxn({ mayPut: false }), { ...AT_ONCE, signal })
+      await link.txn(request.toTxn({ mayPut: false }), { ...FAIL_FAST, signal })
     }
   }
 
@@ -183,10 +185,10 @@ export class Sweeper {
     else this.#maxRowsPerRequest = Math.min(this.#maxRowsPerRequest, deletions.length >> 1)
   }
 
-  #warnOfDoubtfulTimes({ store, date }: Attempt, due: readonly Found[]): void {
+  #warnOfSuspiciousTimes({ store, date }: Attempt, due: readonly Found[]): void {
     const ranges = listImplausibleRanges(store.layout.space(this.#name), { date, strict: true })
     if (ranges.some((range) => due.some(([entry]) => contains(range, entry))))
-      store.warn(describeDoubtfulTime(this.#table))
+      store.warn(describeSuspiciousTime(this.#table))
   }
 
   #reportOversized(): void {

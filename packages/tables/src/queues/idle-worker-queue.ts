@@ -11,16 +11,16 @@ import { encodeKey } from '../format/keys.ts'
  * Fallback polling interval, multiplied by the number of workers ahead. Needed because the first
  * worker may be down or unable to run the due jobs.
  */
-const PATROL_MS = 1_000
+const POLL_MS = 1_000
 /** How long a worker stays first before yielding to the next worker. */
-const SHIFT_MS = 1_000
+const ROTATION_MS = 1_000
 
-export class Line {
+export class IdleWorkerQueue {
   readonly #store: Store
   readonly #space: string
   readonly #lease: Lease
   /** This worker's queue key. Non-null whenever the key might exist. */
-  #place: string | null = null
+  #position: string | null = null
   #hasJoined = false
   #firstSince: number | null = null
 
@@ -34,8 +34,8 @@ export class Line {
     return this.#firstSince !== null
   }
 
-  get isShiftOver(): boolean {
-    return this.#store.clock.now() >= (this.#firstSince ?? Infinity) + SHIFT_MS
+  get shouldRotate(): boolean {
+    return this.#store.clock.now() >= (this.#firstSince ?? Infinity) + ROTATION_MS
   }
 
   /**
@@ -45,33 +45,34 @@ export class Line {
   async wait(revision: number, signal: AbortSignal): Promise<void> {
     const { link } = this.#store
     const lease = this.#lease
-    const place = (this.#place ??= this.#space + encodeKey([revision, lease.id.toString(16)]))
+    const position = (this.#position ??= this.#space + encodeKey([revision, lease.id.toString(16)]))
     if (!this.#hasJoined)
-      await link.txn({ success: [{ put: place, value: '', lease }] }, { signal })
+      await link.txn({ success: [{ put: position, value: '', lease }] }, { signal })
     this.#hasJoined = true
     let ahead: number | null
-    do ahead = await this.#awaitMove(place, signal)
+    do ahead = await this.#awaitMove(position, signal)
     while (ahead !== null && ahead > 0)
     if (ahead === 0) this.#firstSince = this.#store.clock.now()
   }
 
   async leave(options?: CallOptions): Promise<void> {
-    if (this.#place === null) return
+    if (this.#position === null) return
     this.#hasJoined = false
     this.#firstSince = null
-    await this.#store.link.txn({ success: [{ delete: this.#place }] }, options)
-    this.#place = null
+    await this.#store.link.txn({ success: [{ delete: this.#position }] }, options)
+    this.#position = null
   }
 
   /**
    * Waits for the queue to advance and returns the number of workers ahead, or null on timeout.
    * Watches two predecessors, so that it notices becoming second.
    */
-  async #awaitMove(place: string, signal: AbortSignal): Promise<number | null> {
+  async #awaitMove(position: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
     const nearest = { order: 'descending', limit: 2 } as const
-    const { pairs, count, revision } = await link.ask(
-      (etcd, options) => etcd.range({ from: this.#space, to: place }, { ...options, ...nearest }),
+    const { pairs, count, revision } = await link.request(
+      (etcd, options) =>
+        etcd.range({ from: this.#space, to: position }, { ...options, ...nearest }),
       { signal },
     )
     const furthest = pairs.at(-1)
@@ -83,12 +84,12 @@ export class Line {
     using scope = new Scope(signal)
     const options = { startRevision: revision + 1, only: 'delete', retry: false } as const
     const follow = async (): Promise<number | null> => {
-      const keys = { from: furthest.key, to: place }
+      const keys = { from: furthest.key, to: position }
       for await (const { events } of link.watch(keys, { ...options, signal: scope.signal }))
         if (events.length > 0) return count - 1
       return null
     }
-    const patrol = clock.sleep(count * PATROL_MS, scope.signal).then(() => null)
-    return await Promise.race([follow(), patrol])
+    const poll = clock.sleep(count * POLL_MS, scope.signal).then(() => null)
+    return await Promise.race([follow(), poll])
   }
 }

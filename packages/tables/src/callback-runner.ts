@@ -11,16 +11,16 @@ import { QueueHandle } from './queues/queue-handle.ts'
 import { type Context, TableSet } from './tables/context.ts'
 import type { Declarations } from './tables/declarations.ts'
 import { evictDuplicates } from './tables/expiry.ts'
-import { checkOwnRows, writeEntries } from './tables/moves.ts'
+import { checkOwnRows, writeEntries } from './tables/index-updates.ts'
 import type { Run } from './tables/nesting.ts'
 import { checkRowGrowth } from './tables/row-growth.ts'
 import { TableHandle } from './tables/table-handle.ts'
 import { declareFeature, formatValue, peekCatalog, readCatalog } from './tables/values.ts'
 
 export type Handles = Record<string, TableHandle | QueueHandle>
-export type UserBody = (tables: Handles) => unknown
+export type UserCallback = (tables: Handles) => unknown
 
-export class Bodies {
+export class CallbackRunner {
   readonly #definitions: readonly (readonly [string, Definitions[string]])[]
   readonly #declarations: Declarations
 
@@ -29,25 +29,25 @@ export class Bodies {
     this.#declarations = declarations
   }
 
-  runQuery(context: Context, query: UserBody): Promise<unknown> {
+  runQuery(context: Context, query: UserCallback): Promise<unknown> {
     return this.#runFunction(context, query)
   }
 
-  async runTransaction(context: Context, body: UserBody): Promise<unknown> {
+  async runTransaction(context: Context, body: UserCallback): Promise<unknown> {
     const result = await this.#runFunction(context, body)
     if (
-      context.draft.ownWrites.size === 0 ||
+      context.buffer.ownWrites.size === 0 ||
       (context.isNested && !context.shared.checksNestedUnique)
     )
       return result
-    for (const feature of context.shared.features) await declareFeature(context.draft, feature)
+    for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
     await this.#followIndexes(context)
     // Drain again to catch unawaited code that was between two reads at the first check.
     await context.drain()
     return result
   }
 
-  async #runFunction(context: Context, body: UserBody): Promise<unknown> {
+  async #runFunction(context: Context, body: UserCallback): Promise<unknown> {
     try {
       const result = await context.run(() => body(this.#createHandles(context)))
       await context.drain()
@@ -61,17 +61,17 @@ export class Bodies {
    * Updates index entries in a top-level transaction. A nested transaction only checks unique
    * constraints.
    */
-  async #followIndexes({ draft, shared: { tables }, isNested }: Context): Promise<void> {
-    const catalog = await readCatalog(draft)
+  async #followIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
+    const catalog = await readCatalog(buffer)
     const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)
-    if (this.#declarations.maybePostponePuts(draft, catalog) || indexes.length === 0) return
+    if (this.#declarations.maybePostponePuts(buffer, catalog) || indexes.length === 0) return
     const unique = indexes.filter((index) => index.unique)
-    for (const index of unique) await evictDuplicates(draft, catalog, index)
-    if (isNested) await settleAll(unique.map((index) => checkOwnRows(draft, index)))
+    for (const index of unique) await evictDuplicates(buffer, catalog, index)
+    if (isNested) await settleAll(unique.map((index) => checkOwnRows(buffer, index)))
     else {
-      await writeEntries(draft, indexes)
-      await checkRowGrowth(draft, indexes)
+      await writeEntries(buffer, indexes)
+      await checkRowGrowth(buffer, indexes)
     }
   }
 
@@ -79,8 +79,8 @@ export class Bodies {
    * Discards the callback's result by throwing if the format or an index definition is
    * incompatible.
    */
-  #checkCatalog({ draft, shared }: Context): void {
-    const catalog = peekCatalog(draft.attempt)
+  #checkCatalog({ buffer, shared }: Context): void {
+    const catalog = peekCatalog(buffer.attempt)
     if (catalog !== null) this.#declarations.checkUse(catalog, shared.tables)
   }
 
@@ -104,12 +104,12 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
   if (idempotencyKey === '') throw new RangeError('idempotencyKey must not be empty')
   const name = encodeKey(idempotencyKey)
   return async (context) => {
-    const { draft, store } = context
+    const { buffer, store } = context
     const key = store.layout.results + name
-    const known = await draft.get(key)
+    const known = await buffer.get(key)
     if (known !== undefined) return parseResult(key, known)
     const result = await run(context)
-    draft.set(key, formatValue(store, 'transaction', { result }))
+    buffer.set(key, formatValue(store, 'transaction', { result }))
     return result
   }
 }
@@ -123,7 +123,7 @@ export function fenced(held: Condition, run: Run): Run {
   if (typeof key !== 'string' || is !== '=' || !(createRevision > 0))
     throw new TypeError('held must be the held condition of a lock or leadership grant')
   return async (context) => {
-    const { attempt } = context.draft
+    const { attempt } = context.buffer
     if ((await attempt.getCreation(key)) === createRevision) return await run(context)
     // A lock acquired inside the outer callback is released before the commit, so it cannot fence
     // the commit.

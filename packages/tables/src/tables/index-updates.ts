@@ -2,7 +2,7 @@
 import { TablesError } from '../base/errors.ts'
 import { settleAll } from '../base/waiting.ts'
 import type { Writes } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
 import { formatField } from '../format/fields.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
@@ -11,7 +11,7 @@ import { findOldEntries, parseOwner, parseRowKey, toEntryKeys } from './entries.
 /**
  * A change to a row's index entry. `from` is undefined for an insertion, and `to` for a deletion.
  */
-export interface Move {
+export interface IndexUpdate {
   readonly key: Key
   readonly from: string | undefined
   readonly to: string | undefined
@@ -37,62 +37,64 @@ export interface EntryPlan {
  * Computes the index updates for `writes`, which defaults to all writes in the transaction and its
  * parents.
  */
-export async function listMoves(
-  draft: Draft,
+export async function listIndexUpdates(
+  buffer: WriteBuffer,
   index: StoredIndex,
-  writes: Writes = draft.listWrites(),
-): Promise<Move[]> {
-  const { attempt, store } = draft
+  writes: Writes = buffer.listWrites(),
+): Promise<IndexUpdate[]> {
+  const { attempt, store } = buffer
   const space = store.layout.space(index.table)
   const rows = [...writes].filter(([stored]) => stored.startsWith(space))
   if (rows.length === 0) return []
   const before = await attempt.getAll(rows.map(([stored]) => stored))
-  const moves: Move[] = []
+  const updates: IndexUpdate[] = []
   await store.pacer.each(rows.entries(), ([at, [stored, text]]) => {
     const key = parseRowKey(space, stored)
     const left = new Set(findOldEntries(store.layout, index, key, before[at]))
     for (const to of toEntryKeys(store.layout, index, key, text && JSON.parse(text)))
-      moves.push({ key, from: left.delete(to) ? to : undefined, to })
-    for (const from of left) moves.push({ key, from, to: undefined })
+      updates.push({ key, from: left.delete(to) ? to : undefined, to })
+    for (const from of left) updates.push({ key, from, to: undefined })
   })
   // Check unchanged entries too, so that a put repairs a row that an external tool wrote without
   // its entry.
-  const isKept = ({ from, to }: Move): boolean => index.ready && to !== undefined && from === to
-  await attempt.load(moves.filter(isKept).map(({ to }) => to as string))
-  return moves.flatMap((move) => {
-    if (move.from !== move.to) return move
-    const isMissing = isKept(move) && attempt.peek(move.to as string) !== JSON.stringify(move.key)
-    return isMissing ? { ...move, from: undefined } : []
+  const isKept = ({ from, to }: IndexUpdate): boolean =>
+    index.ready && to !== undefined && from === to
+  await attempt.load(updates.filter(isKept).map(({ to }) => to as string))
+  return updates.flatMap((update) => {
+    if (update.from !== update.to) return update
+    const isMissing =
+      isKept(update) && attempt.peek(update.to as string) !== JSON.stringify(update.key)
+    return isMissing ? { ...update, from: undefined } : []
   })
 }
 
 /** Makes a nested transaction depend on all rows with an index entry that matches `isSeen`. */
 export function dependOnEntries(
-  draft: Draft,
+  buffer: WriteBuffer,
   index: StoredIndex,
   isSeen: (entry: string) => boolean,
 ): void {
-  const { layout } = draft.store
+  const { layout } = buffer.store
   const space = layout.space(index.table)
-  draft.dependOn((stored, text) => {
+  buffer.dependOn((stored, text) => {
     if (!stored.startsWith(space)) return false
     return findOldEntries(layout, index, parseRowKey(space, stored), text).some(isSeen)
   })
 }
 
 export async function planEntries(
-  draft: Draft,
+  buffer: WriteBuffer,
   index: StoredIndex,
-  moves: readonly Move[],
+  updates: readonly IndexUpdate[],
 ): Promise<EntryPlan> {
   const writes = new Map<string, string | undefined>()
   const duplicates: Duplicate[] = []
   const [left, holders] = await Promise.all([
-    listLeftEntries(draft, index, moves),
-    index.unique ? findHolders(draft, index, moves) : null,
+    listLeftEntries(buffer, index, updates),
+    index.unique ? findHolders(buffer, index, updates) : null,
   ])
   for (const entry of left) writes.set(entry, undefined)
-  for (const { key, to: entry } of moves) {
+  for (const { key, to: entry } of updates) {
     if (entry === undefined) continue
     const own = JSON.stringify(key)
     const holder = writes.get(entry) ?? holders?.get(entry) ?? own
@@ -103,41 +105,46 @@ export async function planEntries(
 }
 
 /** Applies index updates. Throws UNIQUE_VIOLATION on a duplicate. */
-export async function applyMoves(
-  draft: Draft,
+export async function applyIndexUpdates(
+  buffer: WriteBuffer,
   index: StoredIndex,
-  moves: readonly Move[],
+  updates: readonly IndexUpdate[],
 ): Promise<void> {
-  if (moves.length === 0) return
-  const { writes, duplicates } = await planEntries(draft, index, moves)
+  if (updates.length === 0) return
+  const { writes, duplicates } = await planEntries(buffer, index, updates)
   if (duplicates[0] !== undefined) throw violation(index, duplicates[0])
-  for (const [entry, owner] of writes) draft.set(entry, owner)
+  for (const [entry, owner] of writes) buffer.set(entry, owner)
 }
 
 /** Updates the indexes for all written rows. Throws UNIQUE_VIOLATION on a duplicate. */
-export function writeEntries(draft: Draft, indexes: readonly StoredIndex[]): Promise<void> {
+export function writeEntries(buffer: WriteBuffer, indexes: readonly StoredIndex[]): Promise<void> {
   return settleAll(
-    indexes.map(async (index) => await applyMoves(draft, index, await listMoves(draft, index))),
+    indexes.map(
+      async (index) =>
+        await applyIndexUpdates(buffer, index, await listIndexUpdates(buffer, index)),
+    ),
   )
 }
 
 /** Throws UNIQUE_VIOLATION if a duplicate involves a row written by this nested transaction. */
-export async function checkOwnRows(draft: Draft, index: StoredIndex): Promise<void> {
-  const space = draft.store.layout.space(index.table)
-  const isOwn = (key: Key): boolean => draft.ownWrites.has(space + encodeKey(key))
-  const moves = await listMoves(draft, index)
-  dependOnEntries(draft, index, (entry) => moves.some(({ key, to }) => to === entry && isOwn(key)))
-  const { duplicates } = await planEntries(draft, index, moves)
+export async function checkOwnRows(buffer: WriteBuffer, index: StoredIndex): Promise<void> {
+  const space = buffer.store.layout.space(index.table)
+  const isOwn = (key: Key): boolean => buffer.ownWrites.has(space + encodeKey(key))
+  const updates = await listIndexUpdates(buffer, index)
+  dependOnEntries(buffer, index, (entry) =>
+    updates.some(({ key, to }) => to === entry && isOwn(key)),
+  )
+  const { duplicates } = await planEntries(buffer, index, updates)
   const own = duplicates.find(({ key, holder }) => isOwn(key) || isOwn(JSON.parse(holder) as Key))
   if (own !== undefined) throw violation(index, own)
 }
 
 async function listLeftEntries(
-  { attempt }: Draft,
+  { attempt }: WriteBuffer,
   index: StoredIndex,
-  moves: readonly Move[],
+  updates: readonly IndexUpdate[],
 ): Promise<string[]> {
-  const leaving = moves.filter(({ from }) => from !== undefined)
+  const leaving = updates.filter(({ from }) => from !== undefined)
   const entries = leaving.map(({ from }) => from as string)
   if (index.ready || !index.unique) return entries
   // During a unique index backfill, the entry may belong to another row with the same values.
@@ -147,19 +154,19 @@ async function listLeftEntries(
 
 /** Maps each existing index entry to its row's JSON-encoded primary key. Ignores stale entries. */
 async function findHolders(
-  draft: Draft,
+  buffer: WriteBuffer,
   index: StoredIndex,
-  moves: readonly Move[],
+  updates: readonly IndexUpdate[],
 ): Promise<Map<string, string>> {
-  const { layout } = draft.store
-  const entries = moves.flatMap(({ to }) => to ?? [])
-  const owners = await draft.attempt.getAll(entries)
+  const { layout } = buffer.store
+  const entries = updates.flatMap(({ to }) => to ?? [])
+  const owners = await buffer.attempt.getAll(entries)
   const taken = entries.flatMap((entry, at) => {
     const owner = owners[at]
     return owner === undefined ? [] : { entry, owner, key: parseOwner(entry, owner) }
   })
   if (taken.length === 0) return new Map()
-  const rows = await draft.getAll(
+  const rows = await buffer.getAll(
     taken.map(({ key }) => layout.space(index.table) + encodeKey(key)),
   )
   return new Map(

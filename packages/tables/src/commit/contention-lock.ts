@@ -20,26 +20,26 @@ const RELIEF = 0.25
  * Commits per lock acquisition. Counting commits instead of time gives high-latency processes an
  * equal share.
  */
-const COMMITS_PER_TURN = 4
+const COMMITS_PER_HOLD = 4
 /** Maximum time to wait for or hold the lock. */
-const MAX_TURN_MS = 1_000
+const MAX_LOCK_MS = 1_000
 /** Lease TTL in seconds. Limits how long a crashed process stays in the queue. */
 const TTL = 3
 /** How long to bypass the lock after holding it without seeing contention. */
-const ABSTAIN_MS = 250
+const BYPASS_MS = 250
 
-interface Turn {
+interface LockHold {
   readonly scope: Scope
   commits: number
   isContended: boolean
 }
 
-export class Turns {
+export class ContentionLock {
   readonly #store: Store
   readonly #lock: Coordination['lock']
-  #turn: Turn | null = null
+  #hold: LockHold | null = null
   #pressure = 0
-  #abstainUntil = 0
+  #bypassUntil = 0
 
   constructor(store: Store) {
     this.#store = store
@@ -54,9 +54,9 @@ export class Turns {
    */
   mustYield(snapshot: Snapshot): boolean {
     if (
-      !snapshot.hasTurnQueue ||
-      this.#turn !== null ||
-      this.#store.clock.now() < this.#abstainUntil
+      !snapshot.hasLockQueue ||
+      this.#hold !== null ||
+      this.#store.clock.now() < this.#bypassUntil
     )
       return false
     this.#pressure = MAX_PRESSURE
@@ -68,32 +68,32 @@ export class Turns {
    * after this process's last commit.
    */
   count(isCommitted: boolean, isContended: boolean): void {
-    if (this.#turn === null) {
+    if (this.#hold === null) {
       this.#pressure = Math.max(0, this.#pressure + (isCommitted ? -RELIEF : 1))
     } else {
-      this.#turn.commits++
-      this.#turn.isContended ||= isContended || !isCommitted
+      this.#hold.commits++
+      this.#hold.isContended ||= isContended || !isCommitted
     }
   }
 
   get isUsedUp(): boolean {
-    return this.#turn !== null && this.#turn.commits >= COMMITS_PER_TURN
+    return this.#hold !== null && this.#hold.commits >= COMMITS_PER_HOLD
   }
 
   /** Acquires the lock if needed, with a short timeout. Never rejects. */
-  async maybeTake(): Promise<void> {
+  async maybeAcquire(): Promise<void> {
     if (this.#pressure < MAX_PRESSURE) return
     this.#pressure = 0
-    if (this.#turn !== null) return
+    if (this.#hold !== null) return
     const granted = deferred()
     using waiting = new Scope(this.#store.closed)
     const held = this.#lock(TURN_LOCK, { signal: waiting.signal }, async () => {
       if (waiting.signal.aborted) return
       using scope = new Scope(this.#store.closed)
-      const turn = (this.#turn = { scope, commits: 0, isContended: false })
+      const turn = (this.#hold = { scope, commits: 0, isContended: false })
       granted.resolve()
-      await this.#store.clock.sleep(MAX_TURN_MS, scope.signal)
-      if (this.#turn === turn) this.end()
+      await this.#store.clock.sleep(MAX_LOCK_MS, scope.signal)
+      if (this.#hold === turn) this.end()
     }).catch((error: unknown) => {
       if (!waiting.signal.aborted && !isTransient(error) && !(error instanceof LockLostError))
         this.#store.report('transactions are continuing without the contention lock', error)
@@ -102,15 +102,15 @@ export class Turns {
     await Promise.race([
       granted.promise,
       held,
-      this.#store.clock.sleep(MAX_TURN_MS, waiting.signal),
+      this.#store.clock.sleep(MAX_LOCK_MS, waiting.signal),
     ])
-    if (this.#turn === null) this.#abstainUntil = this.#store.clock.now() + TTL * 1_000
+    if (this.#hold === null) this.#bypassUntil = this.#store.clock.now() + TTL * 1_000
   }
 
   end(): void {
-    if (this.#turn === null) return
-    this.#abstainUntil = this.#turn.isContended ? 0 : this.#store.clock.now() + ABSTAIN_MS
-    this.#turn.scope.abort()
-    this.#turn = null
+    if (this.#hold === null) return
+    this.#bypassUntil = this.#hold.isContended ? 0 : this.#store.clock.now() + BYPASS_MS
+    this.#hold.scope.abort()
+    this.#hold = null
   }
 }

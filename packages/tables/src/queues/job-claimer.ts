@@ -6,24 +6,24 @@
  */
 import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
 import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
-import type { Changes } from '../commit/changes.ts'
-import { AT_ONCE } from '../commit/link.ts'
+import type { ChangeWatcher } from '../commit/change-watcher.ts'
+import { FAIL_FAST } from '../commit/cluster-link.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Stored } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { prefixRange } from '../format/keys.ts'
 import { peekCatalog } from '../tables/values.ts'
 import { withFailure } from './failures.ts'
-import { searchFromFront, sweep } from './front.ts'
-import { GroupRound } from './groups.ts'
+import { searchFromFront, sweep } from './cursor-scan.ts'
+import { GroupScheduler } from './groups.ts'
 import { nextJobId, type QueueLayout, type StoredJob } from './jobs.ts'
-import { type Candidate, ForeignKeyError, Survey, type Wanted } from './survey.ts'
+import { type Candidate, MalformedEntryError, JobScan, type Wanted } from './job-scan.ts'
 import type { WorkSettings } from './work-options.ts'
 
-export interface ScoutParts {
+export interface JobClaimerDeps {
   readonly store: Store
   readonly scheduler: Scheduler
-  readonly changes: Changes
+  readonly changes: ChangeWatcher
 }
 
 /**
@@ -34,40 +34,40 @@ const SWEEP_MS = 60_000
 /**
  * How long to use full scans after a request fails, because the request may still create a claim.
  */
-const DOUBT_MS = 3_000
+const FULL_SCAN_WINDOW_MS = 3_000
 
-export class Scout {
-  readonly #parts: ScoutParts
+export class JobClaimer {
+  readonly #deps: JobClaimerDeps
   readonly #store: Store
   readonly #layout: QueueLayout
   readonly #lease: Lease
   /** The worker id stored in claims. */
   readonly #name: string
-  readonly #groups: GroupRound
+  readonly #groups: GroupScheduler
   /** Alternates priority between grouped and ungrouped jobs. */
   #areGroupsNext = false
   #sweepAt = 0
-  #doubtUntil = 0
+  #fullScansUntil = 0
 
-  constructor(parts: ScoutParts, layout: QueueLayout, lease: Lease, settings: WorkSettings) {
-    this.#parts = parts
-    this.#store = parts.store
+  constructor(deps: JobClaimerDeps, layout: QueueLayout, lease: Lease, settings: WorkSettings) {
+    this.#deps = deps
+    this.#store = deps.store
     this.#layout = layout
     this.#lease = lease
     this.#name = lease.id.toString(16)
-    this.#groups = new GroupRound(settings.concurrencyPerGroup)
+    this.#groups = new GroupScheduler(settings.concurrencyPerGroup)
   }
 
   /** Scans for claimable jobs. Malformed entries are moved to the dead-letter queue. */
-  async survey(wanted: Wanted): Promise<Survey> {
+  async scan(wanted: Wanted): Promise<JobScan> {
     for (;;) {
       try {
         // Copy the running set, because a job that finishes mid-scan may still be claimed in the
         // snapshot.
-        return await this.#survey({ ...wanted, running: new Set(wanted.running) })
+        return await this.#scan({ ...wanted, running: new Set(wanted.running) })
       } catch (error) {
         if (error instanceof BinaryKeyError) await this.#moveUnreadable(error.stored, error)
-        else if (error instanceof ForeignKeyError)
+        else if (error instanceof MalformedEntryError)
           await this.#moveUnreadable(error.stored, error.cause)
         else throw error
       }
@@ -75,12 +75,12 @@ export class Scout {
   }
 
   /** Resolves when the scanned keys change or the signal aborts. */
-  waitForChange({ attempt }: Survey, signal: AbortSignal): Promise<void> {
-    return this.#parts.changes.wait(attempt, signal)
+  waitForChange({ attempt }: JobScan, signal: AbortSignal): Promise<void> {
+    return this.#deps.changes.wait(attempt, signal)
   }
 
   /** Tries to claim the scanned jobs, and returns the jobs that this worker now owns. */
-  async claim({ found }: Survey): Promise<StoredJob[]> {
+  async claim({ found }: JobScan): Promise<StoredJob[]> {
     const wanted = found.filter(({ isOwn }) => !isOwn)
     const own = found.filter(({ isOwn }) => isOwn)
     if (wanted.length === 0) return own
@@ -91,14 +91,16 @@ export class Scout {
     // validation.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
-    const { answers } = await this.#orDoubt(this.#store.link.txn({ success }, AT_ONCE))
+    const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
     const won = claims.filter((_, at) => this.#hasWon(answers[at]))
     return [...own, ...won.map(({ claimed }) => claimed)]
   }
 
   /** Applies pending updates to group flags and timers. Returns true if any succeeded. */
-  async doChores({ chores }: Survey): Promise<boolean> {
-    const outcomes = await Promise.all(chores.map((txn) => this.#store.link.txn(txn, AT_ONCE)))
+  async updateGroups({ groupUpdates }: JobScan): Promise<boolean> {
+    const outcomes = await Promise.all(
+      groupUpdates.map((txn) => this.#store.link.txn(txn, FAIL_FAST)),
+    )
     return outcomes.some(({ succeeded }) => succeeded)
   }
 
@@ -106,30 +108,30 @@ export class Scout {
   async dropClaim({ job }: StoredJob): Promise<void> {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
-    await this.#orDoubt(this.#store.link.txn({ compare, success: [{ delete: key }] }))
+    await this.#rescanOnError(this.#store.link.txn({ compare, success: [{ delete: key }] }))
     // Mark the group as ready, in case an external tool deleted the job without doing so.
     if (job.group !== undefined)
       await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }
 
-  async #survey(wanted: Wanted): Promise<Survey> {
+  async #scan(wanted: Wanted): Promise<JobScan> {
     const layout = this.#layout
-    const attempt = new Attempt(this.#store, this.#parts.scheduler.takeSnapshot())
+    const attempt = new Attempt(this.#store, this.#deps.scheduler.takeSnapshot())
     const startedAt = this.#store.clock.now()
     await attempt.load([layout.front])
     peekCatalog(attempt)
-    const survey = new Survey(attempt, layout, wanted, this.#name)
+    const scan = new JobScan(attempt, layout, wanted, this.#name)
     const isSweep = startedAt >= this.#sweepAt
     const areGroupsFirst = this.#areGroupsNext && !isSweep
-    if (areGroupsFirst) await this.#groups.search(survey)
+    if (areGroupsFirst) await this.#groups.search(scan)
     const [groups] = await Promise.all([
       attempt.count(prefixRange(layout.groups)),
-      survey.room > 0 ? (isSweep ? sweep : searchFromFront)(survey) : null,
+      scan.capacity > 0 ? (isSweep ? sweep : searchFromFront)(scan) : null,
     ])
     this.#areGroupsNext = groups > 0 && !areGroupsFirst
-    if (this.#areGroupsNext) await this.#groups.search(survey)
-    if (isSweep && startedAt >= this.#doubtUntil) this.#sweepAt = startedAt + SWEEP_MS
-    return survey
+    if (this.#areGroupsNext) await this.#groups.search(scan)
+    if (isSweep && startedAt >= this.#fullScansUntil) this.#sweepAt = startedAt + SWEEP_MS
+    return scan
   }
 
   #planClaim(candidate: Candidate, isFront: boolean): { claimed: StoredJob; operation: Operation } {
@@ -160,22 +162,22 @@ export class Scout {
   #hasWon(answer: OperationAnswer | undefined): boolean {
     if (answer?.type !== 'txn') return false
     // This worker already holds the claim, due to a duplicated or delayed request.
-    if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#doubt()
+    if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#forceFullScans()
     return answer.succeeded
   }
 
-  async #orDoubt(request: Promise<TxnOutcome>): Promise<TxnOutcome> {
+  async #rescanOnError(request: Promise<TxnOutcome>): Promise<TxnOutcome> {
     try {
       return await request
     } catch (error) {
-      this.#doubt()
+      this.#forceFullScans()
       throw error
     }
   }
 
-  #doubt(): void {
+  #forceFullScans(): void {
     this.#sweepAt = 0
-    this.#doubtUntil = this.#store.clock.now() + DOUBT_MS
+    this.#fullScansUntil = this.#store.clock.now() + FULL_SCAN_WINDOW_MS
   }
 
   /** Moves a malformed entry to the dead-letter queue, with its raw value as the payload. */

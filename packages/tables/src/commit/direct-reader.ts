@@ -10,7 +10,7 @@ import {
   type TextPair,
   type TextRange,
 } from '@coracle/etcd-client/carrier'
-import type { Link } from './link.ts'
+import type { ClusterLink } from './cluster-link.ts'
 import { type Stored, toMissing } from './stored.ts'
 
 /**
@@ -20,13 +20,13 @@ const BUDGET = 4_000
 const PAIRS_PER_READ = 8
 const BYTES_PER_PAIR = 1_024
 
-export class Shortcut {
+export class DirectReader {
   readonly #etcd: EtcdClient
-  readonly #link: Link
+  readonly #link: ClusterLink
   readonly #clock: Clock
   #spent = 0
 
-  constructor(etcd: EtcdClient, link: Link, clock: Clock) {
+  constructor(etcd: EtcdClient, link: ClusterLink, clock: Clock) {
     this.#etcd = etcd
     this.#link = link
     this.#clock = clock

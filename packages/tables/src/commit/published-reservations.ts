@@ -12,7 +12,7 @@ import type { Store } from './store.ts'
 /** Lease TTL in seconds. Limits how long a crashed process holds a reservation. */
 const TTL = 3
 
-export class Publication {
+export class PublishedReservation {
   /** Resolves when the reservation is published or publishing fails. */
   readonly isVisible: Promise<void>
   readonly #scope: Scope

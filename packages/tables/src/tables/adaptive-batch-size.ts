@@ -10,7 +10,7 @@ const GROWTH = 4
 /** Growth factor after a failure. Kept low because each failure wastes a batch. */
 const RECOVERY = 1.1
 
-export class Stride {
+export class AdaptiveBatchSize {
   readonly #store: Store
   /** The size and its ceiling are fractional, so that they can grow gradually from 1. */
   #rows = 1

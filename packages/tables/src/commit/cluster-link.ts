@@ -17,7 +17,7 @@ import { isOutage } from '../base/errors.ts'
  * Fail-fast options for requests that depend on earlier reads. Retrying through an outage would
  * leave the outcome unknown, and could compare stale revisions against a restored cluster.
  */
-export const AT_ONCE: CallOptions = { retry: false, waitForReady: false }
+export const FAIL_FAST: CallOptions = { retry: false, waitForReady: false }
 /** Options for best-effort lease revocation. The lease expires anyway. */
 export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
 
@@ -25,7 +25,7 @@ export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
 const OUTAGE_MS = 3_000
 const CHECK_MS = 250
 
-export interface LinkParts {
+export interface ClusterLinkDeps {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
@@ -38,15 +38,15 @@ interface Outage {
   isReported: boolean
 }
 
-export class Link {
+export class ClusterLink {
   /** Revision of this process's latest commit. Updated by the commit paths. */
   lastCommit = 0
-  readonly #parts: LinkParts
+  readonly #deps: ClusterLinkDeps
   /** The current outage. Cleared by any response. */
   #outage: Outage | null = null
-  #answers = 0
+  #responses = 0
   #failures = 0
-  #unanswered = 0
+  #inFlight = 0
   /**
    * Time spent waiting for any response. Counted in timer ticks, so that process pauses are
    * excluded.
@@ -54,8 +54,8 @@ export class Link {
   #silentMs = 0
   #stopChecking = (): void => {}
 
-  constructor(parts: LinkParts) {
-    this.#parts = parts
+  constructor(deps: ClusterLinkDeps) {
+    this.#deps = deps
   }
 
   /** The cause of the current outage, or undefined if the cluster appears healthy. */
@@ -66,21 +66,21 @@ export class Link {
   }
 
   /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
-  async ask<Answer>(
+  async request<Answer>(
     request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
     options?: CallOptions,
   ): Promise<Answer> {
-    const { etcd, closed } = this.#parts
-    if (this.#unanswered++ === 0) this.#checkSilence()
+    const { etcd, closed } = this.#deps
+    if (this.#inFlight++ === 0) this.#checkSilence()
     try {
       const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
-      this.#noteAnswer()
+      this.#recordResponse()
       return answer
     } catch (error) {
       this.#note(error)
       throw error
     } finally {
-      if (--this.#unanswered === 0) this.#stopChecking()
+      if (--this.#inFlight === 0) this.#stopChecking()
     }
   }
 
@@ -89,22 +89,22 @@ export class Link {
    * responded.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
-    if (this.#unanswered++ === 0) this.#checkSilence()
+    if (this.#inFlight++ === 0) this.#checkSilence()
     const isAnswered = await wait
-    if (isAnswered) this.#noteAnswer()
-    if (--this.#unanswered === 0) this.#stopChecking()
+    if (isAnswered) this.#recordResponse()
+    if (--this.#inFlight === 0) this.#stopChecking()
     return isAnswered
   }
 
   txn(txn: Txn, options?: TracedOptions): Promise<TxnOutcome> {
-    return this.ask((etcd, all) => etcd.txn(txn, all), options)
+    return this.request((etcd, all) => etcd.txn(txn, all), options)
   }
 
   async *watch(keys: Keys, options: WatchOptions): AsyncGenerator<WatchBatch, void> {
     const traced = { ...options, traceRetry: this.#note }
     try {
-      for await (const batch of this.#parts.etcd.watchBatches(keys, traced)) {
-        this.#noteAnswer()
+      for await (const batch of this.#deps.etcd.watchBatches(keys, traced)) {
+        this.#recordResponse()
         yield batch
       }
     } catch (error) {
@@ -114,19 +114,19 @@ export class Link {
   }
 
   /** Resolves when the cluster has been unresponsive for `OUTAGE_MS`, or the signal aborts. */
-  async untilSilent(signal: AbortSignal): Promise<void> {
+  async untilUnresponsive(signal: AbortSignal): Promise<void> {
     for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
-      const [answers, failures] = [this.#answers, this.#failures]
-      await this.#parts.clock.sleep(CHECK_MS, signal)
-      if (this.#answers > answers) silentMs = 0
-      else if (this.#unanswered > 0 || this.#failures > failures) silentMs += CHECK_MS
+      const [answers, failures] = [this.#responses, this.#failures]
+      await this.#deps.clock.sleep(CHECK_MS, signal)
+      if (this.#responses > answers) silentMs = 0
+      else if (this.#inFlight > 0 || this.#failures > failures) silentMs += CHECK_MS
     }
   }
 
   #checkSilence(): void {
-    this.#stopChecking = this.#parts.clock.after(CHECK_MS, () => {
+    this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
       // An embedded member's quorum wait can outlive the database.
-      if (this.#parts.closed.aborted) return
+      if (this.#deps.closed.aborted) return
       this.#silentMs += CHECK_MS
       if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
         this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
@@ -141,24 +141,24 @@ export class Link {
 
   readonly #note = (error: unknown): void => {
     if (isOutage(error)) this.#noteFailure(error)
-    else if (error instanceof ClientError) this.#noteAnswer()
+    else if (error instanceof ClientError) this.#recordResponse()
   }
 
-  #noteAnswer(): void {
-    this.#answers++
+  #recordResponse(): void {
+    this.#responses++
     this.#silentMs = 0
     this.#outage = null
   }
 
   #noteFailure(failure: unknown): void {
-    const now = this.#parts.clock.now()
+    const now = this.#deps.clock.now()
     const outage = (this.#outage ??= { since: now, failure, isReported: false })
     outage.failure = failure
     this.#failures++
     const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
     // Report immediately if the cluster has never responded, because the address is probably wrong.
-    if (outage.isReported || (this.#answers > 0 && isShort)) return
+    if (outage.isReported || (this.#responses > 0 && isShort)) return
     outage.isReported = true
-    this.#parts.report('the cluster does not answer, so calls are blocked', failure)
+    this.#deps.report('the cluster does not answer, so calls are blocked', failure)
   }
 }

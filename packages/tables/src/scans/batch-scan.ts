@@ -4,26 +4,26 @@
  */
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isFull } from '../base/errors.ts'
-import type { Bodies, Handles } from '../bodies.ts'
+import type { CallbackRunner, Handles } from '../callback-runner.ts'
 import { onlyDeletes } from '../commit/full-database.ts'
 import type { Store } from '../commit/store.ts'
 import { encodeKey, type Scalar } from '../format/keys.ts'
 import type { Definitions } from '../options.ts'
-import { runAlone } from '../tables/alone.ts'
+import { runExclusive } from '../tables/exclusive.ts'
 import type { Context } from '../tables/context.ts'
 import type { Bounds, Entry, Page, TablePageOptions } from '../tables/definition.ts'
 import { IndexHandle } from '../tables/index-handle.ts'
 import { checkBoundsDefined } from '../tables/listing.ts'
-import { Stride } from '../tables/stride.ts'
+import { AdaptiveBatchSize } from '../tables/adaptive-batch-size.ts'
 import { TableHandle } from '../tables/table-handle.ts'
-import { BEGINNING, Bookmark, type Position } from './bookmark.ts'
+import { BEGINNING, Checkpoint, type Position } from './checkpoint.ts'
 import type { EachOptions } from './definition.ts'
 import { VisitedRows } from './visited-rows.ts'
-import type { Walker } from './walker.ts'
+import type { BulkContext } from './bulk-context.ts'
 
 export type Visit = (tables: Handles, row: Entry) => unknown
 
-export interface Route {
+export interface ScanSpec {
   readonly table: string
   readonly index: string | undefined
   readonly options: EachOptions
@@ -40,12 +40,12 @@ interface Progress {
 }
 
 /** Checks the arguments of `each`. */
-export function toRoute(
+export function toScanSpec(
   store: Store,
   tables: Definitions,
   over: string,
-  { options, visit }: Pick<Route, 'options' | 'visit'>,
-): Route {
+  { options, visit }: Pick<ScanSpec, 'options' | 'visit'>,
+): ScanSpec {
   checkType('the table or index of each', over, 'string')
   const [table = '', index, ...rest] = over.split('.')
   const definition = tables[table]
@@ -71,36 +71,36 @@ export function toRoute(
   return { table, index, options: { ...options }, bounds, visit }
 }
 
-export class Walk {
-  readonly #walker: Walker
-  readonly #bodies: Bodies
-  readonly #route: Route
-  readonly #bookmark: Bookmark | null
-  readonly #stride: Stride
+export class BatchScan {
+  readonly #bulk: BulkContext
+  readonly #callbacks: CallbackRunner
+  readonly #spec: ScanSpec
+  readonly #checkpoint: Checkpoint | null
+  readonly #batchSize: AdaptiveBatchSize
   /** Null for table scans, which cannot encounter a row twice. */
   readonly #visited: VisitedRows | null
 
-  constructor(walker: Walker, bodies: Bodies, route: Route) {
-    const { table, index, options, bounds } = route
+  constructor(bulk: BulkContext, callbacks: CallbackRunner, spec: ScanSpec) {
+    const { table, index, options, bounds } = spec
     const { prefix = [], name, once } = options
     const over = [index === undefined ? table : `${table}.${index}`, prefix]
-    this.#walker = walker
-    this.#bodies = bodies
-    this.#route = route
-    this.#bookmark =
-      name === undefined ? null : new Bookmark(walker.store, name, { over, bounds, once })
-    this.#visited = index === undefined ? null : new VisitedRows(this.#bookmark?.markers ?? null)
-    this.#stride = new Stride(walker.store)
+    this.#bulk = bulk
+    this.#callbacks = callbacks
+    this.#spec = spec
+    this.#checkpoint =
+      name === undefined ? null : new Checkpoint(bulk.store, name, { over, bounds, once })
+    this.#visited = index === undefined ? null : new VisitedRows(this.#checkpoint?.markers ?? null)
+    this.#batchSize = new AdaptiveBatchSize(bulk.store)
   }
 
   /** Returns the number of rows visited. */
   run(): Promise<number> {
-    const { store, signal } = this.#walker
-    if (this.#bookmark === null) return this.#walk()
-    return runAlone(store, this.#bookmark.lock, signal, () => this.#walk())
+    const { store, signal } = this.#bulk
+    if (this.#checkpoint === null) return this.#scan()
+    return runExclusive(store, this.#checkpoint.lock, signal, () => this.#scan())
   }
 
-  async #walk(): Promise<number> {
+  async #scan(): Promise<number> {
     let total = 0
     // The previous scan may have crashed after its last batch but before cleanup.
     await this.#clearMarkers()
@@ -112,7 +112,7 @@ export class Walk {
     }
     // Only report cleanup errors, because rejecting would make the caller repeat a completed scan.
     await this.#clearMarkers().catch((error: unknown) =>
-      this.#walker.store.report(
+      this.#bulk.store.report(
         'each completed, but its markers remain until its name is used again',
         error,
       ),
@@ -121,7 +121,7 @@ export class Walk {
   }
 
   async #clearMarkers(): Promise<void> {
-    if (this.#visited !== null) await this.#bookmark?.clearMarkers(this.#walker.signal)
+    if (this.#visited !== null) await this.#checkpoint?.clearMarkers(this.#bulk.signal)
   }
 
   /**
@@ -130,16 +130,16 @@ export class Walk {
    */
   async #advance(from: Position): Promise<Progress> {
     const step = (mayPut: boolean): Promise<Progress> =>
-      this.#stride.step((begin) =>
-        this.#walker.transact((context) => this.#step(context, from, { limit: begin(), mayPut })),
+      this.#batchSize.step((begin) =>
+        this.#bulk.transact((context) => this.#step(context, from, { limit: begin(), mayPut })),
       )
     try {
       return await step(true)
     } catch (error) {
-      if (!isFull(error) || this.#bookmark === null) throw error
+      if (!isFull(error) || this.#checkpoint === null) throw error
       const progress = await step(false)
       // Fail a `once` scan if its completion could not be recorded.
-      if (progress.position.isDone && this.#route.options.once) throw error
+      if (progress.position.isDone && this.#spec.options.once) throw error
       return progress
     }
   }
@@ -149,32 +149,32 @@ export class Walk {
     own: Position,
     { limit, mayPut }: { readonly limit: number; readonly mayPut: boolean },
   ): Promise<Progress> {
-    const { draft } = context
-    const from = (await this.#bookmark?.read(draft, own)) ?? own
+    const { buffer } = context
+    const from = (await this.#checkpoint?.read(buffer, own)) ?? own
     if (from.isDone) return { position: from, visited: 0, unmarked: [] }
-    const { next, visited } = (await this.#bodies.runTransaction(context, async (tables) => {
+    const { next, visited } = (await this.#callbacks.runTransaction(context, async (tables) => {
       const page = await this.#readPage(tables, from, limit)
       return { next: page.next, visited: await this.#visit(context, tables, page.rows) }
     })) as { next: string | undefined; visited: string[] }
-    const { name, once } = this.#route.options
+    const { name, once } = this.#spec.options
     // Neither default is safe: a migration must not run twice, and other work must not be skipped.
-    if (name !== undefined && once === undefined && !onlyDeletes(draft.attempt))
+    if (name !== undefined && once === undefined && !onlyDeletes(buffer.attempt))
       throw new TypeError(
         `the scan ${name} writes data, so it needs once: true if it must never run again, or once: false`,
       )
     const position = { ...from, cursor: next, isDone: next === undefined }
-    const space = draft.store.layout.space(this.#route.table)
+    const space = buffer.store.layout.space(this.#spec.table)
     const mayRecur = (key: string): boolean =>
-      !position.isDone && draft.recall(space + key) !== undefined
+      !position.isDone && buffer.recall(space + key) !== undefined
     return {
-      position: this.#bookmark?.write(draft, position, { mayPut }) ?? position,
+      position: this.#checkpoint?.write(buffer, position, { mayPut }) ?? position,
       visited: visited.length,
-      unmarked: this.#visited?.mark(draft, visited.filter(mayRecur), { mayPut }) ?? [],
+      unmarked: this.#visited?.mark(buffer, visited.filter(mayRecur), { mayPut }) ?? [],
     }
   }
 
   #readPage(tables: Handles, { cursor }: Position, limit: number): Promise<Page> {
-    const { table, index, options, bounds } = this.#route
+    const { table, index, options, bounds } = this.#spec
     const { prefix = [] } = options
     const handle = tables[table] as TableHandle
     const part = { ...bounds, cursor, limit } as Parameters<IndexHandle['page']>[1]
@@ -184,16 +184,16 @@ export class Walk {
   }
 
   /** Returns the encoded keys of the visited rows. Each callback sees the writes of the earlier callbacks. */
-  async #visit({ draft }: Context, tables: Handles, rows: readonly Entry[]): Promise<string[]> {
-    const { table, visit } = this.#route
-    const space = draft.store.layout.space(table)
+  async #visit({ buffer }: Context, tables: Handles, rows: readonly Entry[]): Promise<string[]> {
+    const { table, visit } = this.#spec
+    const space = buffer.store.layout.space(table)
     const keys = rows.map(({ key }) => encodeKey(key))
-    const earlier = new Set(await this.#visited?.filter(draft, keys))
+    const earlier = new Set(await this.#visited?.filter(buffer, keys))
     const visited = new Set<string>()
     for (const [at, listed] of rows.entries()) {
       const key = keys[at] as string
       if (earlier.has(key) || visited.has(key)) continue
-      const row = draft.ownWrites.has(space + key) ? await this.#readAgain(tables, listed) : listed
+      const row = buffer.ownWrites.has(space + key) ? await this.#readAgain(tables, listed) : listed
       if (row === undefined) continue
       await visit(tables, row)
       visited.add(key)
@@ -206,7 +206,7 @@ export class Walk {
    * range.
    */
   async #readAgain(tables: Handles, { key }: Entry): Promise<Entry | undefined> {
-    const { table, index, options, bounds } = this.#route
+    const { table, index, options, bounds } = this.#spec
     const { prefix = [] } = options
     const row = { key, value: await (tables[table] as TableHandle).get(key) }
     if (row.value === undefined) return undefined

@@ -7,7 +7,7 @@
  */
 import { narrow, prefixRange, type Range, successor } from '../format/keys.ts'
 import { skipPast } from '../tables/listing.ts'
-import type { Candidate, Survey } from './survey.ts'
+import type { Candidate, JobScan } from './job-scan.ts'
 
 /**
  * Search backwards from the cursor for up to this many missed jobs. For more, scan from the head so
@@ -16,49 +16,49 @@ import type { Candidate, Survey } from './survey.ts'
 const MAX_STRAGGLERS = 16
 
 /** Scans from the `front` cursor, which must already be loaded in the snapshot. */
-export async function searchFromFront(survey: Survey): Promise<void> {
-  const { attempt, layout } = survey
+export async function searchFromFront(scan: JobScan): Promise<void> {
+  const { attempt, layout } = scan
   const front = layout.jobs + (attempt.peek(layout.front) ?? '')
   const ahead = narrow(layout.plain, { from: successor(front) })
   const behind = narrow(layout.claimable, { to: ahead.from })
   const [claims, jobsBehind, next] = await Promise.all([
     attempt.count(prefixRange(layout.claims)),
     attempt.count(behind),
-    findDue(survey, ahead),
+    findDue(scan, ahead),
   ])
-  survey.claims = claims
+  scan.claims = claims
   const free = jobsBehind + next.claimed - claims
-  if (free > MAX_STRAGGLERS) return await offerFromBeginning(survey)
-  for (const each of await findStragglers(survey, behind, free)) survey.offer(each)
-  for (const each of next.due) survey.offer(each)
+  if (free > MAX_STRAGGLERS) return await offerFromBeginning(scan)
+  for (const each of await findStragglers(scan, behind, free)) scan.offer(each)
+  for (const each of next.due) scan.offer(each)
 }
 
 /**
  * Scans from the head without relying on counts, which also finds this worker's untracked claims.
  */
-export async function sweep(survey: Survey): Promise<void> {
+export async function sweep(scan: JobScan): Promise<void> {
   const all = { limit: Infinity, reverse: false }
-  survey.claims = (await survey.attempt.scan(prefixRange(survey.layout.claims), all)).length
-  await offerFromBeginning(survey)
+  scan.claims = (await scan.attempt.scan(prefixRange(scan.layout.claims), all)).length
+  await offerFromBeginning(scan)
 }
 
-async function offerFromBeginning(survey: Survey): Promise<void> {
-  for (const each of (await findDue(survey, survey.layout.claimable)).due) survey.offer(each)
+async function offerFromBeginning(scan: JobScan): Promise<void> {
+  for (const each of (await findDue(scan, scan.layout.claimable)).due) scan.offer(each)
 }
 
 /** Returns the first claimable jobs in the range, and the number of claimed jobs skipped. */
 async function findDue(
-  survey: Survey,
+  scan: JobScan,
   range: Range,
 ): Promise<{ due: Candidate[]; claimed: number }> {
-  const { room } = survey
+  const { capacity } = scan
   const found = { due: [] as Candidate[], claimed: 0 }
-  for await (const each of readJobs(survey, range, { limit: room, reverse: false })) {
+  for await (const each of readJobs(scan, range, { limit: capacity, reverse: false })) {
     const isPlain = each?.job.group === undefined
     if (each === null) found.claimed++
-    else if (isPlain && !each.isOwn && !survey.isDue(each.dueAt)) break
-    else if (survey.accepts(each, found.due)) found.due.push({ ...each, isFront: isPlain })
-    if (found.due.length === room) break
+    else if (isPlain && !each.isOwn && !scan.isDue(each.dueAt)) break
+    else if (scan.accepts(each, found.due)) found.due.push({ ...each, isFront: isPlain })
+    if (found.due.length === capacity) break
   }
   return found
 }
@@ -66,28 +66,28 @@ async function findDue(
 /**
  * Finds the last `count` unclaimed jobs in the range, and returns the due jobs in ascending order.
  */
-async function findStragglers(survey: Survey, range: Range, count: number): Promise<Candidate[]> {
+async function findStragglers(scan: JobScan, range: Range, count: number): Promise<Candidate[]> {
   const free: Candidate[] = []
-  for await (const each of readJobs(survey, range, { limit: count, reverse: true }))
+  for await (const each of readJobs(scan, range, { limit: count, reverse: true }))
     if (each !== null && free.unshift(each) === count) break
-  return free.filter(({ isOwn, dueAt }) => isOwn || survey.isDue(dueAt))
+  return free.filter(({ isOwn, dueAt }) => isOwn || scan.isDue(dueAt))
 }
 
 /**
  * Yields each job, or null if it is already running. The page size starts at `limit` and doubles.
  */
 async function* readJobs(
-  survey: Survey,
+  scan: JobScan,
   whole: Range,
   { limit, reverse }: { limit: number; reverse: boolean },
 ): AsyncGenerator<Candidate | null, void> {
-  const { attempt, layout } = survey
+  const { attempt, layout } = scan
   for (let range = whole; limit > 0; limit *= 2) {
-    const page = await survey.readJobs(range, { limit, reverse })
+    const page = await scan.readJobs(range, { limit, reverse })
     await attempt.getAll(page.map(({ job }) => layout.claim(job.id)))
     for (const each of page) {
       const claim = attempt.snapshot.peek(layout.claim(each.job.id))
-      const isOwn = claim?.value === survey.worker && !survey.isRunning(each.job.id)
+      const isOwn = claim?.value === scan.worker && !scan.isRunning(each.job.id)
       // Derive the claim count from the key version. Claiming rewrites the key (or moves a grouped
       // job), and recording an outcome deletes it.
       const claims = each.stored.version - (each.job.group === undefined ? 1 : 0)

@@ -5,10 +5,10 @@
  * puts. It is rebuilt in full if two rows touch the same index entry.
  */
 import type { Writes } from '../commit/attempt.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { encodeKey, type Key, SEPARATOR } from '../format/keys.ts'
-import { listMoves, planEntries } from './moves.ts'
+import { listIndexUpdates, planEntries } from './index-updates.ts'
 
 export interface OwnEntries {
   readonly own: Writes
@@ -16,14 +16,17 @@ export interface OwnEntries {
 }
 
 const NONE: OwnEntries = { own: new Map(), hasDuplicates: false }
-const ledgers = new WeakMap<Draft, Map<StoredIndex, Ledger>>()
+const overlays = new WeakMap<WriteBuffer, Map<StoredIndex, IndexOverlay>>()
 
-export function findOwnEntries(draft: Draft, index: StoredIndex): OwnEntries | Promise<OwnEntries> {
-  if (draft.listWrites().size === 0) return NONE
-  const byIndex = ledgers.get(draft) ?? new Map<StoredIndex, Ledger>()
-  const ledger = byIndex.get(index) ?? new Ledger(draft, index)
-  ledgers.set(draft, byIndex.set(index, ledger))
-  return ledger.update()
+export function findOwnEntries(
+  buffer: WriteBuffer,
+  index: StoredIndex,
+): OwnEntries | Promise<OwnEntries> {
+  if (buffer.listWrites().size === 0) return NONE
+  const byIndex = overlays.get(buffer) ?? new Map<StoredIndex, IndexOverlay>()
+  const overlay = byIndex.get(index) ?? new IndexOverlay(buffer, index)
+  overlays.set(buffer, byIndex.set(index, overlay))
+  return overlay.update()
 }
 
 /**
@@ -38,35 +41,35 @@ interface Part extends OwnEntries {
   readonly own: Map<string, string | undefined>
   /** The index entries that each row adds or removes, by storage key. */
   readonly byRow: Map<string, string[]>
-  readonly haveRowsMet: boolean
+  readonly hasCollision: boolean
 }
 
-class Ledger {
-  readonly #draft: Draft
+class IndexOverlay {
+  readonly #buffer: WriteBuffer
   readonly #index: StoredIndex
   /** The cached overlay and the number of writes it covers. Null during an update. */
   #known: { readonly all: Part; readonly writes: number } | null = null
 
-  constructor(draft: Draft, index: StoredIndex) {
-    this.#draft = draft
+  constructor(buffer: WriteBuffer, index: StoredIndex) {
+    this.#buffer = buffer
     this.#index = index
   }
 
   async update(): Promise<OwnEntries> {
-    const [known, writes] = [this.#known, this.#draft.writeCount]
+    const [known, writes] = [this.#known, this.#buffer.writeCount]
     if (known?.writes === writes) return known.all
     this.#known = null
     const all =
-      (known && (await this.#extend(known.all, this.#draft.listWritesSince(known.writes)))) ??
-      (await this.#plan(this.#draft.listWrites()))
+      (known && (await this.#extend(known.all, this.#buffer.listWritesSince(known.writes)))) ??
+      (await this.#plan(this.#buffer.listWrites()))
     if (writes !== null) this.#known = { all, writes }
     return all
   }
 
   /** Updates the overlay incrementally. Returns null if two rows touch the same entry. */
   async #extend(all: Part, writes: Writes): Promise<Part | null> {
-    const part = all.haveRowsMet ? null : await this.#plan(writes)
-    if (part === null || part.haveRowsMet) return null
+    const part = all.hasCollision ? null : await this.#plan(writes)
+    if (part === null || part.hasCollision) return null
     const outdated = new Set([...writes.keys()].flatMap((row) => all.byRow.get(row) ?? []))
     for (const entry of part.own.keys()) if (all.own.has(entry) && !outdated.has(entry)) return null
     for (const entry of outdated) all.own.delete(entry)
@@ -76,16 +79,16 @@ class Ledger {
   }
 
   async #plan(rows: Writes): Promise<Part> {
-    const [draft, index] = [this.#draft, this.#index]
-    const space = draft.store.layout.space(index.table)
-    const moves = await listMoves(draft, index, rows)
-    const { writes, duplicates } = await planEntries(draft, index, moves)
+    const [buffer, index] = [this.#buffer, this.#index]
+    const space = buffer.store.layout.space(index.table)
+    const updates = await listIndexUpdates(buffer, index, rows)
+    const { writes, duplicates } = await planEntries(buffer, index, updates)
     const own = new Map(writes)
     for (const { key, entry } of duplicates)
       own.set(toDuplicateKey(entry, key), JSON.stringify(key))
     const byRow = new Map<string, string[]>()
     let touches = 0
-    for (const { key, from, to } of moves) {
+    for (const { key, from, to } of updates) {
       const [row, entries] = [
         space + encodeKey(key),
         [from, to].filter((each) => each !== undefined),
@@ -95,6 +98,6 @@ class Ledger {
       touches += entries.length
     }
     const hasDuplicates = duplicates.length > 0
-    return { own, byRow, hasDuplicates, haveRowsMet: hasDuplicates || touches > writes.size }
+    return { own, byRow, hasDuplicates, hasCollision: hasDuplicates || touches > writes.size }
   }
 }
