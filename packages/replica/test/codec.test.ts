@@ -109,7 +109,7 @@ test('preserves null prototypes only when requested', () => {
 
 test('encodes and decodes large values incrementally, preserving shared references', () => {
   const inSlices = <Value>(work: Work<Value>): Value => {
-    for (let slices = 0; slices < 10; slices++) expect(work.next().done).toBe(false)
+    for (let slicer = 0; slicer < 10; slicer++) expect(work.next().done).toBe(false)
     return finish(work)
   }
   const records = Array.from({ length: 70_000 }, (_, id) => ({ id }))

@@ -43,8 +43,8 @@ function leaderOf(machine: Machine) {
   const node = { id: 'a', propose, status: () => status } as unknown as RaftNode<LocalResult>
   const failures: Error[] = []
   const tasks = new Tasks(settings, (error) => void failures.push(error))
-  const parts = { node, local, settings, tasks }
-  const [maintenance, upgrades] = [new Maintenance(parts), new Upgrades(parts)]
+  const deps = { node, local, settings, tasks }
+  const [maintenance, upgrades] = [new Maintenance(deps), new Upgrades(deps)]
   const append = (entry: Entry) => propose(encode(entry, 'entry'))
   const register = (member: string, version: number, replaces = 0) =>
     append({ type: 'register', member, version, replaces, ...DEFAULT_LIMITS })
@@ -146,7 +146,7 @@ test('does not start a size measurement while another is in progress', async () 
   )
   await register('a', 1)
   await append(START)
-  await Promise.all([local.slices.run(local.measure()), tick(2_000)])
+  await Promise.all([local.slicer.run(local.measure()), tick(2_000)])
   // Wait for all queued work to finish.
   await local.apply([])
   expect(encodings).toBe(1)
@@ -154,11 +154,11 @@ test('does not start a size measurement while another is in progress', async () 
 
 test('a leader with a replay mismatch fires no timers until its state is repaired', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
-  local.standing.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
+  local.divergence.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
   expect(isRunning()).toBe(true)
-  local.standing.finding = null
-  local.standing.isUnsaved = false
+  local.divergence.finding = null
+  local.divergence.isUnsaved = false
   await tick(100)
   expect(isRunning()).toBe(false)
 })

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
 import { LocalState } from '../src/local/local-state.ts'
-import { type Facts, type Finding, judgeReplay } from '../src/local/verdict.ts'
+import { type ReplayFacts, type Finding, classifyReplay } from '../src/local/replay-rules.ts'
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
 import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
 import type { Batch, Entry, Register } from '../src/state/entries.ts'
@@ -24,7 +24,7 @@ const register = (member: string): Register => ({
   release,
   ...DEFAULT_LIMITS,
 })
-const FOUNDING: Entry[] = [
+const BOOTSTRAP: Entry[] = [
   register('a'),
   register('b'),
   { type: 'reformat', releases: new Map([1, 2].map((session) => [session, release])) },
@@ -55,13 +55,13 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
 /** Restarts member `a` from an idle or shutdown snapshot, and returns the verification result. */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]
-  await apply(before, 1, FOUNDING)
+  await apply(before, 1, BOOTSTRAP)
   before.isClosing = snapshot === 'final'
   await before.prepareSnapshot()
   await after.restore(before.snapshot())
   const own = { ...register('a'), replaces: 1, process: after.process, release: after.release }
-  await apply(after, FOUNDING.length + 1, [...entries, own])
-  return after.standing.finding?.doubt
+  await apply(after, BOOTSTRAP.length + 1, [...entries, own])
+  return after.divergence.finding?.doubt
 }
 
 test('allows changed code to replay an unacknowledged call after a clean shutdown', async () => {
@@ -78,38 +78,38 @@ test('does not allow changed code to replay a call that another member acknowled
   expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
 })
 
-const FAITHFUL: Facts = {
+const CONSISTENT: ReplayFacts = {
   missing: null,
   differing: null,
   edited: new Set(),
-  wasAnswered: false,
+  wasAcknowledged: false,
   wasClosed: false,
-  wasDivided: false,
+  membersDisagreed: false,
   wasTransferred: false,
   wasInvalid: false,
   wasThawed: false,
   isOtherEngine: false,
-  isErratic: false,
-  isSealed: null,
+  isNondeterministic: false,
+  matchesChecksum: null,
 }
 const DIFFERING = { differing: CALL.calls }
 const EDITED = { edited: new Set(['add']) }
 
-test.each<[Partial<Facts>, Finding['doubt'] | undefined]>([
+test.each<[Partial<ReplayFacts>, Finding['doubt'] | undefined]>([
   [{}, undefined],
-  [{ missing: 'add', wasDivided: true, isSealed: true }, 'contradicted'],
-  [{ ...DIFFERING, isSealed: true }, 'contradicted'],
+  [{ missing: 'add', membersDisagreed: true, matchesChecksum: true }, 'contradicted'],
+  [{ ...DIFFERING, matchesChecksum: true }, 'contradicted'],
   [{ ...DIFFERING, isOtherEngine: true }, 'unverified'],
   [{ ...DIFFERING, wasThawed: true }, 'unverified'],
-  [{ ...DIFFERING, isErratic: true }, 'unverified'],
-  [{ ...DIFFERING, wasDivided: true }, 'unverified'],
-  [{ ...DIFFERING, ...EDITED, isErratic: true }, 'contradicted'],
+  [{ ...DIFFERING, isNondeterministic: true }, 'unverified'],
+  [{ ...DIFFERING, membersDisagreed: true }, 'unverified'],
+  [{ ...DIFFERING, ...EDITED, isNondeterministic: true }, 'contradicted'],
   [EDITED, 'contradicted'],
-  [{ ...EDITED, isSealed: true }, undefined],
+  [{ ...EDITED, matchesChecksum: true }, undefined],
   [{ ...EDITED, wasInvalid: true }, 'unverified'],
-  [{ ...EDITED, wasDivided: true }, 'unverified'],
-  [{ wasTransferred: true, isSealed: true }, 'unverified'],
-  [{ isSealed: false }, 'unverified'],
+  [{ ...EDITED, membersDisagreed: true }, 'unverified'],
+  [{ wasTransferred: true, matchesChecksum: true }, 'unverified'],
+  [{ matchesChecksum: false }, 'unverified'],
 ])('classifies a replay with %o as %s', (facts, doubt) => {
-  expect(judgeReplay({ ...FAITHFUL, ...facts })?.doubt).toBe(doubt)
+  expect(classifyReplay({ ...CONSISTENT, ...facts })?.doubt).toBe(doubt)
 })

@@ -91,7 +91,7 @@ class Encoder {
   }
 
   get encoded(): Encoded {
-    this.#checkRoom(0)
+    this.#checkCapacity(0)
     return { chunks: this.#writer.chunks, bytes: this.#writer.length, hasFrozen: this.#hasFrozen }
   }
 
@@ -111,7 +111,7 @@ class Encoder {
   /** Encodes a value. For a container, writes only the header; `continue` writes the children. */
   value(value: unknown): void {
     const writer = this.#writer
-    this.#checkRoom(0)
+    this.#checkCapacity(0)
     switch (typeof value) {
       case 'string':
         return this.#string(value)
@@ -149,7 +149,7 @@ class Encoder {
 
   #string(value: string): void {
     if (this.#writer.trySimpleText(value)) return
-    this.#checkRoom(value.length)
+    this.#checkCapacity(value.length)
     const bytes = Buffer.byteLength(value)
     if (bytes > value.length && LONE_SURROGATE.test(value))
       this.#bytes(TAGS.utf16, Buffer.from(value, 'utf16le'))
@@ -165,7 +165,7 @@ class Encoder {
   }
 
   #bytes(tag: number | null, value: Uint8Array): void {
-    this.#checkRoom(value.length)
+    this.#checkCapacity(value.length)
     if (tag !== null) this.#writer.head(MAJOR.tag, tag)
     this.#writer.bytes(value)
   }
@@ -220,12 +220,12 @@ class Encoder {
   ): void {
     const isMap = major === MAJOR.map
     const length = isMap ? 2 * size : size
-    this.#checkRoom(length)
+    this.#checkCapacity(length)
     this.#writer.head(major, size)
     this.#frames.push({ container, length, keys, entries, isMap, entry: undefined, next: 0 })
   }
 
-  #checkRoom(bytes: number): void {
+  #checkCapacity(bytes: number): void {
     const { maxBytes } = this.#options
     if (maxBytes !== undefined && this.#writer.length + bytes > maxBytes)
       throw new TooLarge(`${this.#root} has more than ${maxBytes} bytes`)

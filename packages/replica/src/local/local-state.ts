@@ -12,19 +12,27 @@ import { finish, type Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import type { Settings } from '../options.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Part, Receipt, Release, Seal } from '../state/entries.ts'
+import type {
+  Batch,
+  Call,
+  Entry,
+  SnapshotChunk,
+  Receipt,
+  Release,
+  StateChecksum,
+} from '../state/entries.ts'
 import { Interpreter, type Result } from '../state/interpreter.ts'
 import { type Failure, failureOf, type Outcome } from '../state/outcome.ts'
 import { isLarge } from '../state/results.ts'
 import { Alarms } from './alarms.ts'
-import { reportHealing } from './evidence.ts'
+import { reportRepair } from './repair-report.ts'
 import { Notifier } from './notifier.ts'
 import { Receipts } from './receipts.ts'
-import { Replay } from './replay.ts'
-import { Size } from './size.ts'
-import { Slices } from './slices.ts'
-import { Standing } from './standing.ts'
-import { Incoming, splitChunks, splitIntoParts } from './transfers.ts'
+import { ReplayVerifier } from './replay.ts'
+import { StateSize } from './size.ts'
+import { TimeSlicer } from './time-slicer.ts'
+import { DivergenceState } from './divergence-state.ts'
+import { IncomingTransfer, splitChunks, toChunkEntries } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
 /** Null means the batch was applied while the state was untrusted, so the session must retry it. */
@@ -34,7 +42,7 @@ const CHUNK_BYTES = 256 << 10
 /** Entry bytes to apply before yielding to the event loop. */
 const SLICE_BYTES = 128 << 10
 /** Maximum state size for a state checksum, which may be computed on every tick. */
-const MAX_SEALED_BYTES = 64 << 10
+const MAX_CHECKSUM_BYTES = 64 << 10
 /** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
@@ -44,11 +52,11 @@ export class LocalState implements StateMachine<LocalResult> {
   readonly interpreter: Interpreter
   readonly alarms: Alarms = new Alarms()
   readonly changes: Notifier = new Notifier()
-  readonly size: Size
-  readonly standing: Standing
+  readonly size: StateSize
+  readonly divergence: DivergenceState
   readonly uptime: Uptime
   /** Serialises state access. All mutations and full-state reads must run through this queue. */
-  readonly slices: Slices
+  readonly slicer: TimeSlicer
   readonly release: Release
   /** Random id that identifies this process's registration entry. */
   readonly process: number
@@ -61,16 +69,16 @@ export class LocalState implements StateMachine<LocalResult> {
   mismatch: readonly Call[] | null = null
   /** Set during shutdown, after pending calls have drained. */
   isClosing = false
-  incoming: Incoming | null = null
+  incoming: IncomingTransfer | null = null
   /** Snapshot chunks waiting to be proposed. */
-  outgoing: Part[] = []
+  outgoing: SnapshotChunk[] = []
   readonly #versions: Versions
   readonly #settings: Settings
   /** Commands that have already triggered a large-result warning. */
-  readonly #wasteful = new Set<string>()
+  readonly #warnedCommands = new Set<string>()
   #receipts = new Receipts()
   /** Verifies log replay at startup. Null once this process has registered. */
-  #replay: Replay | null
+  #replay: ReplayVerifier | null
   #member: NodeId | null = null
   #snapshot: Encoded | null = null
   #retryAtMs = -Infinity
@@ -80,11 +88,11 @@ export class LocalState implements StateMachine<LocalResult> {
     this.#settings = settings
     this.release = release
     this.process = settings.stamp().seed
-    this.size = new Size(settings, this.alarms)
-    this.standing = new Standing(settings, this.alarms)
+    this.size = new StateSize(settings, this.alarms)
+    this.divergence = new DivergenceState(settings, this.alarms)
     this.uptime = new Uptime(settings)
-    this.slices = new Slices(settings.environment)
-    this.#replay = new Replay(versions, release, null)
+    this.slicer = new TimeSlicer(settings.environment)
+    this.#replay = new ReplayVerifier(versions, release, null)
     this.interpreter = new Interpreter(versions, {
       ran: (batch, caller, outcomes) => {
         const { replicated } = this.interpreter
@@ -105,11 +113,11 @@ export class LocalState implements StateMachine<LocalResult> {
 
   /** True unless this replica suspects that its state has diverged. */
   get isTrusted(): boolean {
-    return this.standing.finding === null && this.#replay?.isFaithful !== false
+    return this.divergence.finding === null && this.#replay?.isConsistent !== false
   }
 
   apply(commands: readonly Command[]): readonly LocalResult[] | Promise<readonly LocalResult[]> {
-    return this.slices.run(this.#applyAll(commands))
+    return this.slicer.run(this.#applyAll(commands))
   }
 
   /**
@@ -119,7 +127,7 @@ export class LocalState implements StateMachine<LocalResult> {
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
     if (this.#snapshot !== null || isPaused || !this.isTrusted) return undefined
-    return this.slices.run(this.#prepareSnapshot()) ?? undefined
+    return this.slicer.run(this.#prepareSnapshot()) ?? undefined
   }
 
   /**
@@ -139,16 +147,16 @@ export class LocalState implements StateMachine<LocalResult> {
   async restore(source: AsyncIterable<Uint8Array>): Promise<void> {
     const chunks: Uint8Array[] = []
     for await (const chunk of source) chunks.push(chunk)
-    const { isFinal } = await this.slices.run(this.#restore(chunks))
-    this.standing.replaced()
+    const { isFinal } = await this.slicer.run(this.#restore(chunks))
+    this.divergence.replaced()
     if (this.#replay !== null)
-      this.#replay = new Replay(this.#versions, this.release, { chunks, isFinal })
+      this.#replay = new ReplayVerifier(this.#versions, this.release, { chunks, isFinal })
     this.changes.notify()
   }
 
   abandonTransfer(): void {
     this.incoming = null
-    this.standing.sources = []
+    this.divergence.sources = []
   }
 
   /** Encodes the state to measure its size. On failure, raises an alarm and returns null. */
@@ -165,15 +173,15 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /** Returns the state checksum, or null if the state is too large or untrusted. */
-  seal(): Seal | null {
+  seal(): StateChecksum | null {
     const digest =
-      this.isTrusted && this.size.bytes <= MAX_SEALED_BYTES ? this.#digestSmall() : null
+      this.isTrusted && this.size.bytes <= MAX_CHECKSUM_BYTES ? this.#digestSmall() : null
     return digest === null ? null : { changeIndex: this.interpreter.replicated.changeIndex, digest }
   }
 
   #digestSmall(): string | null {
     try {
-      const { chunks } = finish(this.interpreter.encodeState({ maxBytes: MAX_SEALED_BYTES }))
+      const { chunks } = finish(this.interpreter.encodeState({ maxBytes: MAX_CHECKSUM_BYTES }))
       return finish(digestInSlices(chunks))
     } catch (error) {
       return error instanceof TooLarge ? null : INVALID
@@ -256,7 +264,7 @@ export class LocalState implements StateMachine<LocalResult> {
       if (entry.member === this.incoming?.source) this.abandonTransfer()
     } else if (entry.type === 'check') yield* this.#check(index)
     else if (entry.type === 'report' || entry.type === 'ruling') {
-      this.standing.compare(replicated.comparison)
+      this.divergence.compare(replicated.comparison)
       if (this.isTrusted) this.incoming = null
     } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
     else if (entry.type === 'upgrade') {
@@ -271,10 +279,10 @@ export class LocalState implements StateMachine<LocalResult> {
   *#endReplay(member: NodeId): Work<void> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
-    if (finding !== null) this.standing.replayed(finding)
+    if (finding !== null) this.divergence.replayed(finding)
     // Request a snapshot now. Otherwise the log would mix calls from two releases, and neither
     // could replay it.
-    else if (!this.#replay.isFaithful) this.standing.isUnsaved = true
+    else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
     this.#replay = null
     this.#member = member
     // Discard the checksums from replay, so they are not reported again as new mismatches.
@@ -283,18 +291,18 @@ export class LocalState implements StateMachine<LocalResult> {
 
   *#check(check: LogIndex): Work<void> {
     const encoded = yield* this.measure()
-    if (encoded !== null) this.standing.checked(check, yield* digestInSlices(encoded.chunks))
-    else if (this.interpreter.replicated.format === 2) this.standing.checked(check, INVALID)
-    else this.standing.own = null
+    if (encoded !== null) this.divergence.checked(check, yield* digestInSlices(encoded.chunks))
+    else if (this.interpreter.replicated.format === 2) this.divergence.checked(check, INVALID)
+    else this.divergence.own = null
   }
 
   *#beginTransfer(source: NodeId, transfer: LogIndex): Work<void> {
-    if (this.standing.sources.length > 0)
-      this.incoming ??= new Incoming({ transfer, source, progressAtMs: this.#nowMs })
+    if (this.divergence.sources.length > 0)
+      this.incoming ??= new IncomingTransfer({ transfer, source, progressAtMs: this.#nowMs })
     if (source !== this.#member || !this.isTrusted || this.outgoing.length > 0) return
     const snapshot = yield* this.#tryEncoding(this.interpreter.snapshot())
     const maxBytes = Math.min(CHUNK_BYTES, Math.floor(this.#settings.node.maxCommandBytes / 2))
-    this.outgoing = splitIntoParts(snapshot?.chunks ?? [], { transfer, maxBytes })
+    this.outgoing = toChunkEntries(snapshot?.chunks ?? [], { transfer, maxBytes })
   }
 
   /**
@@ -312,9 +320,9 @@ export class LocalState implements StateMachine<LocalResult> {
       yield* this.#apply((yield* decodeInSlices([later.data])) as Entry, later)
       if (at % 16 === 15) yield
     }
-    this.standing.healed()
+    this.divergence.repaired()
     const { state } = interpreter.replicated
-    reportHealing({ discarded, state, size: this.size }, this.alarms, this.#settings)
+    reportRepair({ discarded, state, size: this.size }, this.alarms, this.#settings)
   }
 
   *#restore(chunks: readonly Uint8Array[]): Work<{ readonly isFinal: boolean }> {
@@ -370,8 +378,8 @@ export class LocalState implements StateMachine<LocalResult> {
     const { maxResultBytes, log } = this.#settings
     calls.forEach(([name], at) => {
       const outcome = outcomes[at]
-      if (!isLarge(outcome, maxResultBytes) || this.#wasteful.has(name)) return
-      this.#wasteful.add(name)
+      if (!isLarge(outcome, maxResultBytes) || this.#warnedCommands.has(name)) return
+      this.#warnedCommands.add(name)
       const message =
         `${name} returned ${outcome.length} bytes, which every replica copies, and the limit ` +
         `is ${maxResultBytes}. To avoid returning the result of set() or add(), wrap the call in braces`

@@ -3,11 +3,11 @@ import { decodeInSlices } from '../codec/decode.ts'
 import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Receipt, Release, Seal } from '../state/entries.ts'
+import type { Batch, Call, Entry, Receipt, Release, StateChecksum } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
-import { type Facts, type Finding, judgeReplay } from './verdict.ts'
+import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
 
 /**
  * Detects clock reads in source code, including the minified form `new Date` without parentheses.
@@ -15,7 +15,11 @@ import { type Facts, type Finding, judgeReplay } from './verdict.ts'
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
 /** The facts collected while replay is in progress. */
-type Gathered = { -readonly [Name in Exclude<keyof Facts, 'wasThawed' | 'isErratic'>]: Facts[Name] }
+type Gathered = {
+  -readonly [
+    Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
+  ]: ReplayFacts[Name]
+}
 
 /** The snapshot from which a replay begins. */
 interface Origin {
@@ -27,7 +31,7 @@ interface Origin {
  * Verifies log replay at startup, up to this process's registration. A different release may have
  * applied these entries originally and returned their outcomes to callers.
  */
-export class Replay {
+export class ReplayVerifier {
   readonly #versions: Versions
   readonly #release: Release
   readonly #snapshot: Origin | null
@@ -35,13 +39,13 @@ export class Replay {
     missing: null,
     differing: null,
     edited: new Set(),
-    wasAnswered: false,
+    wasAcknowledged: false,
     wasClosed: false,
-    wasDivided: false,
+    membersDisagreed: false,
     wasTransferred: false,
     wasInvalid: false,
     isOtherEngine: false,
-    isSealed: null,
+    matchesChecksum: null,
   }
   readonly #commands: Command[] = []
   /** User functions that ran during replay. */
@@ -50,7 +54,7 @@ export class Replay {
   #sum = 0
   /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
-  #seal: Seal | null = null
+  #seal: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -60,7 +64,7 @@ export class Replay {
   }
 
   /** Whether replay has shown no sign of divergence so far. */
-  get isFaithful(): boolean {
+  get isConsistent(): boolean {
     const { edited, missing, differing, wasTransferred } = this.#facts
     return edited.size === 0 && missing === null && differing === null && !wasTransferred
   }
@@ -72,7 +76,7 @@ export class Replay {
     if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
     this.#facts.wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
     this.#facts.wasTransferred ||= entry.type === 'transfer'
-    this.#facts.wasDivided ||=
+    this.#facts.membersDisagreed ||=
       entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
   }
 
@@ -95,7 +99,7 @@ export class Replay {
         this.#editedBatches.add(formatBatchId(batch.session, batch.sequence))
       }
       for (const { release } of listPresent(sessions))
-        this.#facts.wasDivided ||= findSource(release) !== source
+        this.#facts.membersDisagreed ||= findSource(release) !== source
       this.#facts.isOtherEngine ||= caller.release?.engine !== this.#release.engine
     }
   }
@@ -106,7 +110,7 @@ export class Replay {
     const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
     if (format === 1 || known.includes(own)) return
     this.#facts.edited.add('onTimer')
-    this.#facts.wasDivided ||= new Set(known).size > 1
+    this.#facts.membersDisagreed ||= new Set(known).size > 1
   }
 
   /** Records calls whose replayed outcomes differ from the originals. */
@@ -127,17 +131,17 @@ export class Replay {
       sessionOf(sessions, member)?.absence !== undefined
     const seal = this.#seal
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
-    this.#facts.isSealed = isCurrent ? computeDigest() === seal.digest : null
+    this.#facts.matchesChecksum = isCurrent ? computeDigest() === seal.digest : null
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {
-    const isErratic = this.#facts.differing !== null && (yield* this.#isErratic())
-    return judgeReplay({ ...this.#facts, wasThawed: wasThawed === true, isErratic })
+    const isNondeterministic = this.#facts.differing !== null && (yield* this.#isNondeterministic())
+    return classifyReplay({ ...this.#facts, wasThawed: wasThawed === true, isNondeterministic })
   }
 
   #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
     for (let at = 0; at < receipts.length; at += 2)
-      this.#facts.wasAnswered ||= this.#editedBatches.has(
+      this.#facts.wasAcknowledged ||= this.#editedBatches.has(
         formatBatchId(session, receipts[at] as number),
       )
   }
@@ -146,7 +150,7 @@ export class Replay {
    * Detects nondeterminism by replaying again. Also scans the source for clock reads, because a
    * result based on today's date would match in both replays.
    */
-  *#isErratic(): Work<boolean> {
+  *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true
     let sum = 0
     const interpreter = new Interpreter(this.#versions, {

@@ -11,7 +11,7 @@ const LEAST_GROWTH = 1 / 32
 const PAUSE_FACTOR = 10
 
 /** Tracks the state size. Measuring requires a full encoding, so measurements are throttled. */
-export class Size {
+export class StateSize {
   /** The most recently measured size. */
   bytes = 0
   readonly #settings: Settings

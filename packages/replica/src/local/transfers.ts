@@ -1,9 +1,9 @@
 /** State transfer: sends a snapshot through the log from a healthy replica to diverged replicas. */
 import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
-import type { Entry, Part } from '../state/entries.ts'
+import type { Entry, SnapshotChunk } from '../state/entries.ts'
 
 /** Buffers snapshot chunks, and the subsequent entries to reapply after restoring the snapshot. */
-export class Incoming {
+export class IncomingTransfer {
   readonly chunks: Uint8Array[] = []
   readonly later: Command[] = []
   readonly transfer: LogIndex
@@ -15,7 +15,7 @@ export class Incoming {
     transfer,
     source,
     progressAtMs,
-  }: Pick<Incoming, 'transfer' | 'source' | 'progressAtMs'>) {
+  }: Pick<IncomingTransfer, 'transfer' | 'source' | 'progressAtMs'>) {
     this.transfer = transfer
     this.source = source
     this.progressAtMs = progressAtMs
@@ -32,10 +32,10 @@ export class Incoming {
   }
 }
 
-export function splitIntoParts(
+export function toChunkEntries(
   chunks: readonly Uint8Array[],
   { transfer, maxBytes }: { readonly transfer: LogIndex; readonly maxBytes: number },
-): Part[] {
+): SnapshotChunk[] {
   return splitChunks(chunks, maxBytes).map((bytes, number, { length }) => ({
     type: 'part',
     transfer,

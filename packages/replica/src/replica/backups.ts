@@ -28,7 +28,7 @@ export async function readBackup<State extends object, Own>(
   await using reader = new BackupReader(backup)
   const info = await reader.readInfo('replica')
   await local.restore(reader.readSnapshot())
-  return { ...info, state: (await local.slices.run(local.interpreter.view())) as State }
+  return { ...info, state: (await local.slicer.run(local.interpreter.view())) as State }
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { LogIndex, NodeStatus } from '@coracle/raft-core'
 import { isContested } from '../state/comparison.ts'
-import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /**
  * Maximum tick interval while timers are active. A full cluster restart delays a timer by at most
@@ -8,24 +8,24 @@ import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
  */
 const MAX_TICK_MS = 10_000
 /** Minimum interval between idle snapshots, as a multiple of the encoding time. */
-const REST_FACTOR = 100
+const IDLE_SNAPSHOT_FACTOR = 100
 
 /** Advances the replicated clock, cleans up sessions and compacts the log. */
 export class Maintenance {
-  readonly #parts: Parts
+  readonly #deps: ReplicaDeps
   /** The time this leader first observed each closed learner session. */
   #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: ReplicaDeps) {
+    this.#deps = deps
   }
 
   run(status: NodeStatus): void {
-    const { local, tasks } = this.#parts
+    const { local, tasks } = this.#deps
     local.uptime.tick({ hasLeader: status.leader !== null })
     if (local.size.isMeasurementDue)
-      tasks.start('measure', 0, async () => await local.slices.run(local.maybeMeasure()))
+      tasks.start('measure', 0, async () => await local.slicer.run(local.maybeMeasure()))
     if (local.isTrusted) {
       this.#compact(status)
       this.#snapshot(status)
@@ -37,10 +37,10 @@ export class Maintenance {
   }
 
   #tick({ appliedIndex }: NodeStatus): void {
-    const { local, settings, tasks } = this.#parts
+    const { local, settings, tasks } = this.#deps
     // Do not fire timers while startup may still fail. Running the new `onTimer` would prevent a
     // rollback.
-    if (local.standing.finding?.doubt === 'contradicted') return
+    if (local.divergence.finding?.doubt === 'contradicted') return
     const { nextTickInMs, replicated } = local.interpreter
     const measuredAtMs = local.uptime.now()
     // Do not round, because the error would accumulate and delay long timers.
@@ -48,18 +48,18 @@ export class Maintenance {
     if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
     tasks.start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
-      const { index } = await propose(this.#parts, { type: 'tick', ...tick, ...settings.stamp() })
+      const { index } = await propose(this.#deps, { type: 'tick', ...tick, ...settings.stamp() })
       // Measure the next tick from the proposal time, so that commit latency does not cause drift.
       if (index === local.interpreter.replicated.tickIndex) local.tickedAtMs = measuredAtMs
     })
   }
 
   #unregister({ membership, membershipIndex, commitIndex }: NodeStatus): void {
-    const { local, tasks } = this.#parts
+    const { local, tasks } = this.#deps
     if (membershipIndex > commitIndex) return
     for (const { member } of local.interpreter.replicated.sessions.values())
       if (!membership.peers.some(({ id }) => id === member))
-        tasks.start('unregister', 0, () => propose(this.#parts, { type: 'unregister', member }))
+        tasks.start('unregister', 0, () => propose(this.#deps, { type: 'unregister', member }))
   }
 
   /**
@@ -67,7 +67,7 @@ export class Maintenance {
    * learners for a long time. A restarting member re-registers before the timeout.
    */
   #noteDeparted({ membership: { learners } }: NodeStatus): void {
-    const { local, settings, tasks } = this.#parts
+    const { local, settings, tasks } = this.#deps
     const nowMs = settings.environment.now()
     const absent = [...local.interpreter.replicated.sessions.values()].filter(
       ({ member, absence }) => absence === 'closed' && learners.includes(member),
@@ -78,35 +78,35 @@ export class Maintenance {
     for (const [session, sinceMs] of this.#absentSinceMs)
       if (nowMs - sinceMs >= settings.absenceMs)
         tasks.start('departed', 0, () =>
-          propose(this.#parts, { type: 'absence', session, absence: 'departed' }),
+          propose(this.#deps, { type: 'absence', session, absence: 'departed' }),
         )
   }
 
   /** Takes a snapshot after divergence or when idle, so that crash recovery needs no replay. */
   #snapshot({ snapshotIndex }: NodeStatus): void {
-    const { local, settings, tasks } = this.#parts
+    const { local, settings, tasks } = this.#deps
     const { environment, electionMs, node } = settings
     const { revision, replicated } = local.interpreter
     const { comparison, changeIndex } = replicated
     const nowMs = environment.now()
     if (revision !== this.#lastChange.revision) this.#lastChange = { revision, atMs: nowMs }
-    const isResting = node.snapshotAgeMs > 0 && nowMs - this.#lastChange.atMs >= electionMs / 2
-    const save = (): Promise<void> => saveState(this.#parts)
-    if (local.standing.isUnsaved || (isContested(comparison) && snapshotIndex < comparison.index))
+    const isIdle = node.snapshotAgeMs > 0 && nowMs - this.#lastChange.atMs >= electionMs / 2
+    const save = (): Promise<void> => saveState(this.#deps)
+    if (local.divergence.isUnsaved || (isContested(comparison) && snapshotIndex < comparison.index))
       tasks.start('save', electionMs, save)
-    else if (isResting && snapshotIndex < changeIndex)
-      tasks.start('rest', electionMs + REST_FACTOR * local.size.encodingMs, save)
+    else if (isIdle && snapshotIndex < changeIndex)
+      tasks.start('rest', electionMs + IDLE_SNAPSHOT_FACTOR * local.size.encodingMs, save)
   }
 
   /** Compacts all pre-upgrade entries, because a release without `previous` cannot replay them. */
   #compact({ firstIndex }: NodeStatus): void {
-    const { node, local, settings, tasks } = this.#parts
+    const { node, local, settings, tasks } = this.#deps
     if (firstIndex > local.interpreter.replicated.upgradeIndex) return
     tasks.start('compact', PAUSE_TIMEOUTS * settings.electionMs, async () => {
       await node.reconfigure({ keepEntries: 0 })
       try {
         // Compaction requires a new snapshot, which in turn requires a new entry.
-        await propose(this.#parts, { type: 'no-op' })
+        await propose(this.#deps, { type: 'no-op' })
         await node.snapshot()
       } finally {
         await node.reconfigure({ keepEntries: settings.node.keepEntries })
@@ -116,9 +116,9 @@ export class Maintenance {
 }
 
 /** Takes a snapshot. Rejects with a `RaftError` if the state is untrusted or cannot be encoded. */
-export async function saveState({ node, local }: Parts): Promise<void> {
-  const { standing } = local
-  const { healings } = standing
+export async function saveState({ node, local }: ReplicaDeps): Promise<void> {
+  const { divergence } = local
+  const { repairs } = divergence
   await node.snapshot()
-  if (standing.healings === healings) standing.isUnsaved = false
+  if (divergence.repairs === repairs) divergence.isUnsaved = false
 }

@@ -1,6 +1,6 @@
 import { RaftError, type ReadOptions } from '@coracle/raft-core'
 import { ReplicaError } from '../errors.ts'
-import { describeTimeout, type Parts } from './tasks.ts'
+import { describeTimeout, type ReplicaDeps } from './tasks.ts'
 
 interface Read {
   readonly options: ReadOptions
@@ -14,11 +14,11 @@ interface Read {
 
 /** Tracks pending reads and retries them until their deadline. */
 export class Reads {
-  readonly #parts: Parts
+  readonly #deps: ReplicaDeps
   readonly #pending = new Set<Read>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: ReplicaDeps) {
+    this.#deps = deps
   }
 
   get isIdle(): boolean {
@@ -27,7 +27,7 @@ export class Reads {
 
   /** Resolves when the local state satisfies the requested consistency level. */
   wait(options: ReadOptions): Promise<void> {
-    const { environment, timeoutMs } = this.#parts.settings
+    const { environment, timeoutMs } = this.#deps.settings
     const deadlineMs = environment.now() + timeoutMs
     return new Promise((resolve, reject) => {
       const read = { options, deadlineMs, resolve, reject, isRequested: false, lastError: null }
@@ -38,10 +38,10 @@ export class Reads {
 
   /** Rejects expired reads and retries failed reads. */
   retry(): void {
-    const nowMs = this.#parts.settings.environment.now()
+    const nowMs = this.#deps.settings.environment.now()
     for (const read of this.#pending)
-      if (nowMs >= read.deadlineMs) this.#giveUp(read, describeTimeout(this.#parts))
-      else if (!read.isRequested && this.#parts.local.isTrusted) this.#request(read)
+      if (nowMs >= read.deadlineMs) this.#giveUp(read, describeTimeout(this.#deps))
+      else if (!read.isRequested && this.#deps.local.isTrusted) this.#request(read)
   }
 
   stop(error: Error): void {
@@ -49,9 +49,9 @@ export class Reads {
   }
 
   #request(read: Read): void {
-    const { maxPendingReads } = this.#parts.settings.node
+    const { maxPendingReads } = this.#deps.settings.node
     read.isRequested = true
-    this.#parts.node.read(read.options).then(
+    this.#deps.node.read(read.options).then(
       () => this.#resolveIfTrusted(read),
       (error: unknown) => {
         if (!(error instanceof RaftError)) return this.#reject(read, error)
@@ -70,7 +70,7 @@ export class Reads {
 
   #resolveIfTrusted(read: Read): void {
     read.isRequested = false
-    if (!this.#parts.local.isTrusted) return
+    if (!this.#deps.local.isTrusted) return
     this.#pending.delete(read)
     read.resolve()
   }

@@ -4,13 +4,13 @@ import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
 import { listInitialFields } from '../state/fields.ts'
 import { listPresent, sessionOf } from '../state/sessions.ts'
-import type { Parts } from './tasks.ts'
+import type { ReplicaDeps } from './tasks.ts'
 
 /** Size limit for the field history: twice the per-release limit. The oldest fields are evicted. */
 const MAX_GIVEN_FIELDS = 2_000
 
-export function createRegistration(parts: Parts, versions: Versions): Register {
-  const { node, local, settings } = parts
+export function createRegistration(deps: ReplicaDeps, versions: Versions): Register {
+  const { node, local, settings } = deps
   return {
     type: 'register',
     member: node.id,
@@ -19,7 +19,7 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
     idempotencyMs: settings.idempotencyMs,
     maxIdempotencyBytes: settings.maxIdempotencyBytes,
     process: local.process,
-    ...offerFields(parts, versions),
+    ...offerFields(deps, versions),
   }
 }
 
@@ -27,7 +27,7 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
  * Warns if command source code differs between members. This is not an error, because refactored
  * code may behave identically.
  */
-export function warnOfOtherCode({ local, settings }: Parts): void {
+export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
   const { sessions, version } = local.interpreter.replicated
   const others = listPresent(sessions).map(({ release }) => release?.code.get(version)?.commands)
   const names = [...(local.release.code.get(version)?.commands ?? [])]
@@ -45,7 +45,7 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
  * command are not restored. The proposer computes the list to keep it identical across releases.
  */
 function offerFields(
-  { local }: Parts,
+  { local }: ReplicaDeps,
   versions: Versions,
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local

@@ -14,13 +14,13 @@ import { INVALID } from '../state/comparison.ts'
 import type { Call } from '../state/entries.ts'
 import { refuseUnknown, resultOf } from '../state/outcome.ts'
 import { listLacking, sessionOf } from '../state/sessions.ts'
-import { Checks } from './checks.ts'
+import { ConsistencyChecks } from './consistency-checks.ts'
 import { Maintenance, saveState } from './maintenance.ts'
-import { Opening, unlessOperational } from './opening.ts'
+import { Startup, unlessOperational } from './startup.ts'
 import { Reads } from './reads.ts'
 import type { LocalStatus } from './replica.ts'
 import { Session } from './session.ts'
-import { type Parts, propose, Tasks } from './tasks.ts'
+import { type ReplicaDeps, propose, Tasks } from './tasks.ts'
 import { Upgrades } from './upgrades.ts'
 
 /** Shutdown timeout for draining calls and reads, in election timeouts. */
@@ -40,9 +40,9 @@ export class Runtime {
   readonly #settings: Settings
   /** Whether I/O is blocked by a lack of disk space or file descriptors. */
   readonly #hasShortage: () => boolean
-  readonly #parts: Parts
+  readonly #deps: ReplicaDeps
   readonly #maintenance: Maintenance
-  readonly #checks: Checks
+  readonly #checks: ConsistencyChecks
   readonly #upgrades: Upgrades
   readonly #reads: Reads
   readonly #selections: Selections
@@ -66,11 +66,11 @@ export class Runtime {
     this.#local = local
     this.#settings = settings
     const tasks = new Tasks(settings, (error) => this.#fail(error))
-    this.#parts = { node: member.node, local, settings, tasks }
-    this.#maintenance = new Maintenance(this.#parts)
-    this.#checks = new Checks(this.#parts)
-    this.#upgrades = new Upgrades(this.#parts)
-    this.#reads = new Reads(this.#parts)
+    this.#deps = { node: member.node, local, settings, tasks }
+    this.#maintenance = new Maintenance(this.#deps)
+    this.#checks = new ConsistencyChecks(this.#deps)
+    this.#upgrades = new Upgrades(this.#deps)
+    this.#reads = new Reads(this.#deps)
     this.#selections = new Selections(local.interpreter, settings)
     const stopTicking = settings.environment.every(settings.node.tickMs, () => this.#tick())
     this.stopped = member.stopped.then((cause) => {
@@ -86,9 +86,9 @@ export class Runtime {
       await (what === 'tick' ? this.#ticks : this.#local.changes).next(waiting.signal)
     }
     const helpers = { versions, checks: this.#checks, upgrades: this.#upgrades, next }
-    const opening = new Opening({ ...this.#parts, ...helpers })
-    this.#session = new Session(await opening.register(waiting), this.#parts)
-    await opening.settle()
+    const startup = new Startup({ ...this.#deps, ...helpers })
+    this.#session = new Session(await startup.register(waiting), this.#deps)
+    await startup.settle()
     this.#isOpen = true
   }
 
@@ -243,13 +243,13 @@ export class Runtime {
    * applied.
    */
   async #withView<Value>(select: () => Value): Promise<Value> {
-    const { slices, interpreter } = this.#local
+    const { slicer, interpreter } = this.#local
     const selectAsCaller = bindContext(select)
     function* work(): Work<Value> {
       yield* interpreter.view()
       return selectAsCaller()
     }
-    return await slices.run(work())
+    return await slicer.run(work())
   }
 
   /** Records a clean shutdown in the log. Without a quorum, the shutdown is treated as a crash. */
@@ -263,7 +263,7 @@ export class Runtime {
       late.abort(new RaftError('OUTCOME_UNKNOWN', 'the shutdown entry was not committed in time')),
     )
     const entry = { type: 'absence', session: this.#session.id, absence: 'closed' } as const
-    await propose(this.#parts, entry, late).catch(unlessOperational).finally(cancel)
+    await propose(this.#deps, entry, late).catch(unlessOperational).finally(cancel)
   }
 
   async #awaitOpening(signal: AbortSignal | undefined): Promise<void> {
@@ -292,12 +292,12 @@ export class Runtime {
     // Encode again, because a command may have repaired the state since the last attempt.
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
-      (await local.slices.run(local.measure())) === null
+      (await local.slicer.run(local.measure())) === null
     // If no snapshot is possible, log the outcome checksums so that a fixed release can replay the
     // log.
     const saving = isInvalid
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
-      : saveState(this.#parts)
+      : saveState(this.#deps)
     await saving?.catch(unlessOperational)
   }
 
@@ -317,7 +317,7 @@ export class Runtime {
     const status = this.#member.node.status()
     if (!this.#isOpen) this.#local.changes.notify()
     session.retry(status)
-    this.#parts.tasks.start('receipts', 0, () => session.sendReceipts())
+    this.#deps.tasks.start('receipts', 0, () => session.sendReceipts())
     this.#maintenance.run(status)
     this.#checks.run(status)
     this.#upgrades.run(status)

@@ -9,9 +9,9 @@ import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalResult } from '../local/local-state.ts'
-import type { Batch, Call, Seal } from '../state/entries.ts'
+import type { Batch, Call, StateChecksum } from '../state/entries.ts'
 import { resultOf, sumOutcomes } from '../state/outcome.ts'
-import { describeTimeout, type Parts, propose } from './tasks.ts'
+import { describeTimeout, type ReplicaDeps, propose } from './tasks.ts'
 
 interface Caller {
   readonly resolve: (result: unknown) => void
@@ -43,7 +43,7 @@ const MAX_RECEIPTS = 4_096
  */
 export class Session {
   readonly id: LogIndex
-  readonly #parts: Parts
+  readonly #deps: ReplicaDeps
   /** Pending batches by sequence number. */
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
@@ -58,10 +58,10 @@ export class Session {
   /** Flushes in the session's async context, because a batch is shared by several callers. */
   readonly #flush = bindContext(() => this.#sendOpen())
 
-  constructor(id: LogIndex, parts: Parts) {
+  constructor(id: LogIndex, deps: ReplicaDeps) {
     this.id = id
-    this.#parts = parts
-    this.#term = parts.node.status().term
+    this.#deps = deps
+    this.#term = deps.node.status().term
   }
 
   get isIdle(): boolean {
@@ -71,10 +71,10 @@ export class Session {
   submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
     const bytes = bytesOf(call[0]) + bytesOf(call[1]) + bytesOf(call[2])
     // Put a large call in its own batch, so that a size error does not fail other calls.
-    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.settings.node.maxCommandBytes / 4)
+    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#deps.settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
-    this.#checkRoom()
-    if (this.#open === null) this.#parts.settings.environment.schedule(this.#flush)
+    this.#checkCapacity()
+    if (this.#open === null) this.#deps.settings.environment.schedule(this.#flush)
     const open = (this.#open ??= { calls: [], callers: [], bytes: 0 })
     open.calls.push(call)
     open.bytes += bytes
@@ -86,12 +86,12 @@ export class Session {
 
   /** Rejects expired batches and resends batches that may have been lost. */
   retry({ term, leader }: NodeStatus): void {
-    const nowMs = this.#parts.settings.environment.now()
+    const nowMs = this.#deps.settings.environment.now()
     // Resend immediately after a leader change instead of waiting for the request timeout.
     const isNewLeader = leader !== null && term !== this.#term
     if (isNewLeader) this.#term = term
     for (const batch of this.#pending.values())
-      if (nowMs >= batch.deadlineMs) this.#giveUp(batch, describeTimeout(this.#parts))
+      if (nowMs >= batch.deadlineMs) this.#giveUp(batch, describeTimeout(this.#deps))
       else if (batch.proposals === 0 || (isNewLeader && batch.wasSent)) this.#propose(batch)
   }
 
@@ -99,14 +99,14 @@ export class Session {
    * Proposes outcome checksums that were not piggybacked on a batch, plus a state checksum if the
    * session is idle. Rejects with a `RaftError` on failure.
    */
-  async sendReceipts(given?: Seal): Promise<void> {
-    const { local } = this.#parts
+  async sendReceipts(given?: StateChecksum): Promise<void> {
+    const { local } = this.#deps
     const receipts = this.#receipts.splice(0, 2 * MAX_RECEIPTS)
     const isDue = receipts.length > 0 || given !== undefined
     if (!isDue || local.interpreter.replicated.format === 1) return
     const seal = given ?? (this.isIdle ? local.seal() : null)
     const entry = { session: this.id, receipts, ...(seal && { seal }) }
-    await propose(this.#parts, { type: 'receipt', ...entry })
+    await propose(this.#deps, { type: 'receipt', ...entry })
   }
 
   stop(): void {
@@ -118,8 +118,8 @@ export class Session {
    * Applies backpressure. Counts from the oldest pending call, because replicas must cache all
    * later outcomes.
    */
-  #checkRoom(): void {
-    const { maxPendingCalls, node } = this.#parts.settings
+  #checkCapacity(): void {
+    const { maxPendingCalls, node } = this.#deps.settings
     const oldest = this.#pending.get(this.#floor)
     const calls =
       oldest === undefined ? (this.#open?.calls.length ?? 0) : this.#callCount - oldest.offset
@@ -130,7 +130,7 @@ export class Session {
   #sendOpen(): void {
     if (this.#open === null) return
     const { calls, callers } = this.#open
-    const { environment, timeoutMs, stamp } = this.#parts.settings
+    const { environment, timeoutMs, stamp } = this.#deps.settings
     this.#open = null
     const sequence = this.#nextSequence++
     const { now, seed } = stamp()
@@ -160,13 +160,13 @@ export class Session {
   }
 
   #propose(batch: Pending): void {
-    if (!this.#parts.local.isTrusted) return
+    if (!this.#deps.local.isTrusted) return
     const isWanted = (): boolean => {
       batch.wasSent = true
       return this.#pending.has(batch.sequence)
     }
     batch.proposals += 1
-    this.#parts.node.propose(batch.entry, { isWanted }).then(
+    this.#deps.node.propose(batch.entry, { isWanted }).then(
       ({ result }) => this.#answer(batch, result),
       (error: RaftError) => {
         batch.proposals -= 1
@@ -183,7 +183,7 @@ export class Session {
     // Do not retry in a new session, which could not deduplicate the batch.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
-    if (this.#parts.local.interpreter.replicated.format === 2)
+    if (this.#deps.local.interpreter.replicated.format === 2)
       this.#receipts.push(batch.sequence, sumOutcomes(outcomes))
     batch.callers.forEach(({ resolve, reject }, at) => {
       try {

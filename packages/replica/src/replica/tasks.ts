@@ -5,7 +5,7 @@ import type { Settings } from '../options.ts'
 import type { Entry } from '../state/entries.ts'
 
 /** Dependencies shared by a replica's background tasks. */
-export interface Parts {
+export interface ReplicaDeps {
   readonly node: RaftNode<LocalResult>
   readonly local: LocalState
   readonly settings: Settings
@@ -46,7 +46,7 @@ export class Tasks {
 }
 
 export function propose(
-  { node }: Parts,
+  { node }: ReplicaDeps,
   entry: Entry,
   { signal }: Waiting = {},
 ): Promise<Applied<LocalResult>> {
@@ -54,7 +54,7 @@ export function propose(
 }
 
 /** Describes why a call or read timed out. */
-export function describeTimeout({ local, settings: { timeoutMs } }: Parts): string {
+export function describeTimeout({ local, settings: { timeoutMs } }: ReplicaDeps): string {
   if (local.isTrusted) return `no majority replied within ${timeoutMs} ms`
   const { format } = local.interpreter.replicated
   const when = format === 1 ? '; repair requires this library release on all members' : ''

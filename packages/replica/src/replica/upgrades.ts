@@ -1,25 +1,25 @@
 import type { LogIndex, NodeStatus, Peer } from '@coracle/raft-core'
 import type { Reformat, Release } from '../state/entries.ts'
 import { listLacking, sessionOf } from '../state/sessions.ts'
-import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
-type Holdup = readonly [what: string, members: readonly Peer[]]
+type Blocker = readonly [what: string, members: readonly Peer[]]
 
 /**
  * Upgrades the log format and the machine version. An upgrade requires support from all members,
  * because an outdated member could not apply the log.
  */
 export class Upgrades {
-  readonly #parts: Parts
+  readonly #deps: ReplicaDeps
   #waitingSinceMs: number | null = null
   #announcedIndex: LogIndex = 0
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: ReplicaDeps) {
+    this.#deps = deps
   }
 
   run(status: NodeStatus): void {
-    const { settings, tasks } = this.#parts
+    const { settings, tasks } = this.#deps
     this.#announce()
     this.#alarmIfWaiting(status)
     if (status.role !== 'leader') return
@@ -30,14 +30,14 @@ export class Upgrades {
 
   /** Switches to format 2 if every member supports it. */
   async reformat(): Promise<void> {
-    const entry = this.#findReformat(this.#parts.node.status())
-    if (entry !== null) await propose(this.#parts, entry)
+    const entry = this.#findReformat(this.#deps.node.status())
+    if (entry !== null) await propose(this.#deps, entry)
   }
 
   /** Upgrades to the newest version that all members support. Stops if a migration fails. */
   async upgrade(): Promise<void> {
-    const { node, local } = this.#parts
-    const { interpreter, slices } = local
+    const { node, local } = this.#deps
+    const { interpreter, slicer } = local
     const isDue = (): boolean => this.#isUpgradeDue(node.status())
     function* tryNext(): Generator<void, number | null, void> {
       const version = interpreter.replicated.version + 1
@@ -45,15 +45,15 @@ export class Upgrades {
       return isDue() && (yield* interpreter.tryMigration()) !== null ? version : null
     }
     for (;;) {
-      const version = await slices.run(tryNext())
+      const version = await slicer.run(tryNext())
       if (version === null) return
-      await propose(this.#parts, { type: 'upgrade', version })
+      await propose(this.#deps, { type: 'upgrade', version })
       if (interpreter.replicated.version < version) return
     }
   }
 
   #findReformat({ membership: { peers } }: NodeStatus): Reformat | null {
-    const { format, sessions } = this.#parts.local.interpreter.replicated
+    const { format, sessions } = this.#deps.local.interpreter.replicated
     if (format !== 1 || peers.some(({ id }) => sessionOf(sessions, id) === undefined)) return null
     const releases = new Map<LogIndex, Release>()
     for (const { id, release } of sessions.values()) {
@@ -68,18 +68,18 @@ export class Upgrades {
    * format 1 snapshot that omits it.
    */
   #announce(): void {
-    const { node, local, tasks } = this.#parts
+    const { node, local, tasks } = this.#deps
     const { format, sessions } = local.interpreter.replicated
     const own = format === 1 ? sessionOf(sessions, node.id) : undefined
     if (own === undefined || Math.max(...sessions.keys()) <= this.#announcedIndex) return
     tasks.start('announce', 0, async () => {
       const announces = [own.id, local.release] as const
-      this.#announcedIndex = (await propose(this.#parts, { type: 'no-op', announces })).index
+      this.#announcedIndex = (await propose(this.#deps, { type: 'no-op', announces })).index
     })
   }
 
   #isUpgradeDue(status: NodeStatus): boolean {
-    const { node, local } = this.#parts
+    const { node, local } = this.#deps
     if (this.#listBehind(status).length > 0) return false
     // A leader that is removing itself (§6) was not counted, and may lack the version.
     if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
@@ -88,14 +88,14 @@ export class Upgrades {
 
   /** Lists the members required for an upgrade, which excludes departed learners. */
   #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
-    const { sessions } = this.#parts.local.interpreter.replicated
+    const { sessions } = this.#deps.local.interpreter.replicated
     return peers.filter(
       ({ id }) => !learners.includes(id) || sessionOf(sessions, id)?.absence !== 'departed',
     )
   }
 
   #listBehind(status: NodeStatus): readonly Peer[] {
-    const { sessions, version } = this.#parts.local.interpreter.replicated
+    const { sessions, version } = this.#deps.local.interpreter.replicated
     const peers = this.#listNeeded(status)
     return peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
   }
@@ -104,31 +104,31 @@ export class Upgrades {
    * Lists pending upgrades and the members blocking them. Checks only locally defined commands,
    * because others may have been removed deliberately.
    */
-  #listHoldups(status: NodeStatus): readonly Holdup[] {
-    const { interpreter, release } = this.#parts.local
+  #listBlockers(status: NodeStatus): readonly Blocker[] {
+    const { interpreter, release } = this.#deps.local
     const { format, version, sessions } = interpreter.replicated
     const { peers } = status.membership
-    const holdups: Holdup[] = []
+    const blockers: Blocker[] = []
     if (format === 1)
-      holdups.push([
+      blockers.push([
         'the new format of @coracle/replica, which automatic repair requires,',
         peers.filter(({ id }) => sessionOf(sessions, id)?.release === undefined),
       ])
     const behind = this.#listBehind(status)
     if (behind.length < this.#listNeeded(status).length)
-      holdups.push([`version ${version + 1}`, behind])
+      blockers.push([`version ${version + 1}`, behind])
     for (const name of release.code.get(version)?.commands.keys() ?? []) {
       const lacking = listLacking(sessions, version, name)
-      holdups.push([`the command ${name}`, peers.filter(({ id }) => lacking.includes(id))])
+      blockers.push([`the command ${name}`, peers.filter(({ id }) => lacking.includes(id))])
     }
-    return holdups.filter(([, members]) => members.length > 0)
+    return blockers.filter(([, members]) => members.length > 0)
   }
 
   /** Raises the alarm only after a delay, because mixed versions are normal during a rollout. */
   #alarmIfWaiting(status: NodeStatus): void {
-    const { local, settings } = this.#parts
-    const holdups = this.#listHoldups(status)
-    if (holdups.length === 0) {
+    const { local, settings } = this.#deps
+    const blockers = this.#listBlockers(status)
+    if (blockers.length === 0) {
       this.#waitingSinceMs = null
       return local.alarms.clear('upgrade-waiting')
     }
@@ -137,11 +137,11 @@ export class Upgrades {
     if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
     const remedy =
       'deploy the new code to those members, or call remove(id) for any that are permanently down'
-    local.alarms.raise('upgrade-waiting', `${holdups.map(formatHoldup).join('; ')}: ${remedy}`)
+    local.alarms.raise('upgrade-waiting', `${blockers.map(formatBlocker).join('; ')}: ${remedy}`)
   }
 }
 
-function formatHoldup([what, members]: Holdup): string {
+function formatBlocker([what, members]: Blocker): string {
   const names = members.map(({ id, address }) => `${address} (${id})`)
   return `${what} is waiting for ${names.join(', ')}`
 }

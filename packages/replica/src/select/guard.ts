@@ -26,14 +26,14 @@ interface Place {
 }
 
 /** Creates the proxies for one selector run. Proxies are cached to preserve object identity. */
-export class Guard {
+export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
    * Whether the selector's result is usable. False after a mutation that proxies cannot emulate, or
    * after a type check on a proxied collection, as in a deep comparison.
    */
-  isFit = true
+  isUsable = true
   readonly #views = new Map<object, object>()
   readonly #originals = new Map<object, object>()
   /** Reordered copies of the arrays that the selector sorted or reversed. */
@@ -70,13 +70,13 @@ export class Guard {
    * Subtracts the number of nested values from the budget. Returns a negative number if any of them
    * is already proxied, because exposing both forms would break object identity.
    */
-  #deduct(value: unknown, room: number): number {
-    if (!isObject(value) || ArrayBuffer.isView(value)) return room - 1
+  #deduct(value: unknown, budget: number): number {
+    if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
     if (this.#views.has(value)) return -1
     const isRecord = Object.getPrototypeOf(value) === Object.prototype
-    if (!isRecord && isCollection(value) && value.size > room) return -1
+    if (!isRecord && isCollection(value) && value.size > budget) return -1
     const children = isRecord ? Object.values(value) : childrenOf(value)
-    let left = room - 1
+    let left = budget - 1
     for (let at = 0; at < children.length && left >= 0; at++)
       left = this.#deduct(children[at], left)
     return left
@@ -105,7 +105,7 @@ export class Guard {
     // Enumerating a collection's keys means the selector mistook the proxy for a plain object.
     if (hasEntries)
       traps.ownKeys = () => {
-        this.isFit = false
+        this.isUsable = false
         return Reflect.ownKeys(target)
       }
     return traps
@@ -168,7 +168,7 @@ export class Guard {
           for (const [key, value] of entries()) visit.call(self, value, key, view)
         }
       default:
-        this.isFit &&= name !== Symbol.toStringTag
+        this.isUsable &&= name !== Symbol.toStringTag
         if (!SET_OPERATIONS.has(name) || !(name in target)) return Reflect.get(target, name)
         return (other: unknown) =>
           Reflect.apply(Reflect.get(target, name), new Set(values()), [other])
@@ -177,7 +177,7 @@ export class Guard {
 
   #refuse(what: string): never {
     this.change ??= what
-    this.isFit = false
+    this.isUsable = false
     throw new TypeError(`the selector ${what}, so it is retried on a copy of the state`)
   }
 }

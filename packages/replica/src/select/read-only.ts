@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import type { Log } from '@coracle/cluster'
 import { cloneLazily } from '../codec/clone.ts'
-import { Guard } from './guard.ts'
+import { WriteGuard } from './guard.ts'
 
 export type Selector = (state: never) => unknown
 
@@ -28,7 +28,7 @@ const MAX_KNOWN = 1_000
  */
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
 /** Matches source code that can detect a proxy without triggering a trap. */
-const ASKS_ENGINE = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
+const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 
 export class ReadOnly {
   readonly #log: Log
@@ -50,14 +50,14 @@ export class ReadOnly {
       const value = selector((access === 'copy' ? cloneLazily(state) : state) as never)
       return { value, resolve: (each) => each }
     }
-    const guard = new Guard()
+    const guard = new WriteGuard()
     try {
       const value = selector(guard.view(state, () => 'state') as never)
       const isChanged = guard.change !== null
-      if (guard.isFit) return { value, resolve: (each) => guard.resolve(each), isChanged }
+      if (guard.isUsable) return { value, resolve: (each) => guard.resolve(each), isChanged }
     } catch (error) {
-      guard.isFit &&= !refusesProxy(error)
-      if (guard.isFit) throw error
+      guard.isUsable &&= !refusesProxy(error)
+      if (guard.isUsable) throw error
     } finally {
       this.#learn(source, guard)
     }
@@ -67,11 +67,11 @@ export class ReadOnly {
 
   #chooseAccess(source: string): Access {
     const known = this.#known.size > 0 ? this.#known.get(source) : undefined
-    return known ?? (ASKS_ENGINE.test(source) ? 'copy' : 'view')
+    return known ?? (DETECTS_PROXY.test(source) ? 'copy' : 'view')
   }
 
-  #learn(source: string, { change, isFit, isSlow }: Guard): void {
-    if (change === null && isFit && !isSlow) return
+  #learn(source: string, { change, isUsable, isSlow }: WriteGuard): void {
+    if (change === null && isUsable && !isSlow) return
     const hasWarned = this.#known.has(source)
     if (change !== null && !hasWarned) {
       const message =
@@ -81,7 +81,7 @@ export class ReadOnly {
     }
     const otherwise = change !== null || hasWarned ? 'copy' : 'state'
     if (this.#known.size === MAX_KNOWN) this.#known.clear()
-    this.#known.set(source, isFit && !isSlow ? 'view' : otherwise)
+    this.#known.set(source, isUsable && !isSlow ? 'view' : otherwise)
   }
 }
 

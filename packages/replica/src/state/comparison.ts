@@ -8,7 +8,7 @@ import type { LogIndex, NodeId } from '@coracle/raft-core'
  * - `invalid`: the state cannot be encoded, so it cannot be transferred.
  * - `contradicted`: replay changed acknowledged outcomes. The state is never authoritative.
  */
-export type Doubt = 'unverified' | 'invalid' | 'contradicted'
+export type DistrustReason = 'unverified' | 'invalid' | 'contradicted'
 
 /** Placeholder digest for an unencodable state. */
 export const INVALID = 'invalid'
@@ -19,7 +19,7 @@ export interface Comparison {
   readonly voters: readonly NodeId[]
   /** The digests that voters have reported. */
   readonly digests: Map<NodeId, string>
-  doubts?: Map<NodeId, Doubt>
+  doubts?: Map<NodeId, DistrustReason>
   /** The digest chosen by the leader when there is no majority. */
   ruling?: string
 }
@@ -32,9 +32,9 @@ export interface Comparison {
  * - `disputed`: states differ, and the check is not resolved yet.
  * - `confirmed`: this replica has the authoritative state.
  */
-export type Verdict = 'outvoted' | 'overruled' | 'disputed' | 'confirmed' | 'open'
+export type CheckResult = 'outvoted' | 'overruled' | 'disputed' | 'confirmed' | 'open'
 
-export function verdictOn(own: string, comparison: Comparison): Verdict {
+export function checkResultFor(own: string, comparison: Comparison): CheckResult {
   const agreed = findAgreed(comparison)
   if (agreed === own) return 'confirmed'
   if (agreed !== undefined) return comparison.ruling === undefined ? 'outvoted' : 'overruled'
@@ -49,7 +49,7 @@ export function findAgreed(comparison: Comparison): string | undefined {
 /**
  * Picks a digest from the most trusted states. Prefers the majority's digest, then the leader's.
  */
-export function chooseRuling(comparison: Comparison, leader: NodeId): string | undefined {
+export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison
   for (const doubt of [undefined, 'unverified', 'invalid'] as const) {
     const candidates = listDigests(comparison, doubt)
@@ -64,7 +64,10 @@ export function isContested({ digests, doubts }: Comparison): boolean {
   return doubts !== undefined || new Set(digests.values()).size > 1
 }
 
-function listDigests({ digests, doubts }: Comparison, doubt: Doubt | undefined): readonly string[] {
+function listDigests(
+  { digests, doubts }: Comparison,
+  doubt: DistrustReason | undefined,
+): readonly string[] {
   return [...digests].filter(([id]) => doubts?.get(id) === doubt).map(([, digest]) => digest)
 }
 

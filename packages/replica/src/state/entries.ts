@@ -7,13 +7,13 @@
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import type { Packed } from '../codec/packed.ts'
-import type { Doubt } from './comparison.ts'
+import type { DistrustReason } from './comparison.ts'
 
 export type Entry = FirstFormat | SecondFormat
 
 type FirstFormat = Register | Unregister | Batch | Tick | Upgrade | Check | Report | NoOp
 
-type SecondFormat = Reformat | Absence | Receipt | Ruling | Transfer | Part
+type SecondFormat = Reformat | Absence | Receipt | TieBreak | Transfer | SnapshotChunk
 
 /** An entry's timestamp and random seed, chosen by the proposer. */
 export interface Stamp {
@@ -130,11 +130,11 @@ export interface Receipt {
   readonly type: 'receipt'
   readonly session: LogIndex
   readonly receipts: Receipts
-  readonly seal?: Seal
+  readonly seal?: StateChecksum
 }
 
 /** The state digest as of `changeIndex`, used to verify log replay. */
-export interface Seal {
+export interface StateChecksum {
   readonly changeIndex: LogIndex
   readonly digest: string
 }
@@ -171,11 +171,11 @@ export interface Report {
   readonly check: LogIndex
   readonly member: NodeId
   readonly digest: string
-  readonly doubt?: Doubt
+  readonly doubt?: DistrustReason
 }
 
 /** The leader's tie-break for a consistency check without a majority. */
-export interface Ruling {
+export interface TieBreak {
   readonly type: 'ruling'
   readonly check: LogIndex
   readonly digest: string
@@ -188,7 +188,7 @@ export interface Transfer {
 }
 
 /** A snapshot chunk in a state transfer. */
-export interface Part {
+export interface SnapshotChunk {
   readonly type: 'part'
   /** Log index of the transfer request. */
   readonly transfer: LogIndex

@@ -16,7 +16,7 @@ import type {
   Reformat,
   Register,
   Report,
-  Ruling,
+  TieBreak,
   Stamp,
   Tick,
   Upgrade,
@@ -111,7 +111,7 @@ export class Interpreter {
   #revision = 0
   #preview: Migrated | null = null
   /** Cached result of the last migration dry run, reused by the actual upgrade. */
-  #rehearsal: Migrated | null = null
+  #dryRun: Migrated | null = null
 
   constructor(versions: Versions, observer: Observer) {
     this.#versions = versions
@@ -148,7 +148,7 @@ export class Interpreter {
     if (this.#preview?.revision !== this.#revision)
       this.#preview = { revision: this.#revision, state: yield* this.migrateToNewest() }
     // Do not reuse this copy for the upgrade, because a selector may mutate it.
-    this.#rehearsal = null
+    this.#dryRun = null
     return this.#preview.state
   }
 
@@ -161,7 +161,7 @@ export class Interpreter {
     if (this.#replicated.version === 0)
       return initialState(this.#versions.get(this.#versions.newest))
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
-    let state = yield* this.#rehearse()
+    let state = yield* this.#dryRunMigration()
     for (let next = this.#replicated.version + 2; next <= this.#versions.newest; next++)
       state = yield* migratedState(this.#versions.get(next), state)
     return state
@@ -181,7 +181,7 @@ export class Interpreter {
     // Keep this outside the `try`: a missing version is fatal, but a failed migration is not.
     this.#versions.get(this.#replicated.version + 1)
     try {
-      return yield* this.#rehearse()
+      return yield* this.#dryRunMigration()
     } catch (error) {
       this.#observer.notMigrated(failureOf(error))
       return null
@@ -235,7 +235,7 @@ export class Interpreter {
       case 'report':
         return this.#report(entry)
       case 'ruling':
-        return this.#rule(entry)
+        return this.#breakTie(entry)
       case 'no-op':
         return this.#announce(entry)
       case 'reformat':
@@ -259,15 +259,15 @@ export class Interpreter {
     return this.#batch(batch, index) ?? false
   }
 
-  *#rehearse(): Work<object> {
+  *#dryRunMigration(): Work<object> {
     const { version, state } = this.#replicated
     const revision = this.#revision
-    if (this.#rehearsal?.revision !== revision)
-      this.#rehearsal = {
+    if (this.#dryRun?.revision !== revision)
+      this.#dryRun = {
         revision,
         state: yield* migratedState(this.#versions.get(version + 1), state),
       }
-    return this.#rehearsal.state
+    return this.#dryRun.state
   }
 
   #register(entry: Register, index: LogIndex): boolean {
@@ -388,7 +388,7 @@ export class Interpreter {
     return true
   }
 
-  #rule({ check, digest }: Ruling): boolean {
+  #breakTie({ check, digest }: TieBreak): boolean {
     const { comparison } = this.#replicated
     if (check !== comparison.index || findAgreed(comparison) !== undefined) return false
     comparison.ruling = digest
@@ -402,7 +402,7 @@ export class Interpreter {
 
   #changed(index: LogIndex): void {
     this.#replicated.changeIndex = index
-    this.#preview = this.#rehearsal = null
+    this.#preview = this.#dryRun = null
     this.#revision += 1
   }
 

@@ -1,9 +1,15 @@
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import { ReplicaError } from '../errors.ts'
 import type { Settings } from '../options.ts'
-import { type Comparison, type Doubt, findAgreed, INVALID, verdictOn } from '../state/comparison.ts'
+import {
+  type Comparison,
+  type DistrustReason,
+  findAgreed,
+  INVALID,
+  checkResultFor,
+} from '../state/comparison.ts'
 import type { Alarms } from './alarms.ts'
-import type { Finding } from './verdict.ts'
+import type { Finding } from './replay-rules.ts'
 
 const CAUSES =
   'a command is not deterministic, stores a module-level object, or differs between members'
@@ -12,7 +18,7 @@ const CAUSES =
  * Tracks whether this replica has diverged. The replica serves no requests while divergence is
  * suspected.
  */
-export class Standing {
+export class DivergenceState {
   /** The reason the state is untrusted, or null if it is trusted. */
   finding: Finding | null = null
   /** This replica's digest for the latest consistency check. */
@@ -25,7 +31,7 @@ export class Standing {
   progressAtMs: number
   /** Whether a snapshot is required because replay would not reproduce the current state. */
   isUnsaved = false
-  healings = 0
+  repairs = 0
   readonly #settings: Settings
   readonly #alarms: Alarms
 
@@ -36,7 +42,7 @@ export class Standing {
   }
 
   /** The reason for distrust to report with this replica's digest, if any. */
-  get doubt(): Doubt | undefined {
+  get doubt(): DistrustReason | undefined {
     const doubt = this.finding?.doubt
     return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
   }
@@ -57,7 +63,7 @@ export class Standing {
   compare(comparison: Comparison): void {
     if (this.own === null) return
     const { check, digest } = this.own
-    const verdict = verdictOn(digest, comparison)
+    const verdict = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
     // An unencodable state cannot be transferred, and does not show that other replicas diverged.
     if (agreed === INVALID)
@@ -90,11 +96,11 @@ export class Standing {
     this.sources = []
   }
 
-  healed(): void {
+  repaired(): void {
     this.replaced()
     this.finding = null
     this.isUnsaved = true
-    this.healings += 1
+    this.repairs += 1
   }
 
   /** Creates the startup error for a replay mismatch that no other member can repair. */

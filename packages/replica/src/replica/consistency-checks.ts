@@ -1,21 +1,21 @@
 import type { NodeStatus } from '@coracle/raft-core'
 import { formatCalls } from '../local/receipts.ts'
-import { chooseRuling, findAgreed, isContested } from '../state/comparison.ts'
-import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+import { chooseTieBreak, findAgreed, isContested } from '../state/comparison.ts'
+import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /** Runs consistency checks and transfers the authoritative state to diverged replicas. */
-export class Checks {
-  readonly #parts: Parts
+export class ConsistencyChecks {
+  readonly #deps: ReplicaDeps
   #checkedAtMs: number
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: ReplicaDeps) {
+    this.#deps = deps
     this.#checkedAtMs = this.#nowMs
   }
 
   /** Timeout for one step of a check or transfer, including the time to encode the state. */
-  get patienceMs(): number {
-    const { settings, local } = this.#parts
+  get stepTimeoutMs(): number {
+    const { settings, local } = this.#deps
     return PAUSE_TIMEOUTS * settings.electionMs + 2 * local.size.encodingMs
   }
 
@@ -24,113 +24,114 @@ export class Checks {
    * changed.
    */
   isUnchecked({ membership }: NodeStatus): boolean {
-    const { standing, interpreter } = this.#parts.local
+    const { divergence, interpreter } = this.#deps.local
     if (interpreter.replicated.format === 1) return false
-    return standing.finding !== null || (!standing.wasCompared && membership.peers.length > 1)
+    return divergence.finding !== null || (!divergence.wasCompared && membership.peers.length > 1)
   }
 
   run(status: NodeStatus): void {
     this.#report()
     if (status.role === 'leader') this.#checkRegularly(status)
-    if (this.#parts.local.interpreter.replicated.format === 1) return
-    if (status.role === 'leader') this.#rule()
+    if (this.#deps.local.interpreter.replicated.format === 1) return
+    if (status.role === 'leader') this.#breakTie()
     this.#checkOwn(status)
     this.#request(status)
     this.#send()
   }
 
   #checkRegularly({ membership: { voters } }: NodeStatus): void {
-    const { local, settings, tasks } = this.#parts
+    const { local, settings, tasks } = this.#deps
     const { format, comparison, changeIndex, sessions } = local.interpreter.replicated
     const isDue =
       (changeIndex > comparison.index || isContested(comparison)) &&
       this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
     // Format 1 processes do not request a check at startup, so the leader starts it.
-    const hasNewcomer = format === 1 && Math.max(...sessions.keys()) > comparison.index
+    const hasNewSession = format === 1 && Math.max(...sessions.keys()) > comparison.index
     // Wait for the leader's tie-break, because a new check would supersede the current check.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
-    if (isUndecided || (!isDue && !hasNewcomer)) return
-    tasks.start('check', this.patienceMs, async () => {
-      await propose(this.#parts, { type: 'check', voters })
+    if (isUndecided || (!isDue && !hasNewSession)) return
+    tasks.start('check', this.stepTimeoutMs, async () => {
+      await propose(this.#deps, { type: 'check', voters })
       this.#checkedAtMs = this.#nowMs
     })
   }
 
   #checkOwn(status: NodeStatus): void {
-    const { local, settings, tasks } = this.#parts
-    const { standing, mismatch } = local
+    const { local, settings, tasks } = this.#deps
+    const { divergence, mismatch } = local
     const { voters } = status.membership
     // During a transfer, checks started by other members do not count as progress.
-    const isStalled = this.#nowMs - (local.incoming ?? standing).progressAtMs >= 2 * this.patienceMs
-    const isAwaited = standing.finding !== null && isStalled
+    const isStalled =
+      this.#nowMs - (local.incoming ?? divergence).progressAtMs >= 2 * this.stepTimeoutMs
+    const isAwaited = divergence.finding !== null && isStalled
     if (
       this.isUnchecked(status) &&
-      ((standing.own === null && local.incoming === null) || isAwaited)
+      ((divergence.own === null && local.incoming === null) || isAwaited)
     )
       tasks.start('own check', 0, () => {
         local.abandonTransfer()
-        return propose(this.#parts, { type: 'check', voters })
+        return propose(this.#deps, { type: 'check', voters })
       })
     else if (mismatch !== null && local.isTrusted)
-      tasks.start('mismatch', 3 * this.patienceMs, async () => {
+      tasks.start('mismatch', 3 * this.stepTimeoutMs, async () => {
         const message = `${formatCalls(mismatch)} produced different outcomes on this replica and the calling replica`
         settings.log({ level: 'warn', type: 'outcome-differs', message })
-        await propose(this.#parts, { type: 'check', voters, mismatch: true })
+        await propose(this.#deps, { type: 'check', voters, mismatch: true })
         local.mismatch = null
       })
   }
 
   #report(): void {
-    const { node, local, tasks } = this.#parts
-    const { own, doubt } = local.standing
+    const { node, local, tasks } = this.#deps
+    const { own, doubt } = local.divergence
     const { format, comparison } = local.interpreter.replicated
     const member = node.id
     if (own?.check !== comparison.index || comparison.ruling !== undefined) return
     if (!comparison.voters.includes(member) || comparison.digests.has(member)) return
     const report = { member, ...own, ...(format === 2 && doubt && { doubt }) }
-    tasks.start('report', 0, () => propose(this.#parts, { type: 'report', ...report }))
+    tasks.start('report', 0, () => propose(this.#deps, { type: 'report', ...report }))
   }
 
   /**
    * Picks the authoritative state. Waits for the remaining voters unless a majority agrees and
    * includes a trusted replica.
    */
-  #rule(): void {
-    const { node, local, tasks } = this.#parts
+  #breakTie(): void {
+    const { node, local, tasks } = this.#deps
     const { comparison } = local.interpreter.replicated
     const { index: check, voters, digests, doubts } = comparison
     if (!isContested(comparison) || findAgreed(comparison) !== undefined) return
-    const digest = chooseRuling(comparison, node.id)
+    const digest = chooseTieBreak(comparison, node.id)
     if (digest === undefined) return
     const holders = [...digests.keys()].filter((id) => digests.get(id) === digest)
     const isClear = 2 * holders.length > voters.length && holders.some((id) => !doubts?.has(id))
-    const isLate = this.#nowMs - local.standing.progressAtMs >= this.patienceMs
+    const isLate = this.#nowMs - local.divergence.progressAtMs >= this.stepTimeoutMs
     if (isClear || isLate || digests.size === voters.length)
-      tasks.start('ruling', 0, () => propose(this.#parts, { type: 'ruling', check, digest }))
+      tasks.start('ruling', 0, () => propose(this.#deps, { type: 'ruling', check, digest }))
   }
 
   #request({ leader }: NodeStatus): void {
-    const { local, tasks } = this.#parts
-    const { sources } = local.standing
+    const { local, tasks } = this.#deps
+    const { sources } = local.divergence
     const source = sources.find((id) => id === leader) ?? sources[0]
     if (source !== undefined && local.incoming === null)
-      tasks.start('transfer', 0, () => propose(this.#parts, { type: 'transfer', source }))
+      tasks.start('transfer', 0, () => propose(this.#deps, { type: 'transfer', source }))
   }
 
   /** Proposes one chunk at a time to avoid starving user commands. */
   #send(): void {
-    const { outgoing } = this.#parts.local
+    const { outgoing } = this.#deps.local
     if (outgoing.length === 0) return
-    this.#parts.tasks.start('parts', 0, async () => {
+    this.#deps.tasks.start('parts', 0, async () => {
       for (let [part] = outgoing; part !== undefined; [part] = outgoing) {
-        await propose(this.#parts, part)
+        await propose(this.#deps, part)
         outgoing.shift()
       }
     })
   }
 
   get #nowMs(): number {
-    return this.#parts.settings.environment.now()
+    return this.#deps.settings.environment.now()
   }
 }

@@ -2,7 +2,7 @@ import { bindContext, type Environment } from '@coracle/raft-core'
 import type { Work } from '../codec/work.ts'
 
 /** Runs incremental tasks serially, yielding to the event loop between time slices. */
-export class Slices {
+export class TimeSlicer {
   readonly #environment: Environment
   /** Resolves when all queued tasks finish. Null when idle. */
   #idle: Promise<void> | null = null

@@ -2,7 +2,7 @@
 import type { Call } from '../state/entries.ts'
 import { formatCalls } from './receipts.ts'
 
-export interface Facts {
+export interface ReplayFacts {
   /** A command that appears in the log but is not defined in this release. */
   readonly missing: string | null
   /** Calls whose replayed outcomes differ from the originals. */
@@ -12,11 +12,11 @@ export interface Facts {
   /**
    * Whether the log shows that a caller received a result from a command that has since changed.
    */
-  readonly wasAnswered: boolean
+  readonly wasAcknowledged: boolean
   /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
   /** Whether members already disagreed, in which case no release can reproduce every outcome. */
-  readonly wasDivided: boolean
+  readonly membersDisagreed: boolean
   readonly wasTransferred: boolean
   /**
    * Whether the state was unencodable, which prevents the previous release from taking a snapshot.
@@ -28,9 +28,9 @@ export interface Facts {
    * Whether the replayed code reads the system clock or produced different outcomes on a second
    * replay.
    */
-  readonly isErratic: boolean
+  readonly isNondeterministic: boolean
   /** Whether the final state matches the logged checksum, or null if no checksum was logged. */
-  readonly isSealed: boolean | null
+  readonly matchesChecksum: boolean | null
 }
 
 /** The reason a replayed state may have diverged. */
@@ -42,7 +42,7 @@ export interface Finding {
 }
 
 /** The first matching rule wins. */
-const RULES: readonly ((facts: Facts) => Finding | null)[] = [
+const RULES: readonly ((facts: ReplayFacts) => Finding | null)[] = [
   lacksCommand,
   cannotRepeatOutcome,
   givesOtherOutcome,
@@ -52,7 +52,7 @@ const RULES: readonly ((facts: Facts) => Finding | null)[] = [
 ]
 
 /** Returns null if the state can be trusted. */
-export function judgeReplay(facts: Facts): Finding | null {
+export function classifyReplay(facts: ReplayFacts): Finding | null {
   for (const rule of RULES) {
     const finding = rule(facts)
     if (finding !== null) return finding
@@ -60,7 +60,7 @@ export function judgeReplay(facts: Facts): Finding | null {
   return null
 }
 
-function lacksCommand({ missing }: Facts): Finding | null {
+function lacksCommand({ missing }: ReplayFacts): Finding | null {
   if (missing === null) return null
   const why = `the log contains calls to ${missing}, which this code does not define`
   return { doubt: 'contradicted', why, isMissing: true }
@@ -70,38 +70,45 @@ function lacksCommand({ missing }: Facts): Finding | null {
  * Allows startup if no release could reproduce the outcomes, because the operator would have no way
  * to recover.
  */
-function cannotRepeatOutcome(facts: Facts): Finding | null {
-  const { differing, edited, isOtherEngine, wasThawed, isErratic } = facts
+function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
+  const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
   if (differing === null || edited.size > 0) return null
-  if (!isOtherEngine && !wasThawed && !isErratic) return null
+  if (!isOtherEngine && !wasThawed && !isNondeterministic) return null
   const cause = isOtherEngine ? 'the version of Node has changed' : 'it is not deterministic'
   return { doubt: 'unverified', why: `${describeDiffering(differing)}: ${cause}` }
 }
 
-function givesOtherOutcome({ differing, wasDivided }: Facts): Finding | null {
+function givesOtherOutcome({ differing, membersDisagreed }: ReplayFacts): Finding | null {
   if (differing === null) return null
-  return { doubt: wasDivided ? 'unverified' : 'contradicted', why: describeDiffering(differing) }
+  return {
+    doubt: membersDisagreed ? 'unverified' : 'contradicted',
+    why: describeDiffering(differing),
+  }
 }
 
-function runsEditedCode(facts: Facts): Finding | null {
-  const { edited, isSealed, wasClosed, wasAnswered, wasInvalid, wasDivided } = facts
-  if (edited.size === 0 || isSealed === true) return null
-  const state = isSealed === null ? 'may produce a different' : 'produces a different'
+function runsEditedCode(facts: ReplayFacts): Finding | null {
+  const { edited, matchesChecksum, wasClosed, wasAcknowledged, wasInvalid, membersDisagreed } =
+    facts
+  if (edited.size === 0 || matchesChecksum === true) return null
+  const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
   // The last member to shut down may leave calls that commit only after restart. Acknowledged calls
   // are always in their member's final snapshot, unless that member crashed.
-  const isLeftOver = wasClosed && !wasAnswered
-  return { doubt: isLeftOver || wasInvalid || wasDivided ? 'unverified' : 'contradicted', why }
+  const isLeftOver = wasClosed && !wasAcknowledged
+  return {
+    doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',
+    why,
+  }
 }
 
-function followsDivergence({ wasTransferred }: Facts): Finding | null {
+function followsDivergence({ wasTransferred }: ReplayFacts): Finding | null {
   if (!wasTransferred) return null
   return { doubt: 'unverified', why: 'replicas diverged before this restart' }
 }
 
 /** A digest mismatch alone never fails startup, because it has many harmless causes. */
-function givesOtherState({ isSealed }: Facts): Finding | null {
-  if (isSealed !== false) return null
+function givesOtherState({ matchesChecksum }: ReplayFacts): Finding | null {
+  if (matchesChecksum !== false) return null
   const why =
     'replay produced the same results but a different state: a command is not ' +
     'deterministic, or calls a function that has changed'

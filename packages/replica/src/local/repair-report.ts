@@ -7,24 +7,24 @@ import type { Encoded } from '../codec/encode.ts'
 import type { Settings } from '../options.ts'
 import type { Replicated } from '../state/interpreter.ts'
 import type { Alarms } from './alarms.ts'
-import type { Size } from './size.ts'
+import type { StateSize } from './size.ts'
 
 /** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
 const FILE = '.diverged.cbor'
 /** Size limit for diffing states, which blocks the event loop. */
 const MAX_COMPARED_BYTES = 256 << 10
 
-interface Healing {
+interface Repair {
   /** The diverged state. `encoded` is null if it could not be encoded. */
   readonly discarded: { readonly state: object; readonly encoded: Encoded | null }
   readonly state: object
-  readonly size: Size
+  readonly size: StateSize
 }
 
-export function reportHealing(healing: Healing, alarms: Alarms, settings: Settings): void {
-  const { encoded } = healing.discarded
+export function reportRepair(repair: Repair, alarms: Alarms, settings: Settings): void {
+  const { encoded } = repair.discarded
   const cause = alarms.raised.find(({ type }) => type === 'diverged')?.message
-  const message = `${cause}. This replica adopted the cluster's state${locate(healing)}`
+  const message = `${cause}. This replica adopted the cluster's state${locate(repair)}`
   if (encoded === null) return alarms.raise('diverged', message)
   const readState = (): unknown => (decode(Buffer.concat(encoded.chunks)) as Replicated).state
   if (settings.location === undefined) return alarms.raise('diverged', message, { readState })
@@ -35,7 +35,7 @@ export function reportHealing(healing: Healing, alarms: Alarms, settings: Settin
   )
 }
 
-function locate({ discarded, state, size }: Healing): string {
+function locate({ discarded, state, size }: Repair): string {
   if (Math.max(size.bytes, discarded.encoded?.bytes ?? Infinity) > MAX_COMPARED_BYTES) return ''
   try {
     const path = differenceOf([discarded.state, state], 'state')

@@ -3,15 +3,15 @@ import { encode } from '../codec/encode.ts'
 import { ReplicaError } from '../errors.ts'
 import type { Versions } from '../machine.ts'
 import { failureOf } from '../state/outcome.ts'
-import type { Checks } from './checks.ts'
+import type { ConsistencyChecks } from './consistency-checks.ts'
 import { saveState } from './maintenance.ts'
 import { createRegistration, warnOfOtherCode } from './registration.ts'
-import type { Parts } from './tasks.ts'
+import type { ReplicaDeps } from './tasks.ts'
 import type { Upgrades } from './upgrades.ts'
 
-interface Running extends Parts {
+interface Running extends ReplicaDeps {
   readonly versions: Versions
-  readonly checks: Checks
+  readonly checks: ConsistencyChecks
   readonly upgrades: Upgrades
   /**
    * Resolves on the next tick or state change. Rejects if startup is aborted or the replica stops.
@@ -20,25 +20,25 @@ interface Running extends Parts {
 }
 
 /** Startup steps that run after the member catches up and before it serves requests. */
-export class Opening {
-  readonly #parts: Running
+export class Startup {
+  readonly #deps: Running
 
-  constructor(parts: Running) {
-    this.#parts = parts
+  constructor(deps: Running) {
+    this.#deps = deps
   }
 
   /** Registers this process's session and returns the session id. */
   async register(waiting: Waiting): Promise<number> {
-    const { node, local, versions } = this.#parts
+    const { node, local, versions } = this.#deps
     // Dry-run migrations before announcing the new version, so that a failure does not block other
     // members.
     if (local.isTrusted) await this.#tryMigrations()
     for (;;) {
       const { index, result } = await this.#retry(() =>
-        node.propose(encode(createRegistration(this.#parts, versions), 'entry'), waiting),
+        node.propose(encode(createRegistration(this.#deps, versions), 'entry'), waiting),
       )
       if (result !== true) continue
-      warnOfOtherCode(this.#parts)
+      warnOfOtherCode(this.#deps)
       return index
     }
   }
@@ -47,26 +47,26 @@ export class Opening {
    * Waits until the state is verified and upgraded to the newest version that all members support.
    */
   async settle(): Promise<void> {
-    const { local, upgrades } = this.#parts
+    const { local, upgrades } = this.#deps
     const { version } = local.interpreter.replicated
-    const { finding } = local.standing
+    const { finding } = local.divergence
     // Format 1 does not support repairing a diverged replica.
     if (finding !== null && local.interpreter.replicated.format === 1)
-      throw local.standing.refusal(finding)
+      throw local.divergence.refusal(finding)
     await this.#retry(() => upgrades.reformat())
     await this.#awaitCheck()
     if (finding !== null) await this.#tryMigrations()
     await this.#retry(() => upgrades.upgrade())
-    if (local.standing.isUnsaved || local.interpreter.replicated.version > version)
-      await saveState(this.#parts).catch(unlessOperational)
+    if (local.divergence.isUnsaved || local.interpreter.replicated.version > version)
+      await saveState(this.#deps).catch(unlessOperational)
   }
 
   async #tryMigrations(): Promise<void> {
-    const { local, versions } = this.#parts
+    const { local, versions } = this.#deps
     const { version } = local.interpreter.replicated
     if (version === 0) return
     try {
-      await local.slices.run(local.interpreter.migrateToNewest())
+      await local.slicer.run(local.interpreter.migrateToNewest())
     } catch (cause) {
       throw new ReplicaError(
         'VERSION_MISSING',
@@ -81,19 +81,19 @@ export class Opening {
    * Waits for the startup consistency check. If the state is already trusted, waits only briefly.
    */
   async #awaitCheck(): Promise<void> {
-    const { node, local, settings, checks, next } = this.#parts
-    const { standing, interpreter } = local
+    const { node, local, settings, checks, next } = this.#deps
+    const { divergence, interpreter } = local
     let sinceMs = settings.environment.now()
     for (let status = node.status(); checks.isUnchecked(status); status = node.status()) {
-      const { finding } = standing
+      const { finding } = divergence
       const { voters, doubts } = interpreter.replicated.comparison
       if (local.incoming?.chunks.length) sinceMs = local.incoming.progressAtMs
       const waitedMs = settings.environment.now() - sinceMs
-      if (finding === null && waitedMs >= checks.patienceMs) return
-      const isHopeless =
-        (standing.own !== null && voters.every((id) => doubts?.get(id) === 'contradicted')) ||
-        waitedMs >= Math.max(settings.timeoutMs, 4 * checks.patienceMs)
-      if (finding?.doubt === 'contradicted' && isHopeless) throw standing.refusal(finding)
+      if (finding === null && waitedMs >= checks.stepTimeoutMs) return
+      const isUnrecoverable =
+        (divergence.own !== null && voters.every((id) => doubts?.get(id) === 'contradicted')) ||
+        waitedMs >= Math.max(settings.timeoutMs, 4 * checks.stepTimeoutMs)
+      if (finding?.doubt === 'contradicted' && isUnrecoverable) throw divergence.refusal(finding)
       checks.run(status)
       await next('change')
     }
@@ -107,7 +107,7 @@ export class Opening {
       } catch (cause) {
         if (!(cause instanceof RaftError) || cause.code === 'PROPOSAL_TOO_LARGE') throw cause
       }
-      await this.#parts.next('tick')
+      await this.#deps.next('tick')
     }
   }
 }
