@@ -13,7 +13,7 @@ interface Call {
   /**
    * Identifies the request parameters. A call can take over a request with identical parameters.
    */
-  readonly terms: string
+  readonly signature: string
   readonly signal?: AbortSignal | undefined
 }
 
@@ -24,11 +24,11 @@ interface PendingRequest {
 }
 
 interface Waiter {
-  readonly terms: string
+  readonly signature: string
   /** Arrival sequence number. */
   readonly number: number
   admit(inherited: PendingRequest | null): void
-  refuse(reason: unknown): void
+  reject(reason: unknown): void
 }
 
 /** Queues by client and lock name. A queue exists only while it has an active request. */
@@ -46,12 +46,12 @@ export function isRequested({ etcd, name }: Lock): boolean {
  * Otherwise, every timeout would send the process to the back of the cluster's queue, which could
  * starve it.
  */
-export async function inTurn<Result>(
+export async function requestInOrder<Result>(
   { etcd, name }: Lock,
   call: Call,
   request: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const { signal, terms } = call
+  const { signal, signature } = call
   signal?.throwIfAborted()
   const byName = queues.get(etcd) ?? new Map<string, LocalQueue>()
   const existing = byName.get(name)
@@ -64,7 +64,7 @@ export async function inTurn<Result>(
   try {
     return await new Promise<Result>((resolve, reject) => {
       const stopListening = onAbort(signal, () => {
-        isPassedOn = queue.nextTerms === terms && queue.admitNext(pending)
+        isPassedOn = queue.nextSignature === signature && queue.admitNext(pending)
         if (isPassedOn) reject(signal?.reason)
         else pending.abort(signal?.reason)
       })
@@ -73,7 +73,7 @@ export async function inTurn<Result>(
     })
   } catch (error) {
     // Fail queued calls together during an outage, instead of letting them time out one by one.
-    if (!signal?.aborted && isTransient(error)) queue.refuseFirst(arrivals, error)
+    if (!signal?.aborted && isTransient(error)) queue.rejectFirst(arrivals, error)
     throw error
   } finally {
     if (!isPassedOn && !queue.admitNext()) byName.delete(name)
@@ -97,27 +97,27 @@ export class LocalQueue {
   }
 
   /** The next waiter's request parameters, or undefined if the queue is empty. */
-  get nextTerms(): string | undefined {
+  get nextSignature(): string | undefined {
     const [next] = this.#waiters
-    return next?.terms
+    return next?.signature
   }
 
   /**
    * Waits to reach the head of the queue. Returns the request inherited from the previous call, if
    * any.
    */
-  async wait(name: string, { terms, signal }: Call): Promise<PendingRequest | null> {
+  async wait(name: string, { signature, signal }: Call): Promise<PendingRequest | null> {
     if (this.#waiters.size === this.#limit) {
       const message = `this client already has ${this.#limit} calls waiting for the lock ${name}`
       throw new ClientError({ code: Code.RESOURCE_EXHAUSTED, message })
     }
     let stopListening = (): void => {}
-    return await new Promise<PendingRequest | null>((admit, refuse) => {
-      const waiter = { terms, number: ++this.arrivals, admit, refuse }
+    return await new Promise<PendingRequest | null>((admit, reject) => {
+      const waiter = { signature, number: ++this.arrivals, admit, reject }
       this.#waiters.add(waiter)
       stopListening = onAbort(signal, () => {
         this.#waiters.delete(waiter)
-        refuse(signal?.reason)
+        reject(signal?.reason)
       })
     }).finally(() => stopListening())
   }
@@ -130,11 +130,11 @@ export class LocalQueue {
   }
 
   /** Rejects all waiters with a sequence number up to and including `arrivals`. */
-  refuseFirst(arrivals: number, reason: unknown): void {
+  rejectFirst(arrivals: number, reason: unknown): void {
     for (const waiter of this.#waiters) {
       if (waiter.number > arrivals) return
       this.#waiters.delete(waiter)
-      waiter.refuse(reason)
+      waiter.reject(reason)
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Acquires a lock, and holds it while a callback runs. */
 import { Code } from '@coracle/etcd-client'
 import { type Holder, LockLostError } from './grant.ts'
-import { inTurn, isRequested } from './local-queue.ts'
+import { requestInOrder, isRequested } from './local-queue.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
 import { anyOf, hasCode, isAbortOf } from './waiting.ts'
@@ -80,8 +80,8 @@ function enqueue<Result>(
   advance: (ticket: Ticket, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const { value = '' } = options
-  const call = { terms: `${kind} ${lock.ttl} ${value}`, signal: options.signal }
-  return inTurn(lock, call, async (signal) => {
+  const call = { signature: `${kind} ${lock.ttl} ${value}`, signal: options.signal }
+  return requestInOrder(lock, call, async (signal) => {
     for (;;) {
       signal.throwIfAborted()
       const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))

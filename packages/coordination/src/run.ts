@@ -21,7 +21,7 @@ export interface ScheduledRun extends Run {
  * `finished-if-held` means the run is complete only if this process is still leader, because its
  * writes may have been fenced.
  */
-type Ending = 'finished' | 'finished-if-held' | 'interrupted'
+type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
  * Runs the job and tracks whether it reads `signal`, `held` or `token`. A job that uses them can
@@ -31,11 +31,11 @@ export async function runJob(
   lock: Lock,
   job: (run: ScheduledRun) => unknown,
   run: ScheduledRun,
-): Promise<Ending> {
+): Promise<RunOutcome> {
   const { signal, held, token } = run
   const time = run.tick.toISOString()
   let mayHaveStopped = false
-  let mayBeRefused = false
+  let mayBeFenced = false
   try {
     await job({
       ...run,
@@ -44,18 +44,18 @@ export async function runJob(
         return signal
       },
       get held() {
-        mayBeRefused = true
+        mayBeFenced = true
         return held
       },
       get token() {
-        mayBeRefused = true
+        mayBeFenced = true
         return token
       },
     })
   } catch (error) {
-    mayHaveStopped = mayBeRefused = true
+    mayHaveStopped = mayBeFenced = true
     if (!isAbortOf(signal, error)) lock.report(`the run scheduled for ${time} failed`, error)
   }
   if (mayHaveStopped && signal.aborted) return 'interrupted'
-  return mayBeRefused ? 'finished-if-held' : 'finished'
+  return mayBeFenced ? 'finished-if-held' : 'finished'
 }

@@ -46,18 +46,18 @@ export function schedule(
       const step = nextStep(await cursor.read(), lock.clock.date(), rules)
       if (step.type === 'end') return
       if (step.type === 'move') {
-        if (step.trouble) lock.report(step.trouble.consequence, step.trouble.reason)
+        if (step.warning) lock.report(step.warning.consequence, step.warning.reason)
         await cursor.move(step.to)
         continue
       }
       const { tick, attempt, timetable } = step
       if (!(await pauseUntil(lock, tick, grant.signal))) continue
       if (!(await cursor.move({ tick, timetable, attempts: isRepeatable ? attempt : 0 }))) continue
-      const ending = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
-      if (isRepeatable && ending !== 'interrupted')
+      const outcome = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
+      if (isRepeatable && outcome !== 'interrupted')
         await cursor.finish(
           { tick, timetable, attempts: 0 },
-          ending === 'finished' ? [] : [grant.held],
+          outcome === 'finished' ? [] : [grant.held],
         )
     }
   })

@@ -12,7 +12,7 @@ export interface Rules {
 
 export type Step =
   /** Updates the cursor without running the job. */
-  | { readonly type: 'move'; readonly to: Position; readonly trouble?: Trouble }
+  | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
   /** Runs the job. `timetable` is the fingerprint of the timetable that produced the tick. */
   | {
       readonly type: 'run'
@@ -22,7 +22,7 @@ export type Step =
     }
   | { readonly type: 'end' }
 
-interface Trouble {
+interface Warning {
   readonly consequence: string
   readonly reason: string
 }
@@ -38,12 +38,12 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
   if (last.tick > now + MAX_SKEW_MS) {
     const consequence = `the schedule resumes from ${new Date(now).toISOString()}`
     const reason = `its cursor is in the future, at ${time}; check for clock skew`
-    return { type: 'move', to: countFrom(now), trouble: { consequence, reason } }
+    return { type: 'move', to: countFrom(now), warning: { consequence, reason } }
   }
   if (last.attempts >= maxAttempts) {
     const consequence = `the run scheduled for ${time} was abandoned`
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
-    return { type: 'move', to: { ...last, attempts: 0 }, trouble: { consequence, reason } }
+    return { type: 'move', to: { ...last, attempts: 0 }, warning: { consequence, reason } }
   }
   // Retry an interrupted run first, even if the timetable changed.
   if (last.attempts > 0)

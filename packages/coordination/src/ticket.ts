@@ -9,7 +9,7 @@ import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.t
 
 const MAX_RELEASE_MS = 10_000
 /** Maximum time to wait for a release after the caller aborts or loses the lock. */
-const HURRIED_RELEASE_MS = 1_000
+const SHORT_RELEASE_MS = 1_000
 
 /**
  * Each ticket has its own lease. With a shared lease, two requests would share a key and both
@@ -117,7 +117,7 @@ export class Ticket {
     const released = this.#revoke()
     if (!this.isLost && !signal?.aborted) return await released
     using waiting = anyOf()
-    await Promise.race([released, pause(this.#lock.clock, HURRIED_RELEASE_MS, waiting.signal)])
+    await Promise.race([released, pause(this.#lock.clock, SHORT_RELEASE_MS, waiting.signal)])
   }
 
   async #revoke(): Promise<void> {

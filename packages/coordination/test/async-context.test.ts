@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
-import { inTurn } from '../src/local-queue.ts'
+import { requestInOrder } from '../src/local-queue.ts'
 import { locksOf } from '../src/options.ts'
 
 const user = new AsyncLocalStorage<string>()
@@ -13,9 +13,11 @@ test("runs an inherited lock request outside both callers' async contexts", asyn
   const lock = locksOf(etcd, {})('a')
   const request = () => setImmediate().then(() => user.getStore())
   const left = new AbortController()
-  const first = user.run('ada', () => inTurn(lock, { terms: '', signal: left.signal }, request))
+  const first = user.run('ada', () =>
+    requestInOrder(lock, { signature: '', signal: left.signal }, request),
+  )
   const second = user.run('bob', async () => [
-    await inTurn(lock, { terms: '' }, request),
+    await requestInOrder(lock, { signature: '' }, request),
     user.getStore(),
   ])
   left.abort(new Error('too late'))

@@ -29,7 +29,7 @@ function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
 }
 
 /** Retries a write, because a leader election on a busy machine can leave its outcome unknown. */
-function surely(write: () => Promise<void>): Promise<void> {
+function retryWrite(write: () => Promise<void>): Promise<void> {
   return eventually(() =>
     write().catch((error: Error) => {
       if (!error.message.includes('already exists')) throw error
@@ -38,15 +38,15 @@ function surely(write: () => Promise<void>): Promise<void> {
 }
 
 /** Must run last, because the other faults are injected without authentication. */
-function voidLogins(admin: EtcdClient): Fault {
+function invalidateTokens(admin: EtcdClient): Fault {
   return {
     name: 'auth tokens are invalidated',
     async inject() {
-      await surely(() => admin.users.add(ROOT))
-      await surely(() => admin.roles.add('root'))
-      await surely(() => admin.users.grantRole({ user: ROOT.name, role: 'root' }))
-      await surely(() => admin.auth.enable())
-      return () => surely(() => admin.users.changePassword(ROOT))
+      await retryWrite(() => admin.users.add(ROOT))
+      await retryWrite(() => admin.roles.add('root'))
+      await retryWrite(() => admin.users.grantRole({ user: ROOT.name, role: 'root' }))
+      await retryWrite(() => admin.auth.enable())
+      return () => retryWrite(() => admin.users.changePassword(ROOT))
     },
   }
 }
@@ -89,7 +89,7 @@ test.for(TARGETS)(
       for (const { name, inject } of [
         ...cluster.faults,
         backlog(cluster.connect(), clients[0]!),
-        voidLogins(cluster.connect({ user: ROOT })),
+        invalidateTokens(cluster.connect({ user: ROOT })),
       ]) {
         const heal = await inject()
         await progress(`while ${name}`)

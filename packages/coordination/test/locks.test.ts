@@ -33,7 +33,7 @@ afterEach(() =>
 )
 afterAll(() => server.close())
 
-const LOST_ANSWER = new ClientError(
+const LOST_RESPONSE = new ClientError(
   { code: Code.UNAVAILABLE, message: 'lost' },
   { outcome: 'unknown' },
 )
@@ -47,11 +47,11 @@ function over(replaced: Partial<EtcdClient>): Coordination {
 }
 
 /** Applies every transaction, but drops every second response. */
-function losingAnswers(): Coordination {
+function droppingResponses(): Coordination {
   let count = 0
   return over({
     txn: (txn) =>
-      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_ANSWER) : answer)),
+      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : answer)),
   })
 }
 
@@ -155,10 +155,10 @@ describe('lock', () => {
   })
 
   test("rejects all of a client's waiters together during an outage", async () => {
-    const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_ANSWER)
+    const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_RESPONSE)
     const { lock } = over({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
-    expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_ANSWER]))
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_RESPONSE]))
     expect(lease).toHaveBeenCalledTimes(2)
     lease.mockImplementation(etcd.lease)
     expect(await lock('a', () => 'held')).toBe('held')
@@ -323,7 +323,7 @@ describe('lead', () => {
 
   test('retries after an outage and resolves on abort', async () => {
     const stop = new AbortController()
-    const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_ANSWER)
+    const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
     await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
@@ -523,7 +523,7 @@ describe('schedule', () => {
   })
 
   test('runs each tick once despite lost responses and job errors', async () => {
-    await losingAnswers().schedule('a', await overdue('at-most-once'), () =>
+    await droppingResponses().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )
     expect(reported).toEqual(
