@@ -465,7 +465,7 @@ describe('schedule', () => {
     )
   })
 
-  /** Runs the schedule until its first run, and returns that run's tick. */
+  /** Runs the schedule once and returns the tick. */
   async function firstTick(cron: string): Promise<number> {
     const stop = new AbortController()
     const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
