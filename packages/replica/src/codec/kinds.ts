@@ -6,7 +6,7 @@ import { types } from 'node:util'
  */
 export type Kind = 'Object' | 'bare' | 'Array' | 'Map' | 'Set' | 'Date' | 'Uint8Array' | 'Buffer'
 
-/** This realm's classes, by prototype. */
+/** Maps this realm's built-in prototypes to their kinds. */
 const KINDS = new Map<unknown, Kind>(
   // eslint-disable-next-line no-restricted-globals -- the class, not the clock
   [Object, Array, Map, Set, Date, Uint8Array, Buffer].map((type) => [

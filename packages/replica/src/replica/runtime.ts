@@ -325,7 +325,7 @@ export class Runtime {
 
   #fail(cause: Error): void {
     this.#failure ??= cause
-    // `stopped` reports the first failure.
+    // Ignore close errors, because `stopped` reports the original failure.
     this.#member.close().catch(() => {})
   }
 

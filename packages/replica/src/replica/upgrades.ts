@@ -81,7 +81,8 @@ export class Upgrades {
   #isUpgradeDue(status: NodeStatus): boolean {
     const { node, local } = this.#deps
     if (this.#listBehind(status).length > 0) return false
-    // A leader that is removing itself (§6) was not counted, and may lack the version.
+    // A leader that is removing itself (§6) is excluded from the check above, and may not support
+    // the new version.
     if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
     return local.isTrusted && local.interpreter.canUpgrade
   }

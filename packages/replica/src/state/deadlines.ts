@@ -45,7 +45,9 @@ export function nextTickMs({ pending, earliestMs }: Deadlines): number {
   return pending.size > 0 ? 0 : earliestMs
 }
 
-/** Starts the delays that were set up to entry `seen`, and expires what is due, earliest first. */
+/**
+ * Starts the delays set at or before entry `seen`, then fires expired deadlines, earliest first.
+ */
 export function advance(
   deadlines: Deadlines,
   moment: Moment,

@@ -113,7 +113,7 @@ export interface Batch extends Stamp {
   readonly type: 'batch'
   readonly session: LogIndex
   readonly sequence: number
-  /** The lowest sequence number whose outcome the session still awaits. */
+  /** The lowest unacknowledged sequence number. */
   readonly floor: number
   readonly calls: readonly Call[]
   readonly receipts?: Receipts

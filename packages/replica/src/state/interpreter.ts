@@ -349,7 +349,7 @@ export class Interpreter {
 
   #tick(tick: Tick, index: LogIndex): boolean {
     const replicated = this.#replicated
-    // Two leaders may have measured the same interval.
+    // Ignore stale ticks, because two leaders may have measured the same interval.
     if (tick.after !== replicated.tickIndex) return false
     replicated.tickIndex = index
     replicated.clockMs += tick.elapsedMs

@@ -1,6 +1,6 @@
 /**
- * SplitMix64 (Steele, Lea and Flood), uniform in [0, 1). Logs are replayed with it, so it must never
- * change.
+ * SplitMix64 (Steele, Lea and Flood), uniform in [0, 1). Log replay depends on this algorithm, so
+ * it must never change.
  */
 export function seededRandom(seed: number): () => number {
   let count = 0n
