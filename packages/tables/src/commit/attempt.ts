@@ -10,7 +10,7 @@ export type Writes = ReadonlyMap<string, string | undefined>
 export type Found = [key: string, value: string]
 
 export interface Scan {
-  /** The part of the requested range on which the result depends. */
+  /** The subrange that the result depends on. */
   readonly range: Range
   /** The snapshot's keys in that range, in ascending order. */
   readonly stored: readonly Stored[]

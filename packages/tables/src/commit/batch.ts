@@ -25,7 +25,7 @@ export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
   /** Comparisons, indexed by key or by range bounds. */
   readonly conditions: Map<string, Condition> = new Map()
-  /** The deletion markers on which the conditions rely. */
+  /** The deletion markers used in the comparisons. */
   readonly markers: Set<string> = new Set()
   /** The highest modification revision among the rows read. */
   latestRead = 0

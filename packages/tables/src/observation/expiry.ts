@@ -31,7 +31,7 @@ async function fetchLagMs(
   table: string,
 ): Promise<number> {
   const space = layout.space(formatIndexName({ table, name: EXPIRY }))
-  // A sentinel such as 0 would show as a lag of decades.
+  // Exclude sentinels such as 0, which would appear as decades of lag.
   const [realTimes] = listDueRanges(space, { date: reader.date, strict })
   const { key } = await reader.peek(realTimes)
   if (key === undefined) return 0

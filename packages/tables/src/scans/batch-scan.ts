@@ -157,7 +157,8 @@ export class BatchScan {
       return { next: page.next, visited: await this.#visit(context, tables, page.rows) }
     })) as { next: string | undefined; visited: string[] }
     const { name, once } = this.#spec.options
-    // Neither default is safe: a migration must not run twice, and other work must not be skipped.
+    // Require an explicit `once`: defaulting to false could repeat a migration, and true could skip
+    // other work.
     if (name !== undefined && once === undefined && !onlyDeletes(buffer.attempt))
       throw new TypeError(
         `the scan ${name} writes data, so it needs once: true if it must never run again, or once: false`,

@@ -95,7 +95,7 @@ export class SweepRequest {
   }
 }
 
-/** A key that maps to a string is deleted only if it has that value. */
+/** Builds a deletion. Keys with an expected value are deleted only if the value matches. */
 function toDeletion(
   store: Store,
   compare: readonly Condition[],

@@ -30,7 +30,10 @@ export class VisitedRows {
     )
   }
 
-  /** Writes markers if possible. Returns the other keys, to be passed to `remember` after the commit. */
+  /**
+   * Persists markers if possible. Otherwise returns the keys, to be passed to `remember` after the
+   * commit.
+   */
   mark(buffer: WriteBuffer, keys: string[], { mayPut }: { readonly mayPut: boolean }): string[] {
     if (this.#prefix === null || !mayPut) return keys
     for (const key of keys) buffer.set(this.#prefix + key, 'true')
