@@ -61,7 +61,7 @@ test('key encoding round-trips and preserves sort order', () => {
   fc.assert(property, RUNS)
 })
 
-test('a prefix selects the strings that begin with it', () => {
+test('a prefix range matches exactly the strings with that prefix', () => {
   const property = fc.property(text, text, (start, whole) => {
     expect(contains(prefixRange(encodeBeginning(start)), encodeKey(whole))).toBe(
       whole.startsWith(start),

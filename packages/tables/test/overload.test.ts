@@ -69,7 +69,7 @@ test('limits wasted retries on a hot row', async () => {
   expect(runs).toBeLessThan(5 * 24)
 })
 
-test.each([0.8, 0.95])('a burst that needs %d of its timeout completes', async (share) => {
+test.each([0.8, 0.95])('completes a burst that takes %d times its timeout', async (share) => {
   const { open, clock } = await startBench()
   const db = open(TABLES, SMALL)
   const burst = (timeoutMs: number) =>
