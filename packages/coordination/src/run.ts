@@ -1,36 +1,41 @@
-/** One run of a scheduled job, and whether it has done its work. */
+/** Runs a scheduled job once and determines whether it completed. */
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
 import { isAbortOf } from './waiting.ts'
 
 export interface Run extends Grant {
-  /** When the run was due. A repeated run has the same tick, so it serves as an idempotency key. */
+  /**
+   * The scheduled time of the run. It is the same for retries, so it can be used as an idempotency
+   * key.
+   */
   readonly tick: Date
 }
 
-/** What a scheduled job is given. */
+/** The argument passed to a scheduled job. */
 export interface ScheduledRun extends Run {
-  /** 1 for the first run of a tick, and one more for each repetition. */
+  /** The attempt number for this tick, starting at 1. */
   readonly attempt: number
 }
 
-/** `finished-if-held`: the job may have had a write refused, if leadership is lost by now. */
-type Ending = 'finished' | 'finished-if-held' | 'interrupted'
+/**
+ * `finished-if-held` means the run is complete only if this process is still leader, because its
+ * writes may have been fenced.
+ */
+type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
- * A job that returns may have given up early because of its signal, or have had its writes refused
- * because of `held` or `token`. To count that as finished would lose a tick. A job that never took them
- * cannot have.
+ * Runs the job and tracks whether it reads `signal`, `held` or `token`. A job that uses them can
+ * return normally after being aborted or fenced, and treating that as success would lose the tick.
  */
 export async function runJob(
   lock: Lock,
   job: (run: ScheduledRun) => unknown,
   run: ScheduledRun,
-): Promise<Ending> {
+): Promise<RunOutcome> {
   const { signal, held, token } = run
   const time = run.tick.toISOString()
   let mayHaveStopped = false
-  let mayBeRefused = false
+  let mayBeFenced = false
   try {
     await job({
       ...run,
@@ -39,18 +44,18 @@ export async function runJob(
         return signal
       },
       get held() {
-        mayBeRefused = true
+        mayBeFenced = true
         return held
       },
       get token() {
-        mayBeRefused = true
+        mayBeFenced = true
         return token
       },
     })
   } catch (error) {
-    mayHaveStopped = mayBeRefused = true
-    if (!isAbortOf(signal, error)) lock.report(`the run of ${time} failed`, error)
+    mayHaveStopped = mayBeFenced = true
+    if (!isAbortOf(signal, error)) lock.report(`the run scheduled for ${time} failed`, error)
   }
   if (mayHaveStopped && signal.aborted) return 'interrupted'
-  return mayBeRefused ? 'finished-if-held' : 'finished'
+  return mayBeFenced ? 'finished-if-held' : 'finished'
 }

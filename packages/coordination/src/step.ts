@@ -1,4 +1,4 @@
-/** What the leader of a schedule does next. Times are milliseconds since the epoch. */
+/** Computes the scheduler's next action. Times are milliseconds since the epoch. */
 import type { Position } from './position.ts'
 import { dueTick, type Missed, type Ticks } from './ticks.ts'
 
@@ -11,9 +11,9 @@ export interface Rules {
 }
 
 export type Step =
-  /** Moves the cursor without a run. */
-  | { readonly type: 'move'; readonly to: Position; readonly trouble?: Trouble }
-  /** `timetable` is the one that the tick came from. */
+  /** Updates the cursor without running the job. */
+  | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
+  /** Runs the job. `timetable` is the fingerprint of the timetable that produced the tick. */
   | {
       readonly type: 'run'
       readonly tick: number
@@ -22,12 +22,12 @@ export type Step =
     }
   | { readonly type: 'end' }
 
-interface Trouble {
+interface Warning {
   readonly consequence: string
   readonly reason: string
 }
 
-/** Clocks that differ by less are waited for, so that no tick runs twice. */
+/** Maximum tolerated clock skew. Within this limit, the leader waits so that no tick runs twice. */
 export const MAX_SKEW_MS = 60_000
 
 export function nextStep(last: Position | null, now: number, rules: Rules): Step {
@@ -36,16 +36,16 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
   if (last === null) return { type: 'move', to: countFrom(now) }
   const time = new Date(last.tick).toISOString()
   if (last.tick > now + MAX_SKEW_MS) {
-    const consequence = `the schedule goes on from ${new Date(now).toISOString()}`
-    const reason = `its cursor is in the future, at ${time}; check the clocks of its machines`
-    return { type: 'move', to: countFrom(now), trouble: { consequence, reason } }
+    const consequence = `the schedule resumes from ${new Date(now).toISOString()}`
+    const reason = `its cursor is in the future, at ${time}; check for clock skew`
+    return { type: 'move', to: countFrom(now), warning: { consequence, reason } }
   }
   if (last.attempts >= maxAttempts) {
-    const consequence = `the run of ${time} is given up`
+    const consequence = `the run scheduled for ${time} was abandoned`
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
-    return { type: 'move', to: { ...last, attempts: 0 }, trouble: { consequence, reason } }
+    return { type: 'move', to: { ...last, attempts: 0 }, warning: { consequence, reason } }
   }
-  // An interrupted run is owed under any timetable. A change is noticed after it.
+  // Retry an interrupted run first, even if the timetable changed.
   if (last.attempts > 0)
     return {
       type: 'run',
@@ -54,7 +54,7 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
       timetable: last.timetable ?? timetable,
     }
   if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
-  // The past ticks of a new timetable were never due.
+  // Do not backfill past ticks after a timetable change.
   if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
   const tick = dueTick(ticks, { last: last.tick, now, missed })
   return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }

@@ -1,6 +1,6 @@
 /**
- * One request in the queue of a lock. The keys are those of etcd's Go client: `name/<lease id>`, and the
- * one with the lowest create revision holds.
+ * An entry in a lock's wait queue. Keys use the same layout as etcd's Go client, `name/<lease id>`.
+ * The key with the lowest create revision holds the lock.
  */
 import { Code, type Lease, type Pair } from '@coracle/etcd-client'
 import { type Grant, LockLostError } from './grant.ts'
@@ -8,12 +8,12 @@ import type { Lock } from './options.ts'
 import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
-/** How long a release may hold up a caller that has given up, or has lost the lock. */
-const HURRIED_RELEASE_MS = 1_000
+/** Maximum time to wait for a release after the caller aborts or loses the lock. */
+const SHORT_RELEASE_MS = 1_000
 
 /**
- * Each ticket has a lease of its own: with a shared one, two requests would have the same key, and both
- * hold. The release revokes it, which also voids a `join` that is still under way.
+ * Each ticket has its own lease. With a shared lease, two requests would share a key and both
+ * acquire the lock. Releasing revokes the lease, which also invalidates any in-flight `join`.
  */
 export class Ticket {
   readonly #lock: Lock
@@ -28,12 +28,15 @@ export class Ticket {
     this.#lock = lock
     this.#lease = lease
     this.#key = `${lock.name}/${lease.id.toString(16)}`
-    const lose = (): void => this.#lose('its lease has ended', lease.ended.reason)
+    const lose = (): void => this.#lose('its lease expired or was revoked', lease.ended.reason)
     if (lease.ended.aborted) lose()
     else lease.ended.addEventListener('abort', lose)
   }
 
-  /** Aborts with a {@link LockLostError} when the ticket is lost, and at its release. */
+  /**
+   * Aborts when the ticket is released or lost. If it is lost, the reason is a
+   * {@link LockLostError}.
+   */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -47,7 +50,7 @@ export class Ticket {
     return { key, token, held: { key, createRevision: token }, signal: this.ended }
   }
 
-  /** Takes the last place in the queue. */
+  /** Appends this ticket to the queue. */
   async join(value: string, signal: AbortSignal): Promise<void> {
     const { etcd } = this.#lock
     const key = this.#key
@@ -69,12 +72,12 @@ export class Ticket {
         (error: unknown) => this.#lose('its key cannot be watched', error),
       )
     } catch (error) {
-      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease has ended', error)
+      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease expired or was revoked', error)
       throw error
     }
   }
 
-  /** The ticket directly before this one, or null if this one holds the lock. */
+  /** Returns the preceding key in the queue, or null if this ticket holds the lock. */
   async predecessor(signal: AbortSignal): Promise<SeenKey | null> {
     const { etcd, name } = this.#lock
     const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
@@ -91,8 +94,8 @@ export class Ticket {
   }
 
   /**
-   * Rejects with a {@link LockLostError} unless the key has existed until now. After a pause of the
-   * process, neither the watch nor the lease has noticed a loss yet.
+   * Verifies that the key still exists, and rejects with a {@link LockLostError} otherwise. This
+   * needs a read, because the watch and the lease state can be stale after a process pause.
    */
   async confirm(): Promise<void> {
     const signal = this.ended
@@ -106,12 +109,15 @@ export class Ticket {
     }
   }
 
-  /** After a loss, or once the caller's signal has aborted, a slow release goes on in the background. */
+  /**
+   * Releases the lock. If the lock was lost or the signal aborted, waits only briefly and finishes
+   * in the background.
+   */
   async release(signal: AbortSignal | undefined): Promise<void> {
     const released = this.#revoke()
     if (!this.isLost && !signal?.aborted) return await released
     using waiting = anyOf()
-    await Promise.race([released, pause(this.#lock.clock, HURRIED_RELEASE_MS, waiting.signal)])
+    await Promise.race([released, pause(this.#lock.clock, SHORT_RELEASE_MS, waiting.signal)])
   }
 
   async #revoke(): Promise<void> {
@@ -120,7 +126,10 @@ export class Ticket {
     try {
       await this.#lease.revoke({ timeoutMs: Math.min(this.#lease.ttl * 1_000, MAX_RELEASE_MS) })
     } catch (error) {
-      this.#lock.report(`the release failed, and is left to the TTL of ${this.#lease.ttl} s`, error)
+      this.#lock.report(
+        `the release failed, so the lock will expire after its TTL of ${this.#lease.ttl} s`,
+        error,
+      )
     }
   }
 

@@ -1,21 +1,23 @@
-/** What the calls of a process share has the `AsyncLocalStorage` context of none of them. */
+/** Shared work must not inherit any caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
-import { inTurn } from '../src/local-queue.ts'
+import { requestInOrder } from '../src/local-queue.ts'
 import { locksOf } from '../src/options.ts'
 
 const user = new AsyncLocalStorage<string>()
 const etcd = { txn() {} } as unknown as EtcdClient
 
-test('a request that a call leaves to the next one belongs to neither', async () => {
+test("runs an inherited lock request outside both callers' async contexts", async () => {
   const lock = locksOf(etcd, {})('a')
   const request = () => setImmediate().then(() => user.getStore())
   const left = new AbortController()
-  const first = user.run('ada', () => inTurn(lock, { terms: '', signal: left.signal }, request))
+  const first = user.run('ada', () =>
+    requestInOrder(lock, { signature: '', signal: left.signal }, request),
+  )
   const second = user.run('bob', async () => [
-    await inTurn(lock, { terms: '' }, request),
+    await requestInOrder(lock, { signature: '' }, request),
     user.getStore(),
   ])
   left.abort(new Error('too late'))
@@ -23,7 +25,7 @@ test('a request that a call leaves to the next one belongs to neither', async ()
   expect(await second).toEqual([undefined, 'bob'])
 })
 
-test('onError has the context of coordination', () => {
+test('calls onError in the async context of the coordination() call', () => {
   const seen: unknown[] = []
   const onError = (): void => void seen.push(user.getStore())
   const lockOf = user.run('service', () => locksOf(etcd, { onError }))

@@ -1,4 +1,4 @@
-/** Locks while members and the network fail, the history is compacted and logins are voided. */
+/** Tests locks under member failures, network faults, compaction and auth token invalidation. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import { type Fault, TARGETS } from '@coracle/test-fixtures/targets'
 import { eventually, until } from '@coracle/tooling-test-support'
@@ -12,8 +12,8 @@ function tolerate(error: unknown): undefined {
 }
 
 /**
- * The watch shares the connection of a client that takes locks, and is not read. Its backlog is more than
- * the connection's window of 16 MiB.
+ * Opens an unread watch on a lock client's connection. Its backlog exceeds the 16 MiB flow-control
+ * window.
  */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {
@@ -28,8 +28,8 @@ function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   }
 }
 
-/** Repeats a write, since an election on a busy machine may leave its outcome unknown. */
-function surely(write: () => Promise<void>): Promise<void> {
+/** Retries a write, because a leader election on a busy machine can leave its outcome unknown. */
+function retryWrite(write: () => Promise<void>): Promise<void> {
   return eventually(() =>
     write().catch((error: Error) => {
       if (!error.message.includes('already exists')) throw error
@@ -37,28 +37,28 @@ function surely(write: () => Promise<void>): Promise<void> {
   )
 }
 
-/** It comes last, since the other faults are injected without a login. */
-function voidLogins(admin: EtcdClient): Fault {
+/** Must run last, because the other faults are injected without authentication. */
+function invalidateTokens(admin: EtcdClient): Fault {
   return {
-    name: 'logins are voided',
+    name: 'auth tokens are invalidated',
     async inject() {
-      await surely(() => admin.users.add(ROOT))
-      await surely(() => admin.roles.add('root'))
-      await surely(() => admin.users.grantRole({ user: ROOT.name, role: 'root' }))
-      await surely(() => admin.auth.enable())
-      return () => surely(() => admin.users.changePassword(ROOT))
+      await retryWrite(() => admin.users.add(ROOT))
+      await retryWrite(() => admin.roles.add('root'))
+      await retryWrite(() => admin.users.grantRole({ user: ROOT.name, role: 'root' }))
+      await retryWrite(() => admin.auth.enable())
+      return () => retryWrite(() => admin.users.changePassword(ROOT))
     },
   }
 }
 
 test.for(TARGETS)(
-  '$name: the tokens of lock holders only grow',
+  '$name: fencing tokens increase monotonically under faults',
   { timeout: 180_000 },
   async (target, { skip }) => {
     skip(!target.canRun)
     await using cluster = await target.start(3)
     const writes: { readonly token: number; readonly before: number }[] = []
-    /** When the callbacks began and ended whose calls resolved. */
+    /** Start and end times of the successful critical sections. */
     const spans: (readonly [number, number])[] = []
     const stop = new AbortController()
 
@@ -89,7 +89,7 @@ test.for(TARGETS)(
       for (const { name, inject } of [
         ...cluster.faults,
         backlog(cluster.connect(), clients[0]!),
-        voidLogins(cluster.connect({ user: ROOT })),
+        invalidateTokens(cluster.connect({ user: ROOT })),
       ]) {
         const heal = await inject()
         await progress(`while ${name}`)

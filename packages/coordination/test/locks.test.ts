@@ -29,16 +29,16 @@ beforeEach(async () => {
   await server.reset()
 })
 afterEach(() =>
-  until('all leases are given back', async () => (await etcd.leases.list()).length === 0 || null),
+  until('all leases are revoked', async () => (await etcd.leases.list()).length === 0 || null),
 )
 afterAll(() => server.close())
 
-const LOST_ANSWER = new ClientError(
+const LOST_RESPONSE = new ClientError(
   { code: Code.UNAVAILABLE, message: 'lost' },
   { outcome: 'unknown' },
 )
 
-/** Over a client with some methods replaced. */
+/** Creates a coordination instance with some client methods stubbed. */
 function over(replaced: Partial<EtcdClient>): Coordination {
   return coordination(
     { ...etcd, ...replaced },
@@ -46,23 +46,23 @@ function over(replaced: Partial<EtcdClient>): Coordination {
   )
 }
 
-/** Every other transaction is applied, and its answer lost. */
-function losingAnswers(): Coordination {
+/** Applies every transaction, but drops every second response. */
+function droppingResponses(): Coordination {
   let count = 0
   return over({
     txn: (txn) =>
-      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_ANSWER) : answer)),
+      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : answer)),
   })
 }
 
 function queued(count: number) {
-  return until(`${count} are in the queue`, async () => {
+  return until(`${count} requests are queued`, async () => {
     const { pairs } = await etcd.range({ prefix: 'a/' }, { sortBy: 'createRevision' })
     return pairs.length === count ? pairs : null
   })
 }
 
-/** Resolves, once it holds the lock, with the function that releases it. */
+/** Acquires the lock and returns a release function. */
 function take(): Promise<() => Promise<void>> {
   return new Promise((resolve) => {
     const done: Promise<void> = locks.lock(
@@ -72,7 +72,7 @@ function take(): Promise<() => Promise<void>> {
   })
 }
 
-/** Reads of the own key and releases get no answer. */
+/** Makes lock key reads and lease revocations hang. */
 function unableToRelease(): Coordination {
   const silence = new Promise<never>(() => {})
   return over({
@@ -89,7 +89,7 @@ function lose({ key, signal }: Grant): Promise<unknown> {
 }
 
 describe('lock', () => {
-  test('runs the callbacks of one client one at a time, with growing tokens', async () => {
+  test('serialises callbacks from one client and issues increasing tokens', async () => {
     const { signal } = new AbortController()
     const tokens: number[] = []
     const increment = async ({ token }: Grant): Promise<void> => {
@@ -104,7 +104,7 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test('calls that wait in one client cost the cluster one place, and keep their order', async () => {
+  test("queues a client's waiters in FIFO order behind a single cluster request", async () => {
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
     const client = { ...etcd, lease }
     const release = await take()
@@ -125,7 +125,7 @@ describe('lock', () => {
     expect(lease).toHaveBeenCalledTimes(4)
   })
 
-  test('a call that gives up leaves its place to the next one of its client', async () => {
+  test("passes an aborted call's queue position to the client's next waiter", async () => {
     const release = await take()
     const giveUp = new AbortController()
     const order: string[] = []
@@ -140,7 +140,7 @@ describe('lock', () => {
     expect(order).toEqual(['second', 'other'])
   })
 
-  test('a place is not left to a call with another value', async () => {
+  test('does not pass a queue position to a call with a different value', async () => {
     const release = await take()
     const giveUp = new AbortController()
     let shown: string | undefined
@@ -154,17 +154,17 @@ describe('lock', () => {
     expect(shown).toBe('second')
   })
 
-  test('calls that wait in one client learn of an outage together', async () => {
-    const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_ANSWER)
+  test("rejects all of a client's waiters together during an outage", async () => {
+    const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_RESPONSE)
     const { lock } = over({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
-    expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_ANSWER]))
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_RESPONSE]))
     expect(lease).toHaveBeenCalledTimes(2)
     lease.mockImplementation(etcd.lease)
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('a holder that has lost the lock and works on does not hold up its own client', async () => {
+  test('unblocks local waiters when a running callback loses the lock', async () => {
     const outer = locks.lock('a', async (grant) => {
       const inner = locks.lock('a', () => etcd.put('inner', ''))
       await lose(grant)
@@ -174,7 +174,7 @@ describe('lock', () => {
     expect(await etcd.get('inner')).not.toBeNull()
   })
 
-  test('settles as its callback does; tryLock does not wait', async () => {
+  test('propagates callback errors, and tryLock returns without waiting', async () => {
     await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
     expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
     expect(await locks.lock('ab', () => locks.tryLock('a', () => 1))).toEqual({
@@ -183,23 +183,28 @@ describe('lock', () => {
     })
   })
 
-  test('a waiter that gives up does not pass the lock to the one behind it', async () => {
+  test('does not grant the lock when a preceding waiter aborts', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
     await queued(2)
     const watch = vi.fn<EtcdClient['watch']>(etcd.watch)
     const third = over({ watch }).lock('a', () => 'third')
-    await until('it watches itself and the second', async () => watch.mock.calls[1] ?? null)
+    await until(
+      'the third waiter watches its own key and its predecessor',
+      async () => watch.mock.calls[1] ?? null,
+    )
     giveUp.abort(new Error('enough'))
     await expect(second).rejects.toThrow('enough')
-    const waits = until('it watches the holder', async () => (watch.mock.calls[2] ? 'waits' : null))
+    const waits = until('the third waiter watches the holder', async () =>
+      watch.mock.calls[2] ? 'waits' : null,
+    )
     expect(await Promise.race([third, waits])).toBe('waits')
     await release()
     await third
   })
 
-  test('a waiter whose lease ends queues again', async () => {
+  test('requeues a waiter whose lease is revoked', async () => {
     const release = await take()
     const waiting = locks.lock('a', ({ token }) => token)
     const [, own] = await queued(2)
@@ -209,7 +214,7 @@ describe('lock', () => {
     expect(await waiting).toBe(again!.createRevision)
   })
 
-  test('a waiter looks again when the cluster went back to an earlier revision', async () => {
+  test('re-reads the queue after the cluster is restored to an earlier revision', async () => {
     const release = await take()
     const [holder] = await queued(1)
     const { lock } = over({
@@ -222,7 +227,7 @@ describe('lock', () => {
     expect(await lock('a', ({ token }) => token)).toBeGreaterThan(holder!.createRevision)
   })
 
-  test('a silent cluster holds up neither an aborted wait nor the news of a loss', async () => {
+  test('reports aborts and lock loss even if the cluster is unresponsive', async () => {
     const { lock } = unableToRelease()
     const release = await take()
     const giveUp = new AbortController()
@@ -236,7 +241,7 @@ describe('lock', () => {
     await release()
   })
 
-  test('a release is noticed although its revision is compacted', async () => {
+  test('detects a release whose revision was compacted', async () => {
     const release = await take()
     let compacted: Promise<unknown> | undefined
     const { lock } = over({
@@ -250,7 +255,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('a loss rejects, even if only the check at the end sees it', async () => {
+  test('rejects with LOCK_LOST even if the watch misses the deletion', async () => {
     await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
     const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
     await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
@@ -261,13 +266,13 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('the late write of a holder that was paused by SIGSTOP is refused', async () => {
+  test('fences a late write from a holder paused by SIGSTOP', async () => {
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')
     await server.advanceTime(700_000)
     await locks.lock('a', () => etcd.put('data', 'new'))
-    await until('it goes on', async () => (holder.child.kill('SIGCONT') ? null : true))
+    await until('the holder resumes', async () => (holder.child.kill('SIGCONT') ? null : true))
     expect((await holder.ended).stdout).toBe('holds\naborted: false\nwritten: false\nLOCK_LOST\n')
     expect((await etcd.get('data'))?.text).toBe('new')
   })
@@ -289,33 +294,33 @@ describe('lock', () => {
 })
 
 describe('lead', () => {
-  test('campaigns again after a loss, once its callback has settled', async () => {
+  test('campaigns again after losing leadership, once the callback settles', async () => {
     const leaders: unknown[] = []
     await locks.lead('a', { value: 'me' }, async (grant) => {
       if (leaders.length === 0) await lose(grant)
       leaders.push(await locks.leader('a'))
     })
     expect(leaders).toEqual([null, { value: 'me', token: expect.any(Number) }])
-    expect(reported).toEqual([expect.stringContaining('no longer leads')])
+    expect(reported).toEqual([expect.stringContaining('lost leadership')])
   })
 
-  test('outlasts an outage, and resolves when its signal aborts', async () => {
+  test('retries after an outage and resolves on abort', async () => {
     const stop = new AbortController()
-    const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_ANSWER)
+    const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
     await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
     })
-    expect(reported).toEqual(['a: the campaign failed, and is repeated: lost'])
+    expect(reported).toEqual(['a: the campaign failed and will be retried: lost'])
   })
 
-  test('resolves when its signal aborts, although the cluster is silent', async () => {
+  test('resolves on abort even if the cluster is unresponsive', async () => {
     const stop = new AbortController()
     await unableToRelease().lead('a', { signal: stop.signal }, () => stop.abort())
     expect(reported).toEqual([])
   })
 
-  test('rejects with the loss of another lock that its callback took', async () => {
+  test('propagates LOCK_LOST from a lock acquired inside the callback', async () => {
     await expect(locks.lead('a', () => locks.lock('b', lose))).rejects.toThrow('the lock b is lost')
   })
 
@@ -329,7 +334,7 @@ describe('lead', () => {
 })
 
 describe('schedule', () => {
-  /** Ticks 1, 2 and 3 of the epoch, all of them overdue. */
+  /** Creates a schedule with overdue ticks at 1, 2 and 3 ms after the epoch. */
   async function overdue(runs: ScheduleOptions['runs']): Promise<ScheduleOptions> {
     await etcd.put('a.cursor', `${new Date(0).toISOString()} passed 1`)
     return { runs, missed: 'all', next: (after) => (+after < 3 ? new Date(+after + 1) : null) }
@@ -338,7 +343,7 @@ describe('schedule', () => {
   test.each([
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
-  ] as const)('%s, with leadership lost during tick 2, runs %j', async (runs, expected) => {
+  ] as const)('%s runs ticks %j when leadership is lost during tick 2', async (runs, expected) => {
     const options = await overdue(runs)
     const ticks: number[] = []
     const start = () =>
@@ -350,31 +355,27 @@ describe('schedule', () => {
   const revoke = async (key: string) => etcd.leases.revoke((await etcd.get(key))!.lease)
 
   test.each<[string, string, (run: ScheduledRun, stop: () => void) => unknown]>([
-    ['returns after the signal', 'counts', (_, stop) => stop()],
-    ['returns after a loss', 'counts', ({ key }) => revoke(key)],
+    ['returns after an abort', 'is marked complete', (_, stop) => stop()],
+    ['returns after losing leadership', 'is marked complete', ({ key }) => revoke(key)],
     [
-      'writes under held after the signal',
-      'counts',
+      'makes a fenced write after an abort',
+      'is marked complete',
       ({ held }, stop) => (stop(), etcd.txn({ compare: [held] })),
     ],
     [
-      'writes under held after a loss',
-      'is repeated',
+      'makes a fenced write after losing leadership',
+      'is retried',
       ({ key, held }) => revoke(key).then(() => etcd.txn({ compare: [held] })),
     ],
     [
-      'writes with its token after a loss',
-      'is repeated',
+      'uses its token after losing leadership',
+      'is retried',
       ({ key, token }) => revoke(key).then(() => token),
     ],
+    ['observes an abort and returns', 'is retried', ({ signal }, stop) => (stop(), signal.aborted)],
     [
-      'returns because of its signal',
-      'is repeated',
-      ({ signal }, stop) => (stop(), signal.aborted),
-    ],
-    [
-      'throws after the signal',
-      'is repeated',
+      'throws after an abort',
+      'is retried',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
   ])('a run that %s %s', async (_, verdict, first) => {
@@ -385,10 +386,15 @@ describe('schedule', () => {
       runs.push(`${+run.tick}.${run.attempt}`) === 1 && first(run, () => stop.abort())
     await locks.schedule('a', { ...options, signal: stop.signal }, job)
     await locks.schedule('a', options, job)
-    expect(runs).toEqual(['1.1', ...(verdict === 'counts' ? [] : ['1.2']), '2.1', '3.1'])
+    expect(runs).toEqual([
+      '1.1',
+      ...(verdict === 'is marked complete' ? [] : ['1.2']),
+      '2.1',
+      '3.1',
+    ])
   })
 
-  test('the late end of a run does not undo what a successor has done', async () => {
+  test("a late completion does not overwrite the new leader's progress", async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
@@ -400,7 +406,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
   })
 
-  test('the late end of a run counts while a successor repeats it', async () => {
+  test('records a late completion while the new leader is retrying the tick', async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     let successor: Promise<void> | undefined
@@ -418,7 +424,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.2', '2.1', '3.1'])
   })
 
-  test('a silent cluster does not hold up a shutdown for the record of a run', async () => {
+  test('shuts down even if recording a completed run hangs', async () => {
     const stop = new AbortController()
     const { schedule } = over({
       txn: (txn, options) =>
@@ -426,10 +432,10 @@ describe('schedule', () => {
     })
     const options = { ...(await overdue('at-least-once')), signal: stop.signal }
     await schedule('a', options, () => stop.abort())
-    expect(reported).toEqual([expect.stringContaining('has finished, but may be repeated')])
+    expect(reported).toEqual([expect.stringContaining('completed, but may be retried')])
   })
 
-  test('a tick that is interrupted each time is given up, with a report', async () => {
+  test('abandons and reports a tick after maxAttempts interruptions', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []
     await locks.schedule('a', options, (run) => {
@@ -438,11 +444,11 @@ describe('schedule', () => {
     })
     expect(runs).toEqual(['1.1', '2.1', '2.2', '2.3', '3.1'])
     expect(reported.at(-1)).toBe(
-      `a: the run of ${new Date(2).toISOString()} is given up: it was interrupted at attempt 3, and maxAttempts is 3`,
+      `a: the run scheduled for ${new Date(2).toISOString()} was abandoned: it was interrupted at attempt 3, and maxAttempts is 3`,
     )
   })
 
-  /** Runs the schedule until its first run, and returns that run's tick. */
+  /** Runs the schedule once and returns the tick. */
   async function firstTick(cron: string): Promise<number> {
     const stop = new AbortController()
     const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
@@ -451,7 +457,7 @@ describe('schedule', () => {
     return first
   }
 
-  test('a changed expression runs no tick of the past', async () => {
+  test('does not run past ticks after the cron expression changes', async () => {
     await overdue('at-least-once')
     expect(await firstTick('@daily')).toBe(86_400_000)
     expect(await firstTick('@daily')).toBe(2 * 86_400_000)
@@ -459,14 +465,14 @@ describe('schedule', () => {
     expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('a cursor in the future is reported, and the schedule goes on', async () => {
+  test('reports a cursor in the future and resumes from the current time', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
     expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
     expect(reported).toEqual([expect.stringContaining(`its cursor is in the future, at ${future}`)])
   })
 
-  test('a leader whose clock is set back does not wait for the time that it had', async () => {
+  test("reschedules when the leader's clock jumps backwards", async () => {
     const stop = new AbortController()
     const { now } = Date
     using clock = vi.spyOn(Date, 'now').mockReturnValue(now() + 86_400_000)
@@ -479,7 +485,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('its cursor is in the future')])
   })
 
-  test('a full database is waited out, by the leader and by a candidate', async () => {
+  test('leaders and candidates retry while the database is full', async () => {
     const options = await overdue('at-least-once')
     const ticks: number[] = []
     let candidate: Promise<void> | undefined
@@ -494,21 +500,23 @@ describe('schedule', () => {
     expect(ticks).toEqual([1, 2, 3])
     expect(reported).toEqual(
       Array(2).fill(
-        'a: waiting until the database has room: etcdserver: mvcc: database space exceeded',
+        'a: waiting for free space in the database: etcdserver: mvcc: database space exceeded',
       ),
     )
   })
 
-  test('neither lost answers nor a job that throws drop or repeat a tick', async () => {
-    await losingAnswers().schedule('a', await overdue('at-most-once'), () =>
+  test('runs each tick once despite lost responses and job errors', async () => {
+    await droppingResponses().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )
     expect(reported).toEqual(
-      [1, 2, 3].map((tick) => `a: the run of ${new Date(tick).toISOString()} failed: own`),
+      [1, 2, 3].map(
+        (tick) => `a: the run scheduled for ${new Date(tick).toISOString()} failed: own`,
+      ),
     )
   })
 
-  test('a new schedule begins now, and runs no tick early', async () => {
+  test('starts a new schedule from the current time and never runs early', async () => {
     const stop = new AbortController()
     const times = [Date.now() + 100]
     const next = (after: Date): Date => new Date(+after + 100)
@@ -524,10 +532,10 @@ describe('schedule', () => {
     expect(times).toEqual(times.toSorted((a, b) => a - b))
   })
 
-  test('leaves a key alone that is no cursor', async () => {
+  test('rejects if the cursor key holds unrelated data', async () => {
     await etcd.put('a.cursor', 'mine')
     await expect(
       locks.schedule('a', { cron: '@daily', runs: 'at-most-once' }, () => {}),
-    ).rejects.toThrow('no cursor')
+    ).rejects.toThrow('not a schedule cursor')
   })
 })

@@ -1,7 +1,7 @@
-/** The arguments of commands, checked by any library that follows https://standardschema.dev. */
+/** Validates command arguments with any Standard Schema library (https://standardschema.dev). */
 import { isObject, stepToProperty } from './codec/children.ts'
 
-/** The part of a Standard Schema, version 1, that a replica uses. */
+/** The subset of Standard Schema v1 that replicas use. */
 export interface Schema<Output = unknown> {
   readonly '~standard': {
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
@@ -22,8 +22,8 @@ export function isSchema(value: unknown): value is Schema {
 }
 
 /**
- * Passes the output of the schema to `use`: at once, unless the schema is asynchronous. Fails with a
- * TypeError that has the schema's `issues`.
+ * Validates the argument and passes the output to `use`, synchronously if the schema allows.
+ * Invalid input causes a TypeError with the schema's `issues`.
  */
 export function parseInput(
   schema: Schema,
@@ -32,7 +32,7 @@ export function parseInput(
 ): Promise<unknown> {
   const decide = (result: SchemaResult<unknown>): Promise<unknown> => {
     if (!result.issues) return use(result.value)
-    const { path = [], message = 'no issue is named' } = result.issues[0] ?? {}
+    const { path = [], message = 'the schema reported no details' } = result.issues[0] ?? {}
     const steps = path.map((step) => stepToProperty(String(isObject(step) ? step.key : step)))
     const error = new TypeError(`${root}${steps.join('')} is invalid: ${message}`)
     throw Object.assign(error, { issues: result.issues })

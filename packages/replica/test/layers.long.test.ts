@@ -16,9 +16,9 @@ const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
-// Without TLS, which the tests of @coracle/cluster cover. Every request between members has its own
-// handshake, and here all members share one event loop. On a slow machine, the handshakes of members
-// that look for a leader would outlast the short election timeout, and so depose each one they elect.
+// TLS is disabled here and covered by the @coracle/cluster tests. All members share one event loop,
+// so on a slow machine the per-request handshakes would exceed the election timeout and prevent a
+// stable leader.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
   TCP: () => ({ insecure: true, transport: tcpTransport }),
@@ -27,7 +27,7 @@ const NETWORKS = {
 
 describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
   test.each(Object.entries(NETWORKS))(
-    'and %s transport, calls count once through restarts and a lost disk',
+    'applies calls exactly once across restarts and disk loss with the %s transport',
     async (_, network) => {
       const founders = await freeAddresses(3)
       const options = { ...network(), founders, snapshotEntries: 20, keepEntries: 2 }

@@ -1,23 +1,23 @@
 /**
- * What came with format 2 of the catalog: indexes on paths, expiry, keys and groups of jobs, named walks and
- * cursors. All samples are checked against the values here, so change none of them.
+ * Compatibility tests for catalog format 2: path indexes, expiry, job keys and groups, named scans
+ * and cursors. The fixtures depend on these values, so do not change them.
  */
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { JobError, type OpenDatabase, queue, table } from '../src/index.ts'
-import { HOUR_MS, NOW, useSampleFolder } from './key-samples.ts'
+import { HOUR_MS, NOW, useSampleDirectory } from './key-samples.ts'
 import { range, useServer } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released', 'format-2'))
 const server = useServer()
-const sample = useSampleFolder()
+const sample = useSampleDirectory()
 
 const USERS = [
   { key: 'ada', value: { contact: { mail: 'Ada@example.com' }, tags: ['a', 'b'] } },
   { key: 'bob', value: { contact: { mail: 'bob@example.com' }, tags: ['b'] } },
 ]
-/** More than one transaction of a walk takes. */
+/** Enough rows for a scan to need several batches. */
 const COUNTERS = 200
 
 const TABLES = {
@@ -33,7 +33,9 @@ const TABLES = {
 }
 type Db = OpenDatabase<typeof TABLES>
 
-/** Saves the keys while a handler runs, as a crash leaves them. Resolves with them, and with a cursor. */
+/**
+ * Simulates a crash by dumping the keys while a job is running. Returns the keys and a page cursor.
+ */
 async function write(): Promise<{ keys: string[]; cursor: string }> {
   await using db = server.open(TABLES)
   await db.transaction(({ users, visits, counters }) => {
@@ -75,12 +77,12 @@ function countUp(db: Db, name: string, stopAt?: number): Promise<number> {
   })
 }
 
-/** Checks the sample on an empty server. */
+/** Loads the fixture into an empty server and verifies it. */
 async function check(cursor: string): Promise<void> {
   const endLeases = await sample.load(server.etcd)
   await using db = server.open(TABLES)
   await checkIndexes(db, cursor)
-  await checkWalks(db)
+  await checkScans(db)
   await checkJobs(db, endLeases)
   await checkExpiry(db)
 }
@@ -91,13 +93,13 @@ async function checkIndexes(db: Db, cursor: string): Promise<void> {
     expect(await users.byTag.list('b')).toEqual(USERS)
     expect((await users.byTag.page('b', { cursor })).rows).toEqual([USERS[1]])
   })
-  // Code that does not declare the indexes learns of them from the catalog.
+  // A process without the index declarations must maintain the indexes from the catalog.
   await using unaware = server.open({ users: table() })
   await unaware.transaction(({ users }) => USERS.forEach(({ key }) => users.delete(key)))
   expect((await server.etcd.range({ prefix: 'db/users' })).pairs).toEqual([])
 }
 
-async function checkWalks(db: Db): Promise<void> {
+async function checkScans(db: Db): Promise<void> {
   const listCounts = async () =>
     new Set((await db.read(({ counters }) => counters.list())).map(({ value }) => value))
   expect(await countUp(db, 'ended')).toBe(0)
@@ -129,13 +131,13 @@ async function checkExpiry(db: Db): Promise<void> {
   vi.setSystemTime(NOW + HOUR_MS + 1)
   expect(await listKeys()).toEqual(['lasting', 'text'])
   vi.setSystemTime(NOW + 2 * HOUR_MS + 1)
-  // A database deletes expired rows when it is opened.
+  // Opening a database triggers an immediate expiry sweep.
   await using _ = server.open(TABLES)
   await until(async () => (await server.etcd.range({ prefix: 'db/visits' })).count === 1)
   expect(await listKeys()).toEqual(['lasting'])
 }
 
-test('this version writes keys for the tests of later versions', async () => {
+test('writes a format 2 fixture for future compatibility tests', async () => {
   const { keys, cursor } = await write()
   const kinds = ['.walks/', 'visits._expiry/', 'jobs/!pending', 'jobs/!running', 'jobs.keys/']
   for (const kind of kinds) expect(keys.join('\n')).toContain(`db/${kind}`)
@@ -144,6 +146,9 @@ test('this version writes keys for the tests of later versions', async () => {
   await check(cursor)
 })
 
-test.each(released.releases())('the keys of %s are read and changed', async (release) => {
-  await check((await released.unpack(release, { into: sample.directory })) as string)
-})
+test.each(released.releases())(
+  'reads and updates format 2 data from release %s',
+  async (release) => {
+    await check((await released.unpack(release, { into: sample.directory })) as string)
+  },
+)

@@ -10,7 +10,7 @@ const Order = z.object({
 })
 const orders = table({ key: z.number(), schema: Order, indexes: { byBuyer: { on: ['buyer'] } } })
 
-test('types follow from schemas, or are given by hand', async () => {
+test('infers types from schemas or explicit type arguments', async () => {
   const db = server.open({
     orders,
     pairs: table<boolean, [string, number]>(),
@@ -29,7 +29,7 @@ test('types follow from schemas, or are given by hand', async () => {
   })
   // @ts-expect-error An array cannot be indexed.
   table({ schema: Order, indexes: { byLines: { on: ['lines'] } } })
-  // @ts-expect-error It is a table.
+  // @ts-expect-error `orders` is a table, not a queue.
   await expect(db.work('orders', () => {})).rejects.toThrow('orders is not a queue')
   expect(await db.read((tables) => tables.orders.get(1))).toEqual({ buyer: 'ada', lines: [] })
 })
@@ -39,7 +39,11 @@ circle['self'] = circle
 
 test.for<[string, unknown, string]>([
   ['orders', { buyer: 'ada', lines: [{ count: '1' }] }, 'orders[1].lines[0].count is invalid'],
-  ['any', { at: [new Date(0)] }, 'any[1].at[0] is an instance of Date, which JSON cannot keep'],
+  [
+    'any',
+    { at: [new Date(0)] },
+    'any[1].at[0] is an instance of Date, which JSON cannot represent',
+  ],
   ['any', { total: NaN }, 'any[1].total is NaN'],
   ['any', { id: 1n }, 'any[1].id is a bigint'],
   ['any', [undefined], 'any[1][0] is undefined'],
@@ -49,7 +53,7 @@ test.for<[string, unknown, string]>([
   ['any', 'x'.repeat(2e6), 'any[1] has 2000002 bytes, and maxRequestBytes is 1572864'],
   ['later', 'x', 'must validate synchronously'],
 ])(
-  'a row for %s is refused with its path, and nothing is written (%#)',
+  'rejects an invalid row for %s, reporting its path and writing nothing (%#)',
   async ([name, row, message]) => {
     const later = table({ key: z.number(), schema: z.string().refine(async () => true) })
     const db = server.open({ orders, any: table<unknown, number>(), later })
@@ -62,7 +66,7 @@ test.for<[string, unknown, string]>([
   },
 )
 
-test('lists select by prefix and bounds, and see the writes of their transaction', async () => {
+test('list respects prefixes, bounds and uncommitted writes', async () => {
   const db = server.open({ t: table<number, string | [string, number]>(), t2: table() })
   await db.transaction(({ t, t2 }) => {
     for (const at of [1, 2, 10, 11]) t.put(['a', at], at)
@@ -84,7 +88,7 @@ test('lists select by prefix and bounds, and see the writes of their transaction
   })
 })
 
-test('a stored row that is not JSON is named, and can be replaced', async () => {
+test('identifies a row with invalid JSON and allows it to be overwritten', async () => {
   const db = server.open({ orders })
   await db.transaction((tables) => [1, 2].map((key) => tables.orders.put(key, { buyer: 'ada' })))
   await server.etcd.put('db/orders/#a1', 'oops')
@@ -94,7 +98,7 @@ test('a stored row that is not JSON is named, and can be replaced', async () => 
   expect(await db.read((tables) => tables.orders.byBuyer.get('ada'))).toMatchObject({ key: 2 })
 })
 
-test('a unique index names the rows that are in its way, and is filled once they are repaired', async () => {
+test('a unique index backfill reports duplicates and completes once they are fixed', async () => {
   const old = server.open({ users: table() })
   await old.transaction(({ users }) => ['a', 'b'].map((key) => users.put(key, { mail: 'x' })))
   const db = server.open({ users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) })
@@ -107,7 +111,7 @@ test('a unique index names the rows that are in its way, and is filled once they
   expect(server.reported).toMatchObject([{ cause: { code: 'UNIQUE_VIOLATION' } }])
 })
 
-test('an index that has changed under its name fails its own table, and a later format all', async () => {
+test('a changed index definition blocks only its table, while a newer format blocks all tables', async () => {
   const db = server.open({ orders })
   await db.ready()
   const changed = server.open({
@@ -126,7 +130,7 @@ test('an index that has changed under its name fails its own table, and a later 
   })
 })
 
-test('misuse is refused with what is wrong', async () => {
+test('rejects API misuse with descriptive errors', async () => {
   const db = server.open({
     orders,
     words: table({ key: z.string().trim(), schema: typed<number>() }),
@@ -145,7 +149,7 @@ test('misuse is refused with what is wrong', async () => {
   )
   await expect(
     db.read((tables) => Reflect.get(tables.words, 'put').call(tables.words, 'a', 1)),
-  ).rejects.toThrow('only the body of a transaction')
+  ).rejects.toThrow('only a transaction callback')
   await expect(db.dropIndex('orders.byBuyer')).rejects.toThrow('is declared here')
   const { words } = await db.transaction((tables) => tables)
   expect(() => words.put('a', 1)).toThrow('only until it returns')

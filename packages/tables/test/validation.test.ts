@@ -1,4 +1,6 @@
-/** Each rule of validation is needed: without it, the checker finds an anomaly that it does not find with it. */
+/**
+ * Shows that each commit validation rule is necessary, by disabling it and observing an anomaly.
+ */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -38,7 +40,7 @@ function withoutComparing(pattern: RegExp | 'ranges'): Sabotage {
 const isCommit = ({ success = [] }: Txn): boolean =>
   success.some((each) => 'put' in each && String(each.put).includes('/rows/'))
 
-/** A client that waits for `before` ahead of its next commit. */
+/** Wraps a client to run the `before` hook ahead of its next commit. */
 function interrupted(
   etcd: EtcdClient,
   hook: { before?: (() => Promise<unknown>) | undefined },
@@ -54,7 +56,7 @@ function interrupted(
   }
 }
 
-/** Another process commits between the reads of a transaction and its commit. */
+/** Commits from a second process between a transaction's reads and its commit. */
 async function race(
   sabotage: Sabotage,
   first: readonly Step[],
@@ -66,7 +68,7 @@ async function race(
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  // This creates the marker even if deletions should fail to write it.
+  // Ensure the deletion marker exists, even if deletes fail to write it.
   await b.run([list(0), put(23, 100)])
   hook.before = async () => {
     await using _ = isFull ? await pretendFull(cluster.client) : null
@@ -90,22 +92,17 @@ const blue: Step = { type: 'by-color', color: 'blue' }
 test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
   ['a row that was read', /\/rows\//, [get(5), put(0, 1)], [get(0), put(5, 2)]],
   ['a row that was missing', /\/rows\//, [get(21), put(0, 1)], [get(0), put(21, 2)]],
-  ['a range, for new rows', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
+  ['a range, to detect phantom inserts', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
   [
-    'the rows of a short range, for deletions',
+    'each row in a short range, to detect deletions',
     /\/rows\//,
     [list(20), put(0, 1)],
     [get(0), remove(22)],
   ],
-  [
-    'the marker of a long range, for deletions',
-    /\.deleted/,
-    [list(1), put(0, 1)],
-    [get(0), remove(22)],
-  ],
-  ['a range of an index', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
-  ['the entry of a unique index', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
-])('a commit must compare %s', async ([, pattern, first, second]) => {
+  ['the deletion marker for a long range', /\.deleted/, [list(1), put(0, 1)], [get(0), remove(22)]],
+  ['an index range', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
+  ['a unique index entry', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
+])('a commit validates %s', async ([, pattern, first, second]) => {
   expect(await race((etcd) => etcd, first, second)).toBeNull()
   expect(await race(withoutComparing(pattern), first, second)).toBeTypeOf('string')
 })
@@ -113,23 +110,24 @@ test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
 const append = (key: number): Step => ({ type: 'append', key, item: 1 })
 const transfer: Step = { type: 'transfer', key: 5, to: 20 }
 
-// These rules are kept before a request is made, so no sabotage of the client can take them out.
+// These rules are enforced before a request is sent, so they cannot be disabled by wrapping the
+// client.
 test.for<[string, Step[], Step[], Step[]]>([
-  ['sees a row that its neighbour writes', [append(0)], [append(0)], []],
+  ["sees an earlier transaction's update", [append(0)], [append(0)], []],
   [
-    'sees a row that its neighbour adds to a range',
+    "sees an earlier transaction's insert in a range",
     [get(0), put(21, 2)],
     [list(20), put(0, 1)],
     [],
   ],
   [
-    'lists again if its neighbour has not committed',
+    'rescans if an earlier transaction fails to commit',
     [transfer],
     [list(20), put(0, 1)],
     [remove(5)],
   ],
   [
-    'has no outcome until its neighbour has committed, even if it writes nothing',
+    'waits for the writes it read to commit, even if it is read-only',
     [remove(20), put(1, 1, 'red', 7)],
     [append(20)],
     [put(5, 2, 'red', 7)],
@@ -138,7 +136,7 @@ test.for<[string, Step[], Step[], Step[]]>([
   expect(await race((etcd) => etcd, first, second, { neighbour })).toBeNull()
 })
 
-test('a commit must find the marker of a long range, which a deletion in a full database removes', async () => {
+test('range validation detects rows deleted while the database was full', async () => {
   const withoutExistence = rewriting((txn) => ({
     ...txn,
     compare: txn.compare?.filter(({ is }) => is !== '>') ?? [],
@@ -149,7 +147,7 @@ test('a commit must find the marker of a long range, which a deletion in a full 
   expect(await run(withoutExistence)).toBeTypeOf('string')
 })
 
-test('a deletion in a full database must look for a key that it deletes, or a repeated request makes it run twice', async () => {
+test('a duplicated request does not run a delete transaction twice in a full database', async () => {
   async function deleteFirst(sabotage: Sabotage): Promise<unknown[]> {
     const etcd = sabotage(cluster.client)
     const txn: EtcdClient['txn'] = async (each, options) => {
@@ -176,10 +174,10 @@ test('a deletion in a full database must look for a key that it deletes, or a re
 })
 
 test.for([
-  ['was there', true],
+  ['existed', true],
   ['was missing', false],
 ] as const)(
-  'a repeated deletion in a full database spares a row that %s, and is put in between',
+  'a duplicated delete in a full database preserves a newly written row (key %s)',
   async ([, wasThere]) => {
     const options = { prefix: `db${databases++}/`, tables: { rows: table<number>() } }
     await using other = database(cluster.client, options)
@@ -207,7 +205,7 @@ test.for([
   },
 )
 
-test('a commit must compare the catalog, or it misses an index that was added meanwhile', async () => {
+test('a commit validates the catalog to detect a concurrently added index', async () => {
   async function findAfterRace(sabotage: Sabotage): Promise<unknown> {
     const prefix = `db${databases++}/`
     const hook: Parameters<typeof interrupted>[1] = {}
@@ -232,7 +230,7 @@ test('a commit must compare the catalog, or it misses an index that was added me
   expect(await findAfterRace(withoutComparing(/\.catalog/))).toBeUndefined()
 })
 
-test('a commit must compare its session, or it is applied again when it arrives late', async () => {
+test('the session key prevents a delayed commit from being applied twice', async () => {
   async function deliverLate(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(cluster.client)
@@ -242,7 +240,7 @@ test('a commit must compare its session, or it is applied again when it arrives 
       txn(txn, options) {
         if (late !== undefined || !isCommit(txn)) return etcd.txn(txn, options)
         late = txn
-        return Promise.reject(LOST_ANSWER)
+        return Promise.reject(LOST_RESPONSE)
       },
     })
     await a.run([put(0, 1)])
@@ -262,7 +260,7 @@ function reading(fields: object): Sabotage {
   }))
 }
 
-test('all reads of an attempt must be at one revision', async () => {
+test('all reads in an attempt use the same revision', async () => {
   async function readAcrossTransfer(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     await using a = history.open(sabotage(cluster.client))
@@ -277,15 +275,15 @@ test('all reads of an attempt must be at one revision', async () => {
   expect(await readAcrossTransfer(reading({ revision: 0 }))).toBeTypeOf('string')
 })
 
-test('the first read must be linearizable, or a member that is cut off answers with old rows', async () => {
+test('a linearizable first read prevents stale results from a partitioned member', async () => {
   await using three = await startCluster({ members: 3 })
   const leader = await three.leader()
   const follower = three.members.find((member) => member !== leader)!
-  async function readCutOff(sabotage: Sabotage): Promise<string | null> {
+  async function readPartitioned(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(follower.client)
     let onAnswer = (): void => {}
-    // The partition heals when the member has answered or refused.
+    // Heal the partition once the first request succeeds or fails.
     const answered = (): Promise<void> => new Promise((resolve) => (onAnswer = resolve))
     const txn: EtcdClient['txn'] = (each, options) =>
       etcd
@@ -299,11 +297,11 @@ test('the first read must be linearizable, or a member that is cut off answers w
     await Promise.all([answered().then(() => three.heal()), a.run([get(0), { type: 'throw' }])])
     return history.findAnomaly()
   }
-  expect(await readCutOff((etcd) => etcd)).toBeNull()
-  expect(await readCutOff(reading({ serializable: true }))).toBeTypeOf('string')
+  expect(await readPartitioned((etcd) => etcd)).toBeNull()
+  expect(await readPartitioned(reading({ serializable: true }))).toBeTypeOf('string')
 })
 
-test('random transactions that share batches and lose answers are strictly serializable', async () => {
+test('random batched transactions remain strictly serializable when responses are lost', async () => {
   const below = seededRandom(1)
   const history = new History(`db${databases++}/`)
   await using a = history.open(unreliable(cluster.client, below))

@@ -12,62 +12,73 @@ import { finish, type Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import type { Settings } from '../options.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Part, Receipt, Release, Seal } from '../state/entries.ts'
+import type {
+  Batch,
+  Call,
+  Entry,
+  SnapshotChunk,
+  Receipt,
+  Release,
+  StateChecksum,
+} from '../state/entries.ts'
 import { Interpreter, type Result } from '../state/interpreter.ts'
 import { type Failure, failureOf, type Outcome } from '../state/outcome.ts'
 import { isLarge } from '../state/results.ts'
 import { Alarms } from './alarms.ts'
-import { reportHealing } from './evidence.ts'
+import { reportRepair } from './repair-report.ts'
 import { Notifier } from './notifier.ts'
 import { Receipts } from './receipts.ts'
-import { Replay } from './replay.ts'
-import { Size } from './size.ts'
-import { Slices } from './slices.ts'
-import { Standing } from './standing.ts'
-import { Incoming, splitChunks, splitIntoParts } from './transfers.ts'
+import { ReplayVerifier } from './replay.ts'
+import { StateSize } from './size.ts'
+import { TimeSlicer } from './time-slicer.ts'
+import { DivergenceState } from './divergence-state.ts'
+import { IncomingTransfer, splitChunks, toChunkEntries } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
-/** Null stands for the outcomes of a batch while the state is in doubt: its caller must ask again. */
+/** Null means the batch was applied while the state was untrusted, so the session must retry it. */
 export type LocalResult = Result | null
 
 const CHUNK_BYTES = 256 << 10
-/** The size of the entries that are applied in one turn of the event loop. */
+/** Entry bytes to apply before yielding to the event loop. */
 const SLICE_BYTES = 128 << 10
-/** A seal may be computed at every tick, so only a small state gets one. */
-const MAX_SEALED_BYTES = 64 << 10
-/** The pause after a state could not be encoded, in election timeouts. */
+/** Maximum state size for a state checksum, which may be computed on every tick. */
+const MAX_CHECKSUM_BYTES = 64 << 10
+/** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
-/** The state machine of the node: the replicated state, and what only this replica knows of it. */
+/** The Raft state machine. Wraps the replicated state with replica-local bookkeeping. */
 export class LocalState implements StateMachine<LocalResult> {
   readonly durableIndex = 0
   readonly interpreter: Interpreter
   readonly alarms: Alarms = new Alarms()
   readonly changes: Notifier = new Notifier()
-  readonly size: Size
-  readonly standing: Standing
+  readonly size: StateSize
+  readonly divergence: DivergenceState
   readonly uptime: Uptime
-  /** The state changes only within its work, so whatever reads all of the state runs there, too. */
-  readonly slices: Slices
+  /** Serialises state access. All mutations and full-state reads must run through this queue. */
+  readonly slicer: TimeSlicer
   readonly release: Release
-  /** Marks the registration of this process. */
+  /** Random id that identifies this process's registration entry. */
   readonly process: number
-  /** The uptime from which on the replicated clock has counted nothing. */
+  /** The uptime at which the replicated clock last advanced. */
   tickedAtMs = 0
-  /** Calls that gave their callers other outcomes than here, until a check is proposed for them. */
+  /**
+   * Calls whose local outcomes differ from the proposer's. Cleared once a consistency check is
+   * proposed.
+   */
   mismatch: readonly Call[] | null = null
-  /** Set once the calls of a closing replica have ended. */
+  /** Set during shutdown, after pending calls have drained. */
   isClosing = false
-  incoming: Incoming | null = null
-  /** The parts that this replica has yet to propose. */
-  outgoing: Part[] = []
+  incoming: IncomingTransfer | null = null
+  /** Snapshot chunks waiting to be proposed. */
+  outgoing: SnapshotChunk[] = []
   readonly #versions: Versions
   readonly #settings: Settings
-  /** The commands whose large results have been reported. */
-  readonly #wasteful = new Set<string>()
+  /** Commands that have already triggered a large-result warning. */
+  readonly #warnedCommands = new Set<string>()
   #receipts = new Receipts()
-  /** Null from the registration of this process on. */
-  #replay: Replay | null
+  /** Verifies log replay at startup. Null once this process has registered. */
+  #replay: ReplayVerifier | null
   #member: NodeId | null = null
   #snapshot: Encoded | null = null
   #retryAtMs = -Infinity
@@ -77,11 +88,11 @@ export class LocalState implements StateMachine<LocalResult> {
     this.#settings = settings
     this.release = release
     this.process = settings.stamp().seed
-    this.size = new Size(settings, this.alarms)
-    this.standing = new Standing(settings, this.alarms)
+    this.size = new StateSize(settings, this.alarms)
+    this.divergence = new DivergenceState(settings, this.alarms)
     this.uptime = new Uptime(settings)
-    this.slices = new Slices(settings.environment)
-    this.#replay = new Replay(versions, release, null)
+    this.slicer = new TimeSlicer(settings.environment)
+    this.#replay = new ReplayVerifier(versions, release, null)
     this.interpreter = new Interpreter(versions, {
       ran: (batch, caller, outcomes) => {
         const { replicated } = this.interpreter
@@ -100,23 +111,28 @@ export class LocalState implements StateMachine<LocalResult> {
     })
   }
 
-  /** As far as this replica knows, its state is the cluster's. */
+  /** True unless this replica suspects that its state has diverged. */
   get isTrusted(): boolean {
-    return this.standing.finding === null && this.#replay?.isFaithful !== false
+    return this.divergence.finding === null && this.#replay?.isConsistent !== false
   }
 
   apply(commands: readonly Command[]): readonly LocalResult[] | Promise<readonly LocalResult[]> {
-    return this.slices.run(this.#applyAll(commands))
+    return this.slicer.run(this.#applyAll(commands))
   }
 
-  /** A state in doubt gets no snapshot: it would replace the log, and might reach other members. */
+  /**
+   * Skips the snapshot if the state is untrusted, because it would replace the log and could spread
+   * to other members.
+   */
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
     if (this.#snapshot !== null || isPaused || !this.isTrusted) return undefined
-    return this.slices.run(this.#prepareSnapshot()) ?? undefined
+    return this.slicer.run(this.#prepareSnapshot()) ?? undefined
   }
 
-  /** If a command has stored an invalid value, the log grows until one removes it. */
+  /**
+   * False while the state contains an unencodable value. The log grows until the value is removed.
+   */
   canSnapshot(): boolean {
     return this.#snapshot !== null
   }
@@ -131,19 +147,19 @@ export class LocalState implements StateMachine<LocalResult> {
   async restore(source: AsyncIterable<Uint8Array>): Promise<void> {
     const chunks: Uint8Array[] = []
     for await (const chunk of source) chunks.push(chunk)
-    const { isFinal } = await this.slices.run(this.#restore(chunks))
-    this.standing.replaced()
+    const { isFinal } = await this.slicer.run(this.#restore(chunks))
+    this.divergence.replaced()
     if (this.#replay !== null)
-      this.#replay = new Replay(this.#versions, this.release, { chunks, isFinal })
+      this.#replay = new ReplayVerifier(this.#versions, this.release, { chunks, isFinal })
     this.changes.notify()
   }
 
   abandonTransfer(): void {
     this.incoming = null
-    this.standing.sources = []
+    this.divergence.sources = []
   }
 
-  /** Encodes the state for its size. Returns null, after raising an alarm, if that fails. */
+  /** Encodes the state to measure its size. On failure, raises an alarm and returns null. */
   *measure(): Work<Encoded | null> {
     const encoded = yield* this.#tryEncoding(this.interpreter.encodeState())
     const { keys } = this.interpreter.replicated
@@ -151,21 +167,21 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /** Decides when its turn has come, since the work before it may have measured the state. */
+  /** Rechecks whether a measurement is due, because an earlier queued task may have taken one. */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
 
-  /** Null if the state is too large for one, or in doubt. */
-  seal(): Seal | null {
+  /** Returns the state checksum, or null if the state is too large or untrusted. */
+  seal(): StateChecksum | null {
     const digest =
-      this.isTrusted && this.size.bytes <= MAX_SEALED_BYTES ? this.#digestSmall() : null
+      this.isTrusted && this.size.bytes <= MAX_CHECKSUM_BYTES ? this.#digestSmall() : null
     return digest === null ? null : { changeIndex: this.interpreter.replicated.changeIndex, digest }
   }
 
   #digestSmall(): string | null {
     try {
-      const { chunks } = finish(this.interpreter.encodeState({ maxBytes: MAX_SEALED_BYTES }))
+      const { chunks } = finish(this.interpreter.encodeState({ maxBytes: MAX_CHECKSUM_BYTES }))
       return finish(digestInSlices(chunks))
     } catch (error) {
       return error instanceof TooLarge ? null : INVALID
@@ -181,7 +197,8 @@ export class LocalState implements StateMachine<LocalResult> {
       const entry = (
         isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
       ) as Entry
-      // The registration ends the replay, and may add fields to the state.
+      // Finish replay verification before applying the registration, which may add fields to the
+      // state.
       if (entry.type === 'register' && entry.process === this.process)
         this.#replay?.reachedEnd(entry.member, this.interpreter.replicated, () =>
           this.#digestSmall(),
@@ -196,7 +213,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Also after the last entry: its callers go on at once, often to encode the next large call.
+      // Yield even after the last entry, because callers resume immediately and often encode
+      // another large call.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -238,20 +256,20 @@ export class LocalState implements StateMachine<LocalResult> {
     const { replicated } = this.interpreter
     if (entry.type === 'register' && entry.process === this.process)
       yield* this.#endReplay(entry.member)
-    // The checks of the past are decided, or will be repeated: a start does not compute them.
+    // Skip consistency checks during replay. They are either already resolved or will run again.
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
       this.#receipts.retain(replicated.sessions)
-      // The rest of the parts has ended with the process of the source.
+      // The source process exited, so the remaining chunks will never arrive.
       if (entry.member === this.incoming?.source) this.abandonTransfer()
     } else if (entry.type === 'check') yield* this.#check(index)
     else if (entry.type === 'report' || entry.type === 'ruling') {
-      this.standing.compare(replicated.comparison)
+      this.divergence.compare(replicated.comparison)
       if (this.isTrusted) this.incoming = null
     } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
     else if (entry.type === 'upgrade') {
       this.alarms.clear('migration-failed')
-      // The migration may have mended the state.
+      // The migration may have made the state encodable again.
       this.#retryAtMs = -Infinity
       const message = `version ${entry.version} is running`
       this.#settings.log({ level: 'info', type: 'upgraded', message })
@@ -261,32 +279,36 @@ export class LocalState implements StateMachine<LocalResult> {
   *#endReplay(member: NodeId): Work<void> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
-    if (finding !== null) this.standing.replayed(finding)
-    // After further calls, the log would have those of two releases, and neither could replay it.
-    else if (!this.#replay.isFaithful) this.standing.isUnsaved = true
+    if (finding !== null) this.divergence.replayed(finding)
+    // Request a snapshot now. Otherwise the log would mix calls from two releases, and neither
+    // could replay it.
+    else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
     this.#replay = null
     this.#member = member
-    // What the replay has computed for them is judged, and must not count as a new mismatch.
+    // Discard the checksums from replay, so they are not reported again as new mismatches.
     this.#receipts = new Receipts()
   }
 
   *#check(check: LogIndex): Work<void> {
     const encoded = yield* this.measure()
-    if (encoded !== null) this.standing.checked(check, yield* digestInSlices(encoded.chunks))
-    else if (this.interpreter.replicated.format === 2) this.standing.checked(check, INVALID)
-    else this.standing.own = null
+    if (encoded !== null) this.divergence.checked(check, yield* digestInSlices(encoded.chunks))
+    else if (this.interpreter.replicated.format === 2) this.divergence.checked(check, INVALID)
+    else this.divergence.own = null
   }
 
   *#beginTransfer(source: NodeId, transfer: LogIndex): Work<void> {
-    if (this.standing.sources.length > 0)
-      this.incoming ??= new Incoming({ transfer, source, progressAtMs: this.#nowMs })
+    if (this.divergence.sources.length > 0)
+      this.incoming ??= new IncomingTransfer({ transfer, source, progressAtMs: this.#nowMs })
     if (source !== this.#member || !this.isTrusted || this.outgoing.length > 0) return
     const snapshot = yield* this.#tryEncoding(this.interpreter.snapshot())
     const maxBytes = Math.min(CHUNK_BYTES, Math.floor(this.#settings.node.maxCommandBytes / 2))
-    this.outgoing = splitIntoParts(snapshot?.chunks ?? [], { transfer, maxBytes })
+    this.outgoing = toChunkEntries(snapshot?.chunks ?? [], { transfer, maxBytes })
   }
 
-  /** After the last part, takes the snapshot of the source and applies the later entries to it. */
+  /**
+   * Receives a state transfer. After the last chunk, restores the snapshot and reapplies subsequent
+   * entries.
+   */
   *#receive(entry: Entry, command: Command): Work<void> {
     const { incoming, interpreter } = this
     if (incoming === null || !incoming.add(command, entry)) return
@@ -298,9 +320,9 @@ export class LocalState implements StateMachine<LocalResult> {
       yield* this.#apply((yield* decodeInSlices([later.data])) as Entry, later)
       if (at % 16 === 15) yield
     }
-    this.standing.healed()
+    this.divergence.repaired()
     const { state } = interpreter.replicated
-    reportHealing({ discarded, state, size: this.size }, this.alarms, this.#settings)
+    reportRepair({ discarded, state, size: this.size }, this.alarms, this.#settings)
   }
 
   *#restore(chunks: readonly Uint8Array[]): Work<{ readonly isFinal: boolean }> {
@@ -320,7 +342,10 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#snapshot !== null) this.#measuredSnapshot(this.#snapshot.bytes)
   }
 
-  /** A snapshot also holds the outcomes of sessions, so near the limit the state is measured alone. */
+  /**
+   * Uses the snapshot size as an estimate of the state size. Snapshots include cached outcomes, so
+   * reaching the limit triggers an exact measurement.
+   */
   #measuredSnapshot(bytes: number): void {
     const { maxStateBytes } = this.#settings
     if (bytes < maxStateBytes) return this.size.measured(bytes)
@@ -339,7 +364,7 @@ export class LocalState implements StateMachine<LocalResult> {
       this.alarms.raise(
         'state-invalid',
         `snapshots are suspended and the log grows, since ${failureOf(error).message}. ` +
-          'Remove the value by a new command, or in a migration',
+          'Remove the value with a new command or a migration',
       )
       return null
     }
@@ -353,11 +378,11 @@ export class LocalState implements StateMachine<LocalResult> {
     const { maxResultBytes, log } = this.#settings
     calls.forEach(([name], at) => {
       const outcome = outcomes[at]
-      if (!isLarge(outcome, maxResultBytes) || this.#wasteful.has(name)) return
-      this.#wasteful.add(name)
+      if (!isLarge(outcome, maxResultBytes) || this.#warnedCommands.has(name)) return
+      this.#warnedCommands.add(name)
       const message =
-        `${name} has returned ${outcome.length} bytes, which every replica copies, and the limit ` +
-        `is ${maxResultBytes}. If that is the Map or Set of set() or add(), put the call in braces`
+        `${name} returned ${outcome.length} bytes, which every replica copies, and the limit ` +
+        `is ${maxResultBytes}. To avoid returning the result of set() or add(), wrap the call in braces`
       log({ level: 'warn', type: 'result-large', message })
     })
   }

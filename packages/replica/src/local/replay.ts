@@ -3,17 +3,23 @@ import { decodeInSlices } from '../codec/decode.ts'
 import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Receipt, Release, Seal } from '../state/entries.ts'
+import type { Batch, Call, Entry, Receipt, Release, StateChecksum } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
-import { type Facts, type Finding, judgeReplay } from './verdict.ts'
+import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
 
-/** In a source text. A minifier drops the parentheses of `new Date()`. */
+/**
+ * Detects clock reads in source code, including the minified form `new Date` without parentheses.
+ */
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
-/** The facts that are known before the conclusion. */
-type Gathered = { -readonly [Name in Exclude<keyof Facts, 'wasThawed' | 'isErratic'>]: Facts[Name] }
+/** The facts collected while replay is in progress. */
+type Gathered = {
+  -readonly [
+    Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
+  ]: ReplayFacts[Name]
+}
 
 /** The snapshot from which a replay begins. */
 interface Origin {
@@ -22,10 +28,10 @@ interface Origin {
 }
 
 /**
- * Watches the entries that a process applies before its own registration. Other code may have
- * written them, and callers were told their outcomes.
+ * Verifies log replay at startup, up to this process's registration. A different release may have
+ * applied these entries originally and returned their outcomes to callers.
  */
-export class Replay {
+export class ReplayVerifier {
   readonly #versions: Versions
   readonly #release: Release
   readonly #snapshot: Origin | null
@@ -33,22 +39,22 @@ export class Replay {
     missing: null,
     differing: null,
     edited: new Set(),
-    wasAnswered: false,
+    wasAcknowledged: false,
     wasClosed: false,
-    wasDivided: false,
+    membersDisagreed: false,
     wasTransferred: false,
     wasInvalid: false,
     isOtherEngine: false,
-    isSealed: null,
+    matchesChecksum: null,
   }
   readonly #commands: Command[] = []
-  /** Those of the machine that have run. */
+  /** User functions that ran during replay. */
   readonly #functions = new Set<unknown>()
-  /** Of all outcomes. */
+  /** Running checksum of all outcomes. */
   #sum = 0
-  /** The batches with calls of edited commands, by `formatBatchId`. */
+  /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
-  #seal: Seal | null = null
+  #seal: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -57,8 +63,8 @@ export class Replay {
     this.#snapshot = snapshot
   }
 
-  /** Nothing so far casts doubt on the state. */
-  get isFaithful(): boolean {
+  /** Whether replay has shown no sign of divergence so far. */
+  get isConsistent(): boolean {
     const { edited, missing, differing, wasTransferred } = this.#facts
     return edited.size === 0 && missing === null && differing === null && !wasTransferred
   }
@@ -70,7 +76,7 @@ export class Replay {
     if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
     this.#facts.wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
     this.#facts.wasTransferred ||= entry.type === 'transfer'
-    this.#facts.wasDivided ||=
+    this.#facts.membersDisagreed ||=
       entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
   }
 
@@ -93,7 +99,7 @@ export class Replay {
         this.#editedBatches.add(formatBatchId(batch.session, batch.sequence))
       }
       for (const { release } of listPresent(sessions))
-        this.#facts.wasDivided ||= findSource(release) !== source
+        this.#facts.membersDisagreed ||= findSource(release) !== source
       this.#facts.isOtherEngine ||= caller.release?.engine !== this.#release.engine
     }
   }
@@ -104,40 +110,47 @@ export class Replay {
     const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
     if (format === 1 || known.includes(own)) return
     this.#facts.edited.add('onTimer')
-    this.#facts.wasDivided ||= new Set(known).size > 1
+    this.#facts.membersDisagreed ||= new Set(known).size > 1
   }
 
-  /** These calls gave their callers other outcomes than here. */
+  /** Records calls whose replayed outcomes differ from the originals. */
   differed(calls: readonly Call[]): void {
     this.#facts.differing ??= calls
   }
 
-  /** Call before the own registration. Only the last seal counts, so a start encodes the state once. */
+  /**
+   * Must be called before applying this process's registration. Verifies only the last state
+   * checksum, so the state is encoded once.
+   */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // A close at rest takes no snapshot, and one without a majority is not in the log.
+    // Check both signs of a clean shutdown: an idle replica takes no final snapshot, and a replica
+    // without quorum cannot log its shutdown.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
     const seal = this.#seal
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
-    this.#facts.isSealed = isCurrent ? computeDigest() === seal.digest : null
+    this.#facts.matchesChecksum = isCurrent ? computeDigest() === seal.digest : null
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {
-    const isErratic = this.#facts.differing !== null && (yield* this.#isErratic())
-    return judgeReplay({ ...this.#facts, wasThawed: wasThawed === true, isErratic })
+    const isNondeterministic = this.#facts.differing !== null && (yield* this.#isNondeterministic())
+    return classifyReplay({ ...this.#facts, wasThawed: wasThawed === true, isNondeterministic })
   }
 
   #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
     for (let at = 0; at < receipts.length; at += 2)
-      this.#facts.wasAnswered ||= this.#editedBatches.has(
+      this.#facts.wasAcknowledged ||= this.#editedBatches.has(
         formatBatchId(session, receipts[at] as number),
       )
   }
 
-  /** A second replay does not show all: a result with the date of today is the same twice in a row. */
-  *#isErratic(): Work<boolean> {
+  /**
+   * Detects nondeterminism by replaying again. Also scans the source for clock reads, because a
+   * result based on today's date would match in both replays.
+   */
+  *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true
     let sum = 0
     const interpreter = new Interpreter(this.#versions, {

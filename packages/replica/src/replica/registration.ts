@@ -1,16 +1,16 @@
-/** What a process tells the others about itself. */
+/** Builds the registration entry that describes this process to the cluster. */
 import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
 import { listInitialFields } from '../state/fields.ts'
 import { listPresent, sessionOf } from '../state/sessions.ts'
-import type { Parts } from './tasks.ts'
+import type { ReplicaDeps } from './tasks.ts'
 
-/** Twice the fields that one release can have. The oldest are forgotten. */
+/** Size limit for the field history: twice the per-release limit. The oldest fields are evicted. */
 const MAX_GIVEN_FIELDS = 2_000
 
-export function createRegistration(parts: Parts, versions: Versions): Register {
-  const { node, local, settings } = parts
+export function createRegistration(deps: ReplicaDeps, versions: Versions): Register {
+  const { node, local, settings } = deps
   return {
     type: 'register',
     member: node.id,
@@ -19,12 +19,15 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
     idempotencyMs: settings.idempotencyMs,
     maxIdempotencyBytes: settings.maxIdempotencyBytes,
     process: local.process,
-    ...offerFields(parts, versions),
+    ...offerFields(deps, versions),
   }
 }
 
-/** Another text may behave alike, as after a refactoring, so this refuses nothing. */
-export function warnOfOtherCode({ local, settings }: Parts): void {
+/**
+ * Warns if command source code differs between members. This is not an error, because refactored
+ * code may behave identically.
+ */
+export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
   const { sessions, version } = local.interpreter.replicated
   const others = listPresent(sessions).map(({ release }) => release?.code.get(version)?.commands)
   const names = [...(local.release.code.get(version)?.commands ?? [])]
@@ -32,22 +35,22 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
     .map(([name]) => name)
   if (names.length === 0) return
   const message =
-    `other members have other code for ${names.join(', ')}: ` +
+    `other members run different code for ${names.join(', ')}: ` +
     'if it behaves differently, it needs a new version'
   settings.log({ level: 'warn', type: 'code-differs', message })
 }
 
 /**
- * The fields to add are not those that the state lacks, which a command may have deleted, but those
- * that it was never given. The proposer decides this, so members of every release apply the same.
+ * Lists the `initial` fields that were never added to the state, so that fields deleted by a
+ * command are not restored. The proposer computes the list to keep it identical across releases.
  */
 function offerFields(
-  { local }: Parts,
+  { local }: ReplicaDeps,
   versions: Versions,
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // A migration that is still to come decides what the new fields hold.
+  // If a migration is pending, it is responsible for initialising the new fields.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

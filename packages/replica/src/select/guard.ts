@@ -1,17 +1,17 @@
-/** Views of the state that keep changes from it, and name the first one. */
+/** Read-only proxies that protect the state and record the first attempted mutation. */
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
-/** A view is slower than the state, so after this many values small records are given as they are. */
+/** After this many accesses, small records are returned unwrapped to reduce proxy overhead. */
 const MAX_STEPS = 10_000
-/** The most values in such a record, with all that it contains. */
+/** Maximum number of values, including nested values, in a record returned unwrapped. */
 const RECORD_VALUES = 200
 
 const ARRAY_CHANGES = new Set<unknown>(
   'copyWithin fill pop push reverse shift sort splice unshift'.split(' '),
 )
 const COLLECTION_CHANGES = new Set<unknown>(['set', 'add', 'delete', 'clear'])
-/** Those of newer engines. They change nothing. */
+/** Non-mutating Set methods available in newer engines. */
 const SET_OPERATIONS = new Set<unknown>(
   'union intersection difference symmetricDifference isSubsetOf isSupersetOf isDisjointFrom'.split(
     ' ',
@@ -25,18 +25,18 @@ interface Place {
   readonly path: () => string
 }
 
-/** The views of one run. An object has only one, so that identities compare as in the state. */
-export class Guard {
-  /** The first that the selector has made, or tried. */
+/** Creates the proxies for one selector run. Proxies are cached to preserve object identity. */
+export class WriteGuard {
+  /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * Whether the run counts. It does not after a change that a view cannot show, nor after a question
-   * for the type of a collection, as in a deep comparison, since a view is none.
+   * Whether the selector's result is usable. False after a mutation that proxies cannot emulate, or
+   * after a type check on a proxied collection, as in a deep comparison.
    */
-  isFit = true
+  isUsable = true
   readonly #views = new Map<object, object>()
   readonly #originals = new Map<object, object>()
-  /** The arrays that the selector has sorted or reversed, as it sees them. */
+  /** Reordered copies of the arrays that the selector sorted or reversed. */
   #reordered: Map<object, object> | null = null
   #steps = 0
 
@@ -50,7 +50,8 @@ export class Guard {
 
   view(value: unknown, path: () => string): unknown {
     this.#steps += 1
-    // A proxy must not hide the children of a frozen object, and cannot stand for bytes.
+    // Typed arrays cannot be proxied, and proxy invariants forbid wrapping a frozen object's
+    // properties.
     if (!isObject(value) || ArrayBuffer.isView(value) || !Object.isExtensible(value)) return value
     let view = this.#views.get(value)
     if (view === undefined) {
@@ -66,16 +67,16 @@ export class Guard {
   }
 
   /**
-   * What remains of `room` after the values within this one. It is negative also if any of them has a
-   * view: the selector must not reach one object both with and without.
+   * Subtracts the number of nested values from the budget. Returns a negative number if any of them
+   * is already proxied, because exposing both forms would break object identity.
    */
-  #deduct(value: unknown, room: number): number {
-    if (!isObject(value) || ArrayBuffer.isView(value)) return room - 1
+  #deduct(value: unknown, budget: number): number {
+    if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
     if (this.#views.has(value)) return -1
     const isRecord = Object.getPrototypeOf(value) === Object.prototype
-    if (!isRecord && isCollection(value) && value.size > room) return -1
+    if (!isRecord && isCollection(value) && value.size > budget) return -1
     const children = isRecord ? Object.values(value) : childrenOf(value)
-    let left = room - 1
+    let left = budget - 1
     for (let at = 0; at < children.length && left >= 0; at++)
       left = this.#deduct(children[at], left)
     return left
@@ -101,16 +102,19 @@ export class Guard {
       setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#refuse(`freezes ${path()}`),
     }
-    // Code that lists the properties of a collection has taken it for a plain object.
+    // Enumerating a collection's keys means the selector mistook the proxy for a plain object.
     if (hasEntries)
       traps.ownKeys = () => {
-        this.isFit = false
+        this.isUsable = false
         return Reflect.ownKeys(target)
       }
     return traps
   }
 
-  /** A view can show another order. Not in a slow run, where the selector has records without one. */
+  /**
+   * Intercepts a mutating method. `sort` and `reverse` are emulated, unless the selector may
+   * already hold unwrapped records.
+   */
   #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {
       const what = `calls ${path()}.${String(name)}()`
@@ -135,7 +139,7 @@ export class Guard {
     return (isObject(value) && this.#originals.get(value)) || value
   }
 
-  /** The methods of a Map or a Set do not work on a proxy. */
+  /** Wraps Map and Set methods, which reject a proxy as their receiver. */
   #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))
@@ -164,7 +168,7 @@ export class Guard {
           for (const [key, value] of entries()) visit.call(self, value, key, view)
         }
       default:
-        this.isFit &&= name !== Symbol.toStringTag
+        this.isUsable &&= name !== Symbol.toStringTag
         if (!SET_OPERATIONS.has(name) || !(name in target)) return Reflect.get(target, name)
         return (other: unknown) =>
           Reflect.apply(Reflect.get(target, name), new Set(values()), [other])
@@ -173,8 +177,8 @@ export class Guard {
 
   #refuse(what: string): never {
     this.change ??= what
-    this.isFit = false
-    throw new TypeError(`the selector ${what}, so it is repeated on a copy of the state`)
+    this.isUsable = false
+    throw new TypeError(`the selector ${what}, so it is retried on a copy of the state`)
   }
 }
 

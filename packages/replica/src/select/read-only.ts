@@ -1,37 +1,40 @@
-/** Runs selectors so that they give what they would on the state itself, but cannot change it. */
+/** Runs selectors with transparent write protection for the state. */
 import { types } from 'node:util'
 import type { Log } from '@coracle/cluster'
 import { cloneLazily } from '../codec/clone.ts'
-import { Guard } from './guard.ts'
+import { WriteGuard } from './guard.ts'
 
 export type Selector = (state: never) => unknown
 
 export interface Selected {
   readonly value: unknown
-  /** The object of the state for which one within `value` stands; any other as it is. */
+  /** Unwraps a proxy found in `value`. Other objects are returned unchanged. */
   readonly resolve: (value: object) => object
-  /** The selector has seen another order than the state has. */
+  /** Whether the selector sorted or reversed a proxied array. */
   readonly isChanged?: boolean
 }
 
 /**
- * What a selector gets. If a view is too slow or unfit for it, that is the state itself, or a copy
- * if it may make changes.
+ * How a selector accesses the state. If a proxy is too slow or incompatible, read-only selectors
+ * get the raw state and mutating selectors get a copy.
  */
 type Access = 'view' | 'state' | 'copy'
 
-/** A program has few source texts, unless it generates them. */
+/** Cache size limit. Only programs that generate selectors dynamically should reach it. */
 const MAX_KNOWN = 1_000
-/** How the engine refuses a proxy, as in `structuredClone` or `Map.prototype.get.call`. */
+/**
+ * Matches the errors thrown when built-ins such as `structuredClone` or `Map.prototype.get.call`
+ * receive a proxy.
+ */
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
-/** These tell a view from the state without touching it, so only the source text shows them. */
-const ASKS_ENGINE = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
+/** Matches source code that can detect a proxy without triggering a trap. */
+const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 
 export class ReadOnly {
   readonly #log: Log
   /**
-   * The selectors that are no ordinary ones; those with a view have made a change. They are known by
-   * their source texts: most are closures, and new at every call.
+   * Access modes for selectors that need special handling; `view` marks a mutating selector. Keyed
+   * by source code, because most selectors are closures created on each call.
    */
   readonly #known = new Map<string, Access>()
 
@@ -39,7 +42,7 @@ export class ReadOnly {
     this.#log = log
   }
 
-  /** Throws the error of the selector. */
+  /** Runs the selector and propagates its errors. */
   select(state: object, selector: Selector): Selected {
     const source = String(selector)
     const access = this.#chooseAccess(source)
@@ -47,38 +50,38 @@ export class ReadOnly {
       const value = selector((access === 'copy' ? cloneLazily(state) : state) as never)
       return { value, resolve: (each) => each }
     }
-    const guard = new Guard()
+    const guard = new WriteGuard()
     try {
       const value = selector(guard.view(state, () => 'state') as never)
       const isChanged = guard.change !== null
-      if (guard.isFit) return { value, resolve: (each) => guard.resolve(each), isChanged }
+      if (guard.isUsable) return { value, resolve: (each) => guard.resolve(each), isChanged }
     } catch (error) {
-      guard.isFit &&= !refusesProxy(error)
-      if (guard.isFit) throw error
+      guard.isUsable &&= !refusesProxy(error)
+      if (guard.isUsable) throw error
     } finally {
       this.#learn(source, guard)
     }
-    // Only this run is repeated, and without a view.
+    // Retry once without a proxy.
     return this.select(state, selector)
   }
 
   #chooseAccess(source: string): Access {
     const known = this.#known.size > 0 ? this.#known.get(source) : undefined
-    return known ?? (ASKS_ENGINE.test(source) ? 'copy' : 'view')
+    return known ?? (DETECTS_PROXY.test(source) ? 'copy' : 'view')
   }
 
-  #learn(source: string, { change, isFit, isSlow }: Guard): void {
-    if (change === null && isFit && !isSlow) return
+  #learn(source: string, { change, isUsable, isSlow }: WriteGuard): void {
+    if (change === null && isUsable && !isSlow) return
     const hasWarned = this.#known.has(source)
     if (change !== null && !hasWarned) {
       const message =
-        `a selector ${change}, but only commands change the state, so it gets a copy, which is ` +
-        'slow: make your own, as toSorted() does'
+        `a selector ${change}, but only commands may change the state. It runs on a copy, which is ` +
+        'slow: use non-mutating methods such as toSorted()'
       this.#log({ level: 'warn', type: 'selector-writes', message })
     }
     const otherwise = change !== null || hasWarned ? 'copy' : 'state'
     if (this.#known.size === MAX_KNOWN) this.#known.clear()
-    this.#known.set(source, isFit && !isSlow ? 'view' : otherwise)
+    this.#known.set(source, isUsable && !isSlow ? 'view' : otherwise)
   }
 }
 

@@ -1,12 +1,14 @@
-/** Checks of arguments, for callers without types. */
+/** Runtime argument validation. */
 
-/** An ignored option, such as a misspelt `unique`, would silently change what a call means. */
+/** Rejects unknown options, such as a misspelt `unique`, instead of silently ignoring them. */
 export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError(`${name} must be an object`)
   for (const each in options)
     if (known?.includes(each) === false)
-      throw new TypeError(`unknown property ${each} in ${name}; known are ${known.join(', ')}`)
+      throw new TypeError(
+        `unknown property ${each} in ${name}; valid properties are ${known.join(', ')}`,
+      )
 }
 
 export function checkType(
@@ -20,10 +22,10 @@ export function checkType(
 export function checkInteger(name: string, value: number, min: number): void {
   checkType(name, value, 'number')
   if (!Number.isSafeInteger(value) || value < min)
-    throw new RangeError(`${name} must be a whole number from ${min}, not ${value}`)
+    throw new RangeError(`${name} must be an integer of at least ${min}, not ${value}`)
 }
 
-/** A whole number, or Infinity for no limit. */
+/** Accepts an integer, or Infinity for no limit. */
 export function checkLimit(name: string, value: number, min: number): void {
   if (value !== Infinity) checkInteger(name, value, min)
 }
@@ -33,7 +35,7 @@ export function checkSignal(signal: AbortSignal | undefined): void {
     throw new TypeError('signal must be an AbortSignal')
 }
 
-/** Names become parts of keys, where `.` and `/` end them. */
+/** Validates a name. Names are embedded in keys, where `.` and `/` are delimiters. */
 export function checkName(what: string, name: string): void {
   if (typeof name !== 'string' || !/^[a-z][\w-]*$/i.test(name))
     throw new TypeError(
@@ -43,5 +45,5 @@ export function checkName(what: string, name: string): void {
 
 export function checkIndexName(name: string): void {
   if (typeof name !== 'string' || !/^[\w-]+\.[\w-]+$/.test(name))
-    throw new TypeError(`name must be that of an index as table.index, not ${name}`)
+    throw new TypeError(`name must have the form table.index, not ${name}`)
 }

@@ -1,27 +1,35 @@
-/** A call of `transaction` or `read`, from its arrival until its promise settles. */
+/** The lifecycle of a `transaction` or `read` call. */
 import { captureContext, onAbort } from '@coracle/etcd-client/carrier'
 import { assert } from '../base/assert.ts'
 import type { CallSite } from '../base/call-site.ts'
 import { formatError, TablesError, unknownOutcome } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
-import { Attempt, type Body, isVoid, type Outcome, type Writes } from './attempt.ts'
+import {
+  Attempt,
+  type AttemptCallback,
+  isInvalidated,
+  type Outcome,
+  type Writes,
+} from './attempt.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** When the caller stops waiting. */
+/** A call's timeout and abort signal. */
 export interface Deadline {
   readonly signal: AbortSignal | undefined
   readonly timeoutMs: number
 }
 
 /**
- * - `new`: it has just arrived.
- * - `queued`: it waits in the backlog for a round.
- * - `running`: its body runs, or a round looks at its attempt.
- * - `held`: it waits for a reservation, for an index, or until a failure has passed.
- * - `batched`: its writes are in a batch that is not on its way.
- * - `sent`: its writes are in a commit whose outcome is not known yet.
- * - `settled`: the caller has its answer. This can follow any state, since a caller can give up at any time.
+ * The states of a call.
+ *
+ * - `new`: just created.
+ * - `queued`: waiting in the backlog.
+ * - `running`: the callback is running, or its attempt is being validated.
+ * - `held`: blocked on a reservation, an index or a retry delay.
+ * - `batched`: in a batch that is not in flight.
+ * - `sent`: in a commit whose outcome is not yet known.
+ * - `settled`: resolved or rejected. Reachable from any state, because the caller can abort.
  */
 export type CallState = 'new' | 'queued' | 'running' | 'held' | 'batched' | 'sent' | 'settled'
 
@@ -35,25 +43,27 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
   settled: [],
 }
 
-/** `served`: its body has decided the answer. `aborted`: its signal has. */
-export type Ending = 'served' | 'aborted' | 'failed'
+/**
+ * `served` means the callback's result or error was delivered. `aborted` means the signal aborted.
+ */
+export type Completion = 'served' | 'aborted' | 'failed'
 
-/** A call whose time runs out during its commit waits this much longer, to learn the outcome. */
+/** Extra time to wait for the outcome if a call times out during its commit. */
 const GRACE_MS = 1_000
 
-export interface CallParts extends Deadline {
+export interface CallDeps extends Deadline {
   readonly store: Store
   readonly isAdmitted: boolean
   readonly site: CallSite
-  readonly onSettled: (call: Call, ending: Ending) => void
+  readonly onSettled: (call: Call, completion: Completion) => void
 }
 
-/** Only the call changes its state. Whichever part holds it asks for the next one. */
+/** The state machine for a call. Other components request transitions through `enter`. */
 export class Call {
   readonly promise: Promise<unknown>
   readonly timeoutMs: number
-  readonly #parts: CallParts
-  readonly #body: Body
+  readonly #deps: CallDeps
+  readonly #body: AttemptCallback
   readonly #result = deferred<unknown>()
   readonly #arrivedAt: number
   readonly #stopListening: () => void
@@ -62,14 +72,14 @@ export class Call {
   #attempt: Attempt | null = null
   #lastFailure: unknown
 
-  /** The signal must not have aborted. */
-  constructor(body: Body, parts: CallParts) {
-    const { store, signal, timeoutMs } = parts
-    // One loop runs the bodies of all callers.
+  /** The signal must not already be aborted. */
+  constructor(body: AttemptCallback, deps: CallDeps) {
+    const { store, signal, timeoutMs } = deps
+    // Preserve the caller's async context, because all callbacks run from a shared loop.
     const inContext = captureContext()
     this.promise = this.#result.promise
     this.timeoutMs = timeoutMs
-    this.#parts = parts
+    this.#deps = deps
     this.#body = (attempt) => inContext(() => body(attempt))
     this.#arrivedAt = store.clock.now()
     if (timeoutMs !== Infinity)
@@ -86,86 +96,89 @@ export class Call {
   }
 
   get isAdmitted(): boolean {
-    return this.#parts.isAdmitted
+    return this.#deps.isAdmitted
   }
 
   get ageMs(): number {
-    return this.#parts.store.clock.now() - this.#arrivedAt
+    return this.#deps.store.clock.now() - this.#arrivedAt
   }
 
   get remainingMs(): number {
     return this.timeoutMs - this.ageMs
   }
 
-  /** The latest attempt, if it has run to its end and counts. */
+  /** The latest attempt, or null if it is still running or was invalidated. */
   get attempt(): Attempt | null {
     return this.#attempt
   }
 
-  /** False if the call has settled, and so is nobody's business any more. `cause` is kept for a timeout. */
+  /**
+   * Transitions to `next`, or returns false if the call already settled. `cause` is saved for the
+   * timeout error.
+   */
   enter(next: Exclude<CallState, 'new' | 'settled'>, cause?: unknown): boolean {
     this.#lastFailure = cause ?? this.#lastFailure
     if (this.#state === 'batched' && next === 'queued' && this.remainingMs <= 0) this.#expire()
     if (this.#state === 'settled') return false
-    assert(SUCCESSORS[this.#state].includes(next), 'a call goes through its states in order')
+    assert(SUCCESSORS[this.#state].includes(next), 'call state transitions must be valid')
     this.#state = next
     return true
   }
 
-  /** Runs the body once. Never rejects. */
+  /** Runs the callback once. Never rejects. */
   async run(snapshot: Snapshot, earlier?: Writes): Promise<Outcome> {
-    const attempt = new Attempt(this.#parts.store, snapshot, this.promise, earlier)
+    const attempt = new Attempt(this.#deps.store, snapshot, this.promise, earlier)
     this.#attempt = null
     const outcome = await attempt.run(this.#body)
-    if (!isVoid(outcome)) this.#attempt = attempt
+    if (!isInvalidated(outcome)) this.#attempt = attempt
     return outcome
   }
 
-  /** Answers as the body has ended. */
+  /** Settles the call with the callback's result or error. */
   conclude(): void {
     if (this.#state === 'settled') return
     const outcome = this.#attempt?.outcome
     assert(
       this.#state === (this.#attempt?.needsCommit ? 'sent' : 'running'),
-      'a call that needs a commit has no outcome before it',
+      'a call must not complete before its commit',
     )
     if (outcome?.type === 'threw')
-      return this.#reject(this.#parts.site.extend(outcome.error), 'served')
-    assert(outcome?.type === 'returned', 'only an attempt that counts concludes a call')
+      return this.#reject(this.#deps.site.extend(outcome.error), 'served')
+    assert(outcome?.type === 'returned', 'only a valid attempt may complete a call')
     this.#result.resolve(outcome.value)
     this.#settle('served')
   }
 
-  /** Ends the call with an error, which is `OUTCOME_UNKNOWN` for as long as its commit may be applied. */
+  /** Rejects the call. If its commit may still be applied, wraps the error in `OUTCOME_UNKNOWN`. */
   fail(error: unknown): void {
     if (this.#state === 'settled') return
     const told = this.#state === 'sent' ? unknownOutcome(error) : error
-    this.#reject(this.#parts.site.claim(told), 'failed')
+    this.#reject(this.#deps.site.claim(told), 'failed')
   }
 
   #timeOut(): void {
     if (this.#state === 'batched' || this.#state === 'sent')
-      this.#stopTimer = this.#parts.store.clock.after(GRACE_MS, () => this.#expire())
+      this.#stopTimer = this.#deps.store.clock.after(GRACE_MS, () => this.#expire())
     else this.#expire()
   }
 
   #expire(): void {
-    const cause = this.#parts.store.link.failure ?? this.#lastFailure
+    const cause = this.#deps.store.link.failure ?? this.#lastFailure
     if (this.#state === 'sent') return this.fail(cause)
     const reason = cause === undefined ? '' : `: ${formatError(cause)}`
-    const message = `the call did not end within ${this.timeoutMs} ms, and has written nothing${reason}`
+    const message = `the call timed out after ${this.timeoutMs} ms, and has written nothing${reason}`
     this.fail(new TablesError('TIMEOUT', message, { cause }))
   }
 
-  #reject(error: unknown, ending: Ending): void {
+  #reject(error: unknown, completion: Completion): void {
     this.#result.reject(error)
-    this.#settle(ending)
+    this.#settle(completion)
   }
 
-  #settle(ending: Ending): void {
+  #settle(completion: Completion): void {
     this.#state = 'settled'
     this.#stopTimer()
     this.#stopListening()
-    this.#parts.onSettled(this, ending)
+    this.#deps.onSettled(this, completion)
   }
 }

@@ -1,8 +1,11 @@
-/** How large a commit may be. A cluster of Coracle tells it; for etcd, the options do, or its defaults. */
+/**
+ * Commit size limits. Coracle servers report their limits. For etcd, they come from the options or
+ * etcd's defaults.
+ */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
 import { hasCode, isOutage } from '../base/errors.ts'
-import { AT_ONCE } from './link.ts'
+import { FAIL_FAST } from './cluster-link.ts'
 
 export interface Sizes {
   readonly maxTxnOps: number
@@ -17,67 +20,73 @@ const TIMEOUT_MS = 2_000
 const MAX_AGE_MS = 60_000
 const AFTER_FAILURE_MS = 1_000
 
-export interface LimitsParts {
+export interface LimitsDeps {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
-  /** An ordinary read, which waits for the cluster as calls do. */
+  /** Performs a read that waits until the cluster is available. */
   readonly probe: () => Promise<unknown>
 }
 
 export class Limits {
-  readonly #parts: LimitsParts
+  readonly #deps: LimitsDeps
   readonly #given: GivenSizes
-  #learnt = ETCD_SIZES
-  #askedAt: number
+  #reported = ETCD_SIZES
+  #fetchedAt: number
   #hasFailed = false
-  #asking: Promise<void> | null = null
+  #fetching: Promise<void> | null = null
 
-  constructor(parts: LimitsParts, given: GivenSizes) {
-    this.#parts = parts
+  constructor(deps: LimitsDeps, given: GivenSizes) {
+    this.#deps = deps
     this.#given = given
     const areGiven = given.maxTxnOps !== undefined && given.maxRequestBytes !== undefined
-    this.#askedAt = areGiven ? Infinity : -Infinity
+    this.#fetchedAt = areGiven ? Infinity : -Infinity
   }
 
   get(name: keyof Sizes): number {
-    return this.#given[name] ?? Math.max(this.#learnt[name], LEAST_SIZES[name])
+    return this.#given[name] ?? Math.max(this.#reported[name], LEAST_SIZES[name])
   }
 
-  /** Only the first answer is worth waiting for: a row that exceeds the limits is refused at once. */
+  /**
+   * Refreshes stale limits. Only the initial fetch must be awaited, so that rows are not rejected
+   * against the wrong limits.
+   */
   keepFresh(): Promise<void> | null {
-    const asking = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
-    return this.#askedAt === -Infinity ? asking : null
+    const fetching = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
+    return this.#fetchedAt === -Infinity ? fetching : null
   }
 
-  /** Asks the cluster, unless it was asked within this time: then the result is null. Never rejects. */
+  /** Fetches the limits, or returns null if they were fetched within `maxAgeMs`. Never rejects. */
   refresh(maxAgeMs: number): Promise<void> | null {
-    if (this.#asking === null && this.#parts.clock.now() - this.#askedAt > maxAgeMs)
-      this.#asking = this.#learn().finally(() => (this.#asking = null))
-    return this.#asking
+    if (this.#fetching === null && this.#deps.clock.now() - this.#fetchedAt > maxAgeMs)
+      this.#fetching = this.#load().finally(() => (this.#fetching = null))
+    return this.#fetching
   }
 
-  /** A process may start before its cluster. Its first calls must not be refused by the limits of etcd. */
-  async #learn(): Promise<void> {
-    await this.#ask()
-    if (this.#hasFailed && this.#askedAt === -Infinity) {
-      const [probed] = await Promise.allSettled([this.#parts.probe()])
+  /** At startup, waits for the cluster instead of falling back to etcd's lower limits. */
+  async #load(): Promise<void> {
+    await this.#fetch()
+    if (this.#hasFailed && this.#fetchedAt === -Infinity) {
+      const [probed] = await Promise.allSettled([this.#deps.probe()])
       if (probed.status === 'rejected' && isOutage(probed.reason)) return
-      await this.#ask()
+      await this.#fetch()
     }
-    this.#askedAt = this.#parts.clock.now()
+    this.#fetchedAt = this.#deps.clock.now()
   }
 
-  /** Without an answer, the limits stay as they are. Whatever is wrong, the commit meets it too. */
-  async #ask(): Promise<void> {
-    const { etcd, closed } = this.#parts
+  /**
+   * Keeps the current limits on failure. The error can be ignored, because the commit will hit it
+   * too.
+   */
+  async #fetch(): Promise<void> {
+    const { etcd, closed } = this.#deps
     this.#hasFailed = false
     try {
-      const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...AT_ONCE }
+      const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...FAIL_FAST }
       const answer = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
-      this.#learnt = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
+      this.#reported = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
     } catch (error) {
-      if (hasCode(error, Code.UNIMPLEMENTED)) this.#learnt = ETCD_SIZES
+      if (hasCode(error, Code.UNIMPLEMENTED)) this.#reported = ETCD_SIZES
       this.#hasFailed = isOutage(error)
     }
   }

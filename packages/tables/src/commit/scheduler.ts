@@ -1,72 +1,74 @@
-/** Takes the calls of a process. Transactions go through one round and one commit at a time. */
+/** Schedules transactions and reads. At most one commit round is active at a time. */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
 import { busy, formatError, isTooLarge, isTransient, tooLarge } from '../base/errors.ts'
 import { RETRY_MS } from '../base/waiting.ts'
-import { Admission } from './admission.ts'
-import { type Body, isVoid, type Void } from './attempt.ts'
+import { AdmissionControl } from './admission.ts'
+import { type AttemptCallback, isInvalidated, type Invalidated } from './attempt.ts'
 import { Backlog } from './backlog.ts'
-import { Call, type Deadline, type Ending } from './call.ts'
+import { Call, type Deadline, type Completion } from './call.ts'
 import { Committer } from './committer.ts'
-import { Holds } from './holds.ts'
+import { BlockedCalls } from './blocked-calls.ts'
 import { Reservations } from './reservations.ts'
 import { type Host, Round } from './round.ts'
 import { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
-import { Turns } from './turns.ts'
+import { ContentionLock } from './contention-lock.ts'
 
 const MAX_CALLS = 100_000
 const MAX_WIDTH = 1_024
 const TOO_LATE = 'more transactions are waiting than this process can commit within timeoutMs'
 
 export interface CallOptions extends Deadline {
-  /** The body runs once this has resolved. The time counts from now. */
+  /** Delays the callback until this promise resolves. The delay counts towards the timeout. */
   readonly after?: Promise<unknown> | null
-  /** It ends work that has begun, so overload is no reason to refuse it. */
+  /** Bypasses admission control. Used for calls that complete work already in progress. */
   readonly isAdmitted?: boolean
-  /** Where the user has made the call. Default: here. */
+  /** The user's call site. Defaults to the current stack. */
   readonly site?: CallSite | undefined
-  /** A query reads a local snapshot. */
+  /** Whether a query reads from a local, possibly stale snapshot. */
   readonly isLocal?: boolean
 }
 
 export class Scheduler implements Host {
   readonly #store: Store
   readonly #backlog = new Backlog()
-  readonly #holds: Holds
-  readonly #admission: Admission
+  readonly #blocked: BlockedCalls
+  readonly #admission: AdmissionControl
   readonly #reservations: Reservations
-  readonly #turns: Turns
+  readonly #contentionLock: ContentionLock
   readonly #committer: Committer
-  /** The calls that have not settled. */
+  /** Pending calls. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
-  /** How many calls a round takes. It follows what fits into a commit. */
+  /** Maximum calls per round. Adapts to the number that fit in a commit. */
   #width: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
-  /** The latest linearizable and local one. Weak, since they have all the rows that their queries have read. */
+  /**
+   * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
+   */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
-  /** The snapshot for the queries that arrive now, before the member has begun to catch up. */
+  /** The snapshot shared by queries that arrive before the member starts catching up. */
   #catchingUp: Promise<Snapshot> | null = null
 
   constructor(store: Store) {
     this.#store = store
-    this.#holds = new Holds(store.halt)
-    this.#admission = new Admission(store.clock)
+    this.#blocked = new BlockedCalls(store.halt)
+    this.#admission = new AdmissionControl(store.clock)
     this.#reservations = new Reservations(store)
-    this.#turns = new Turns(store)
-    this.#committer = new Committer(store, this.#turns)
+    this.#contentionLock = new ContentionLock(store)
+    this.#committer = new Committer(store, this.#contentionLock)
     this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
     onAbort(store.closed, () => {
       for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
     })
   }
 
-  /** Throws BUSY if the transaction could not end in time. */
-  transact(body: Body, options: CallOptions): Promise<unknown> {
+  /** Queues a transaction. Throws BUSY if it is unlikely to finish before its timeout. */
+  transact(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const { timeoutMs, after, isAdmitted = false } = options
     const budget = { timeoutMs, remainingMs: timeoutMs, isAdmitted }
     if (!this.#admission.admits(this.#transactions.size + 1, budget)) throw busy(TOO_LATE)
@@ -80,8 +82,8 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Runs a body that writes nothing, beside the rounds. */
-  read(body: Body, options: CallOptions): Promise<unknown> {
+  /** Runs a read-only callback, independently of commit rounds. */
+  read(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
     const query = (): void => this.#query(call, options.isLocal ?? false)
     if (options.after) this.#holdThen(call, options.after, query)
@@ -89,7 +91,10 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Unless it is local, a snapshot includes all that is committed now. Calls that arrive together share it. */
+  /**
+   * Returns a snapshot, which is linearizable unless `isLocal` is set. Concurrent callers share it
+   * until its first read.
+   */
   takeSnapshot(isLocal = false): Snapshot {
     const shared = this.#snapshots.get(isLocal)?.deref()
     if (shared?.hasBegun === false) return shared
@@ -98,7 +103,7 @@ export class Scheduler implements Host {
     return snapshot
   }
 
-  /** Call this when all calls have settled. */
+  /** Must be called only after all calls have settled. */
   close(): Promise<void> {
     return this.#committer.close()
   }
@@ -112,9 +117,9 @@ export class Scheduler implements Host {
     this.#holdThen(call, until, () => this.requeue(call))
   }
 
-  recover(call: Call, outcome: Void): void {
+  recover(call: Call, outcome: Invalidated): void {
     if (outcome.type === 'postponed') {
-      // What it waits for may have to write where it has read.
+      // Release the reservation, because the awaited operation may need to write the reserved keys.
       this.#reservations.release(call, { isServed: false })
       this.#holdThen(call, outcome.until, () => this.requeue(call), outcome.cause)
     } else if (isTransient(outcome.error)) {
@@ -123,13 +128,13 @@ export class Scheduler implements Host {
     } else call.fail(outcome.error)
   }
 
-  #accept(calls: Set<Call>, body: Body, options: CallOptions): Call {
+  #accept(calls: Set<Call>, body: AttemptCallback, options: CallOptions): Call {
     const store = this.#store
     const { signal, timeoutMs, isAdmitted = false } = options
     signal?.throwIfAborted()
     store.closed.throwIfAborted()
     if (this.#transactions.size + this.#queries.size >= MAX_CALLS)
-      throw busy(`${MAX_CALLS} calls are waiting already`)
+      throw busy(`${MAX_CALLS} calls are already waiting`)
     const site = options.site ?? new CallSite()
     const call = new Call(body, {
       store,
@@ -143,19 +148,19 @@ export class Scheduler implements Host {
     return call
   }
 
-  readonly #forget = (call: Call, ending: Ending): void => {
-    this.#holds.delete(call)
+  readonly #forget = (call: Call, completion: Completion): void => {
+    this.#blocked.delete(call)
     if (this.#queries.delete(call)) return
     this.#transactions.delete(call)
     this.#committer.forget(call)
-    this.#reservations.release(call, { isServed: ending === 'served' })
-    if (ending === 'served') this.#admission.noteServed()
-    if (ending === 'aborted') this.#backlog.noteAbort()
+    this.#reservations.release(call, { isServed: completion === 'served' })
+    if (completion === 'served') this.#admission.noteServed()
+    if (completion === 'aborted') this.#backlog.noteAbort()
   }
 
   #holdThen(call: Call, until: Promise<unknown>, resume: () => void, cause?: unknown): void {
     call.enter('held', cause)
-    this.#holds.add(call, until, resume)
+    this.#blocked.add(call, until, resume)
   }
 
   #query(call: Call, isLocal: boolean): void {
@@ -167,7 +172,7 @@ export class Scheduler implements Host {
       const ready = snapshot instanceof Promise ? await snapshot : snapshot
       if (call.isSettled) return
       const outcome = await call.run(ready)
-      if (!isVoid(outcome)) call.conclude()
+      if (!isInvalidated(outcome)) call.conclude()
       else if (outcome.type === 'postponed')
         this.#holdThen(call, outcome.until, again, outcome.cause)
       else if (!isTransient(outcome.error)) call.fail(outcome.error)
@@ -176,16 +181,20 @@ export class Scheduler implements Host {
     run().catch(halt)
   }
 
-  /** A member in the process catches up before the query begins, which then reads all at once. */
+  /**
+   * Returns a snapshot for a query. An embedded member catches up first, so that the query's reads
+   * are synchronous.
+   */
   #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
     const store = this.#store
-    const { shortcut, link } = store
-    if (!shortcut.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
-    if (isLocal || shortcut.findRevision(Infinity) !== null) return new Snapshot(store, { isLocal })
-    // Calls that arrive together share the wait, and the snapshot.
+    const { directReader, link } = store
+    if (!directReader.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
+    if (isLocal || directReader.findRevision(Infinity) !== null)
+      return new Snapshot(store, { isLocal })
+    // Concurrent queries share one catch-up and one snapshot.
     return (this.#catchingUp ??= Promise.resolve().then(async () => {
       this.#catchingUp = null
-      const latest = await shortcut.catchUp()
+      const latest = await directReader.catchUp()
       return latest === null ? this.takeSnapshot() : new Snapshot(store, { latest })
     }))
   }
@@ -199,12 +208,12 @@ export class Scheduler implements Host {
   async #runRounds(): Promise<void> {
     const { clock, closed } = this.#store
     for (;;) {
-      // The callers that were just answered may send their next transactions.
+      // Yield so that callers from the previous round can submit their next transactions.
       await clock.nextTurn()
       const { isEmpty } = this.#backlog
-      if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
+      if (isEmpty || this.#contentionLock.isUsedUp) this.#contentionLock.end()
       if (isEmpty) break
-      await Promise.all([this.#store.limits.keepFresh(), this.#turns.maybeTake()])
+      await Promise.all([this.#store.limits.keepFresh(), this.#contentionLock.maybeAcquire()])
       const calls = this.#takeCalls()
       this.#hasFailed = false
       if (calls.length > 0) await this.#runRound(calls)
@@ -216,7 +225,10 @@ export class Scheduler implements Host {
     this.#isRunning = false
   }
 
-  /** The calls for a round. Those that could not end in time are refused, at both ends of the backlog. */
+  /**
+   * Dequeues calls for a round. Sheds calls at both ends of the backlog that would miss their
+   * deadlines.
+   */
   #takeCalls(): Call[] {
     const keep = (call: Call, isInTime: boolean): boolean => {
       if (!isInTime) call.fail(busy(TOO_LATE))
@@ -243,7 +255,7 @@ export class Scheduler implements Host {
     else if (calls.length === this.#width)
       this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
     try {
-      if (members.length > 0 && !this.#turns.mustYield(snapshot))
+      if (members.length > 0 && !this.#contentionLock.mustYield(snapshot))
         await this.#committer.commit(batch, members)
       for (const call of members) this.requeue(call)
     } catch (error) {
@@ -252,19 +264,19 @@ export class Scheduler implements Host {
   }
 
   /**
-   * A commit validates what was read, so a round need not ask the other members first. It does once a call
-   * comes again, or in an outage, where a commit would only leave its calls in doubt.
+   * A round can use a local snapshot, because the commit validates its reads. Retries use a
+   * linearizable snapshot, as do rounds during an outage, when a commit's outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
-    const { shortcut, link } = this.#store
+    const { directReader, link } = this.#store
     const areNew = calls.every(({ attempt }) => attempt === null)
-    return areNew && shortcut.isOpen && link.failure === undefined
+    return areNew && directReader.isOpen && link.failure === undefined
   }
 
   #handleFailure(members: readonly Call[], error: unknown): void {
     if (error instanceof InvariantError) throw error
     if (isTransient(error)) this.#hasFailed = true
-    // A refusal may be the fault of one member. Narrower rounds single it out.
+    // A single call may have caused the error. Halve the batch size to isolate it.
     else if (members.length > 1) this.#width = Math.ceil(members.length / 2)
     else members[0]?.fail(isTooLarge(error) ? tooLarge(formatError(error), error) : error)
     for (const call of members) this.requeue(call, error)

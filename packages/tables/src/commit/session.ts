@@ -1,4 +1,4 @@
-/** Sends commits, and finds out what became of one whose answer was lost. */
+/** Sends commits, and recovers the outcome when a response is lost. */
 import {
   ClientError,
   Code,
@@ -8,14 +8,20 @@ import {
 } from '@coracle/etcd-client'
 import { assert } from '../base/assert.ts'
 import { hasCode, isFull, unknownOutcome } from '../base/errors.ts'
-import { persist } from '../base/waiting.ts'
+import { retryTransient } from '../base/waiting.ts'
 import type { Batch } from './batch.ts'
-import { AT_ONCE, CLEAN_UP } from './link.ts'
+import { FAIL_FAST, CLEAN_UP } from './cluster-link.ts'
 import type { Store } from './store.ts'
 
-/** In seconds. A key is used for the first half of its life, and is evidence for the second. */
+/**
+ * Session TTL in seconds. A session accepts commits for the first half, leaving the second half for
+ * outcome recovery.
+ */
 const SESSION_TTL = 600
-/** Results share a lease for this long, and up to this number, which the server deletes at once. */
+/**
+ * Idempotency records share a lease, up to these age and count limits. The server deletes them
+ * together on expiry.
+ */
 const RESULT_LEASE_SECONDS = 60
 const RESULTS_PER_LEASE = 1_000
 const FENCED = 'fenced'
@@ -29,8 +35,9 @@ interface SessionKey {
 }
 
 /**
- * Each commit compares a key of this process, and writes its own number there. So the key tells whether
- * a commit was applied, and any other write to the key makes sure that it never will be.
+ * Each commit does a compare-and-swap on a per-process session key, writing its sequence number.
+ * Reading the key shows whether a commit was applied, and overwriting it fences off an in-flight
+ * commit.
  */
 export class Session {
   readonly #store: Store
@@ -41,7 +48,7 @@ export class Session {
     this.#store = store
   }
 
-  /** Gets the leases that a commit of the batch needs. */
+  /** Acquires the leases needed to commit the batch. */
   async prepare(batch: Batch): Promise<void> {
     const { layout, idempotencyTtl, clock } = this.#store
     const now = clock.now()
@@ -58,13 +65,13 @@ export class Session {
   }
 
   /**
-   * Resolves with whether the prepared batch was committed; if not, it never will be. Rejects with
-   * OUTCOME_UNKNOWN if that is still open when the signal aborts, or with the client's error if the
-   * batch was not applied.
+   * Commits a prepared batch. Returns false if it did not and will not commit. Rejects with
+   * OUTCOME_UNKNOWN if the signal aborts before the outcome is known, or with the client's error if
+   * the request was not applied.
    */
   async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
     const own = this.#own
-    assert(own !== null, 'a batch is prepared before its commit')
+    assert(own !== null, 'a batch must be prepared before it is committed')
     const { key, lease, modRevision } = own
     const value = String(++own.commits)
     const txn = {
@@ -77,9 +84,9 @@ export class Session {
     }
     try {
       const { succeeded, revision, results } = await this.#store.link.txn(txn, {
-        ...AT_ONCE,
+        ...FAIL_FAST,
         signal,
-        rest: () => this.#store.pacer.rest(),
+        rest: () => this.#store.pacer.yield(),
       })
       if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
       // A proxy may have sent the request twice.
@@ -95,7 +102,7 @@ export class Session {
     }
   }
 
-  /** Removes the key. If that fails, it expires. A later commit takes a new one. */
+  /** Revokes the session lease on a best-effort basis. A later commit opens a new session. */
   async close(): Promise<void> {
     const own = this.#own
     this.#own = null
@@ -104,13 +111,14 @@ export class Session {
   }
 
   #grant(ttl: number): Promise<GrantedLease> {
-    return this.#store.link.ask((etcd, options) => etcd.leases.grant(ttl, options), AT_ONCE)
+    return this.#store.link.request((etcd, options) => etcd.leases.grant(ttl, options), FAIL_FAST)
   }
 
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
     const { link, clock } = this.#store
     const { key, lease, modRevision } = own
-    // A full database takes no fence. It needs none, since it has answered.
+    // A full database would reject the fencing write. None is needed, because the server already
+    // responded.
     const wasFull = isFull(failure)
     const get = { get: key }
     const fence = {
@@ -120,13 +128,14 @@ export class Session {
     }
     let pair: Pair | undefined
     try {
-      const { results } = await persist(
+      const { results } = await retryTransient(
         clock,
         () => link.txn(wasFull ? { success: [get] } : fence, { signal }),
         signal,
       )
       pair = results.at(-1)?.[0]
-      if (pair === undefined && !(wasFull && modRevision === 0)) throw new Error(`${key} is gone`)
+      if (pair === undefined && !(wasFull && modRevision === 0))
+        throw new Error(`the session key ${key} no longer exists`)
     } catch (cause) {
       this.#store.tasks.add(this.close())
       throw unknownOutcome(signal.aborted ? failure : cause)
@@ -136,7 +145,7 @@ export class Session {
     return isCommitted
   }
 
-  /** Continues from the key as it is stored, and tells whether the latest commit wrote it. */
+  /** Syncs with the stored session key. Returns true if the latest commit was applied. */
   #adopt(own: SessionKey, pair: Pair | undefined): boolean {
     own.modRevision = pair?.modRevision ?? 0
     if (pair?.text !== String(own.commits)) return false

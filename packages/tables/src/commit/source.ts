@@ -1,4 +1,4 @@
-/** Where a snapshot gets its keys: by the shortcut if there is one, and otherwise by requests. */
+/** Fetches snapshot data, directly from an embedded member if possible and by RPC otherwise. */
 import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
 import { TablesLayout } from '@coracle/etcd-protocol'
 import { hasMessage } from '../base/errors.ts'
@@ -12,32 +12,38 @@ export interface ScanOptions {
 }
 
 export interface SnapshotOptions {
-  /** It asks no other member, and so may lack the latest commits of other processes. */
+  /** Reads from a single member, and may miss recent commits by other processes. */
   readonly isLocal?: boolean
-  /** A revision that was the latest after its call began. A member that has it need not ask the others. */
+  /**
+   * A revision confirmed as current after the call began. A member that has reached it needs no
+   * quorum check.
+   */
   readonly latest?: number
-  /** It also looks at what other processes ask of commits: their reservations, and their wait for the turn. */
+  /** Also loads the reservations and the contention lock queue. */
   readonly isForCommit?: boolean
 }
 
-export interface Beginning {
+export interface InitialRead {
   readonly revision: number
-  /** One for each key. */
+  /** One result per requested key. */
   readonly stored: readonly Stored[]
   readonly reservations: readonly Stored[]
-  readonly hasTurnQueue: boolean
+  readonly hasLockQueue: boolean
 }
 
-/** A key that is not UTF-8 can become an end of what is left of a range. */
+/** The unread part of a range. Bounds may be binary, because a page can end on a non-UTF-8 key. */
 type Rest = { readonly from: string | Uint8Array; readonly to: string | Uint8Array }
 type At = { readonly revision: number; readonly serializable: boolean }
 
-/** An answer is decoded in one go, so a page must be short. The first tells how large the rows are. */
+/**
+ * Pages are kept small because decoding is synchronous. The first page is used to estimate the row
+ * size.
+ */
 export const FIRST_PAGE_ROWS = 250
 const MAX_PAGE_ROWS = 1_000
 const PAGE_BYTES = 1 << 20
 const MAX_RESERVATIONS = 100
-const NO_RIVALS = { reservations: [], hasTurnQueue: false }
+const NO_CONTENTION = { reservations: [], hasLockQueue: false }
 const WITHOUT_LEADER: CallOptions = { metadata: { hasleader: 'false' } }
 
 export class Source {
@@ -49,34 +55,36 @@ export class Source {
     this.#options = options
   }
 
-  /** As `begin`, if the shortcut can do it now. Otherwise null. */
-  beginAtOnce(keys: readonly string[]): Beginning | null {
-    const { shortcut } = this.#store
-    const mustWait = this.#options.isForCommit || shortcut.isSpent
-    const revision = mustWait ? null : shortcut.findRevision(this.#findLeast())
-    const stored = revision === null ? null : shortcut.get(keys, revision)
-    return stored && { revision: revision as number, stored, ...NO_RIVALS }
+  /** Synchronous version of `begin`. Returns null if the fast path is unavailable. */
+  tryBeginSync(keys: readonly string[]): InitialRead | null {
+    const { directReader } = this.#store
+    const mustWait = this.#options.isForCommit || directReader.isSpent
+    const revision = mustWait ? null : directReader.findRevision(this.#findLeast())
+    const stored = revision === null ? null : directReader.get(keys, revision)
+    return stored && { revision: revision as number, stored, ...NO_CONTENTION }
   }
 
-  /** As `get`, if the shortcut can do it now. Otherwise null. */
-  getAtOnce(keys: readonly string[], revision: number): Stored[] | null {
-    const { shortcut } = this.#store
-    return shortcut.isSpent ? null : shortcut.get(keys, revision)
+  /** Synchronous version of `get`. Returns null if the fast path is unavailable. */
+  tryGetSync(keys: readonly string[], revision: number): Stored[] | null {
+    const { directReader } = this.#store
+    return directReader.isSpent ? null : directReader.get(keys, revision)
   }
 
   /** Chooses the revision, and reads the first keys. */
-  async begin(keys: readonly string[]): Promise<Beginning> {
-    const { shortcut, link } = this.#store
+  async begin(keys: readonly string[]): Promise<InitialRead> {
+    const { directReader, link } = this.#store
     const { isLocal = false } = this.#options
     const { lastCommit } = link
-    const revision = shortcut.findRevision(this.#findLeast()) ?? (await shortcut.catchUp())
+    const revision = directReader.findRevision(this.#findLeast()) ?? (await directReader.catchUp())
     if (revision !== null) return await this.#beginAt(revision, keys)
-    const local = isLocal ? await this.#requestBeginning(keys, true) : null
-    return local && local.revision >= lastCommit ? local : await this.#requestBeginning(keys, false)
+    const local = isLocal ? await this.#requestInitialRead(keys, true) : null
+    return local && local.revision >= lastCommit
+      ? local
+      : await this.#requestInitialRead(keys, false)
   }
 
   async get(keys: readonly string[], revision: number): Promise<Stored[]> {
-    const stored = this.#store.shortcut.get(keys, revision)
+    const stored = this.#store.directReader.get(keys, revision)
     if (stored !== null) return stored
     const { results } = await this.#requestAt(revision, (etcd, at, options) =>
       etcd.txn({ success: keys.map((get) => ({ get, ...at })) }, options),
@@ -85,7 +93,7 @@ export class Source {
   }
 
   async scan(range: Range, { limit, reverse }: ScanOptions, revision: number): Promise<Stored[]> {
-    // etcd reads the whole range for every page in descending order, so those are kept few.
+    // Use large pages for descending scans, because etcd reads the entire range for each page.
     const isDescending = reverse && limit !== Infinity
     const found: Stored[] = []
     let rest: Rest = range
@@ -100,7 +108,7 @@ export class Source {
         : { ...range, from: after(last) }
       const bytes = page.reduce((sum, { key, value = '' }) => sum + key.length + value.length, 0)
       rows = Math.min(Math.ceil((page.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
-      await this.#store.pacer.rest()
+      await this.#store.pacer.yield()
     }
     return reverse && !isDescending ? found.reverse() : found
   }
@@ -112,28 +120,28 @@ export class Source {
     return count
   }
 
-  /** The least revision that will do. */
+  /** Returns the minimum acceptable revision. */
   #findLeast(): number {
     const { isLocal, latest = Infinity } = this.#options
     return isLocal ? this.#store.link.lastCommit : latest
   }
 
-  async #beginAt(revision: number, keys: readonly string[]): Promise<Beginning> {
+  async #beginAt(revision: number, keys: readonly string[]): Promise<InitialRead> {
     const stored = await this.get(keys, revision)
-    if (!this.#options.isForCommit) return { revision, stored, ...NO_RIVALS }
+    if (!this.#options.isForCommit) return { revision, stored, ...NO_CONTENTION }
     const [reservations = [], queue = []] = await Promise.all(
-      this.#listRivals().map(({ range, limit }) =>
+      this.#listContentionRanges().map(({ range, limit }) =>
         this.scan(range, { limit, reverse: false }, revision),
       ),
     )
-    return { revision, stored, reservations, hasTurnQueue: queue.length > 0 }
+    return { revision, stored, reservations, hasLockQueue: queue.length > 0 }
   }
 
-  async #requestBeginning(keys: readonly string[], serializable: boolean): Promise<Beginning> {
-    const rivals = this.#options.isForCommit ? this.#listRivals() : []
+  async #requestInitialRead(keys: readonly string[], serializable: boolean): Promise<InitialRead> {
+    const contentionRanges = this.#options.isForCommit ? this.#listContentionRanges() : []
     const success: Operation[] = [
       ...keys.map((get) => ({ get, serializable })),
-      ...rivals.map(({ range, limit }) => ({ get: range, limit, serializable })),
+      ...contentionRanges.map(({ range, limit }) => ({ get: range, limit, serializable })),
     ]
     const { results, revision } = await this.#request(serializable, (etcd, options) =>
       etcd.txn({ success }, options),
@@ -143,12 +151,12 @@ export class Source {
       revision,
       stored: keys.map((key, at) => toStored(key, results[at]?.[0])),
       reservations: reservations.map(toFound),
-      hasTurnQueue: queue.length > 0,
+      hasLockQueue: queue.length > 0,
     }
   }
 
-  /** The reservations, and the queue of the turn. */
-  #listRivals(): { readonly range: Range; readonly limit: number }[] {
+  /** Returns the key ranges of the reservations and the contention lock queue. */
+  #listContentionRanges(): { readonly range: Range; readonly limit: number }[] {
     const { reservations, locks } = this.#store.layout
     return [
       { range: prefixRange(reservations), limit: MAX_RESERVATIONS },
@@ -161,10 +169,10 @@ export class Source {
     { limit, reverse }: ScanOptions,
     revision: number,
   ): Promise<{ readonly page: Stored[]; readonly more: boolean }> {
-    const { shortcut, pacer, clock } = this.#store
+    const { directReader, pacer, clock } = this.#store
     const isText = typeof from === 'string' && typeof to === 'string'
-    if (shortcut.isSpent) await clock.nextTurn()
-    const page = isText ? shortcut.scan({ from, to, limit, reverse }, revision) : null
+    if (directReader.isSpent) await clock.nextTurn()
+    const page = isText ? directReader.scan({ from, to, limit, reverse }, revision) : null
     if (page !== null) return { page, more: page.length === limit }
     const order = reverse ? 'descending' : 'ascending'
     const { pairs, more } = await this.#requestAt(revision, (etcd, at, options) =>
@@ -173,7 +181,10 @@ export class Source {
     return { page: await pacer.map(pairs, toFound), more }
   }
 
-  /** Any member that has the revision can answer. After a failover, one may have to catch up first. */
+  /**
+   * Reads at a fixed revision from any member. Falls back to a linearizable read if the member
+   * lags, as after a failover.
+   */
   async #requestAt<Answer>(
     revision: number,
     read: (etcd: EtcdClient, at: At, options: CallOptions) => Promise<Answer>,
@@ -190,7 +201,7 @@ export class Source {
     }
   }
 
-  /** A member without a leader answers a local read, so that says nothing about the cluster. */
+  /** Local reads bypass outage tracking, because they succeed even without a leader. */
   #request<Answer>(
     serializable: boolean,
     send: (etcd: EtcdClient, options: CallOptions) => Promise<Answer>,
@@ -198,7 +209,7 @@ export class Source {
     const { etcd, link, closed } = this.#store
     return serializable && this.#options.isLocal
       ? send(etcd, { ...WITHOUT_LEADER, signal: closed })
-      : link.ask(send)
+      : link.request(send)
   }
 }
 

@@ -1,35 +1,38 @@
-/** Counts the transactions and reads of a database, and shows them to tracers. */
+/** Metrics and tracing for transactions and reads. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { LockLostError } from '@coracle/coordination'
 import { ClientError } from '@coracle/etcd-client'
 import type { Family, Labels, Sample } from '@coracle/etcd-protocol/metrics'
 import { TablesError, type TablesErrorCode } from '../base/errors.ts'
-import type { Attempt, Body } from '../commit/attempt.ts'
+import type { Attempt, AttemptCallback } from '../commit/attempt.ts'
 import type { Store } from '../commit/store.ts'
 import type { Kind } from '../tables/context.ts'
 import { type Run, runOutermost } from '../tables/nesting.ts'
 import { Durations, toSamples } from './exposition.ts'
 
 /**
- * The message of the tracing channel `coracle.tables` of `node:diagnostics_channel`. All events of a call
- * get the same object: `start` in the async context of the caller, and `asyncEnd` when all fields are final.
- * A nested call is a part of its parent, and has no events.
+ * The context object published on the `coracle.tables` tracing channel
+ * (`node:diagnostics_channel`). All events for a call share one object. `start` fires in the
+ * caller's async context, and all fields are final at `asyncEnd`. Nested calls emit no events.
  */
 export interface TracedCall {
   readonly call: 'transaction' | 'read'
-  /** The prefix of the database. */
+  /** The database's key prefix. */
   readonly database: string
-  /** The tables that the last run of its body has used. */
+  /** The tables accessed by the last attempt. */
   readonly tables: ReadonlySet<string>
-  /** How often its body has run again because another transaction had written what it read. */
+  /** Number of retries caused by conflicts with other transactions. */
   readonly conflicts: number
-  /** As in the metric `coracle_tables_calls_total`. Undefined until the call has ended. */
+  /** The outcome label used in `coracle_tables_calls_total`. Undefined until the call settles. */
   readonly outcome: CallOutcome | undefined
-  /** What the call has rejected with. */
+  /** The rejection reason, if the call failed. */
   readonly error?: unknown
 }
 
-/** How a call has ended. `refused` stands for the errors of this package and of the cluster that have no other name. */
+/**
+ * The outcome of a call. `refused` covers library and cluster errors that have no more specific
+ * outcome.
+ */
 export type CallOutcome = 'ok' | 'threw' | 'refused' | 'busy' | 'timeout' | 'unknown' | 'aborted'
 
 const BY_CODE: Partial<Record<TablesErrorCode, CallOutcome>> = {
@@ -43,7 +46,7 @@ type Trace = { -readonly [Field in keyof TracedCall]: TracedCall[Field] }
 const NO_TABLES: ReadonlySet<string> = /* @__PURE__ */ new Set()
 const channel = /* @__PURE__ */ tracingChannel<unknown, Trace>('coracle.tables')
 
-/** The calls of one kind. */
+/** Collects metrics for either transactions or reads. */
 export class CallMeter {
   readonly #store: Store
   readonly #kind: Kind
@@ -59,11 +62,11 @@ export class CallMeter {
     this.#name = kind === 'query' ? 'read' : kind
   }
 
-  /** Runs an outermost call. `schedule` may refuse it by throwing. */
+  /** Runs and instruments a top-level call. `schedule` may throw synchronously. */
   follow(
     run: Run,
     signal: AbortSignal | undefined,
-    schedule: (body: Body) => Promise<unknown>,
+    schedule: (body: AttemptCallback) => Promise<unknown>,
   ): Promise<unknown> {
     const database = this.#store.prefix
     const trace = {
@@ -74,12 +77,12 @@ export class CallMeter {
       outcome: undefined,
     }
     if (!channel.hasSubscribers) return this.#measure(trace, run, signal, schedule)
-    // After a synchronous throw there would be no `asyncEnd`.
+    // Convert synchronous exceptions to rejections, so that `asyncEnd` always fires.
     const measure = async (): Promise<unknown> => await this.#measure(trace, run, signal, schedule)
     return Promise.resolve(channel.tracePromise(measure, trace))
   }
 
-  /** The metrics of all these meters. */
+  /** Builds the metric families for the given collectors. */
   static describe(meters: readonly CallMeter[]): Family[] {
     const each = (read: (meter: CallMeter, labels: Labels) => Sample | Sample[]): Sample[] =>
       meters.flatMap((meter) => read(meter, { call: meter.#name }))
@@ -87,25 +90,25 @@ export class CallMeter {
       {
         name: 'calls_total',
         type: 'counter',
-        help: 'Transactions and reads that have ended.',
+        help: 'Completed transactions and reads.',
         samples: each((meter, labels) => toSamples(labels, 'outcome', meter.#ended)),
       },
       {
         name: 'call_duration_seconds',
         type: 'histogram',
-        help: 'From a call until its answer, with all waits and runs.',
+        help: 'Call latency, including queueing and retries.',
         samples: each((meter, labels) => meter.#durations.toSamples(labels)),
       },
       {
         name: 'calls_pending',
         type: 'gauge',
-        help: 'Calls that have no answer yet.',
+        help: 'Calls in flight.',
         samples: each((meter, labels) => ({ labels, value: meter.#pending })),
       },
       {
         name: 'conflicts_total',
         type: 'counter',
-        help: 'Bodies that ran again, because what they had read was written.',
+        help: 'Transaction retries caused by conflicts.',
         samples: [{ labels: {}, value: meters.reduce((sum, meter) => sum + meter.#conflicts, 0) }],
       },
     ]
@@ -115,7 +118,7 @@ export class CallMeter {
     trace: Trace,
     run: Run,
     signal: AbortSignal | undefined,
-    schedule: (body: Body) => Promise<unknown>,
+    schedule: (body: AttemptCallback) => Promise<unknown>,
   ): Promise<unknown> {
     const { clock } = this.#store
     const began = clock.now()
@@ -137,15 +140,15 @@ export class CallMeter {
     }
   }
 
-  #toBody(trace: Trace, run: Run): Body {
+  #toBody(trace: Trace, run: Run): AttemptCallback {
     let previous: Attempt | undefined
     const noteTables: Run = (context) => {
       trace.tables = context.shared.tables
       return run(context)
     }
     return (attempt) => {
-      // A void attempt has met an outage, or has had to wait for an index.
-      if (previous?.isVoid === false) {
+      // Retries caused by an outage or an index backfill are not conflicts.
+      if (previous?.isInvalidated === false) {
         trace.conflicts++
         this.#conflicts++
       }

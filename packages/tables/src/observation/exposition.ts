@@ -6,7 +6,7 @@ import {
   type Sample,
 } from '@coracle/etcd-protocol/metrics'
 
-/** A sample for each of the values, which has its name as one more label. */
+/** Creates one sample per entry, using the entry's name as the value of `label`. */
 export function toSamples(
   labels: Labels,
   label: string,
@@ -29,12 +29,12 @@ export function formatTableMetrics(families: readonly Family[], shared: Labels):
   )
 }
 
-/** From a read in the process to the default timeout. */
+/** Histogram buckets, ranging from embedded read latency to the default timeout. */
 const BOUNDS_MS = [0.1, 0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000]
 
-/** A histogram. */
+/** A latency histogram. */
 export class Durations {
-  /** The last one is for what exceeds all bounds. */
+  /** Per-bucket counts. The last bucket is `+Inf`. */
   readonly #counts = new Float64Array(BOUNDS_MS.length + 1)
   #sumMs = 0
 
@@ -45,7 +45,7 @@ export class Durations {
     this.#sumMs += ms
   }
 
-  /** In seconds. */
+  /** Returns the histogram's samples in seconds. */
   toSamples(labels: Labels): Sample[] {
     let count = 0
     const buckets = Array.from(this.#counts, (own, at) => {

@@ -1,9 +1,9 @@
-/** One attempt at a job: its handler runs, and how that ends decides what becomes of the job. */
+/** Runs one job attempt and records its outcome. */
 import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isTablesError, TablesError } from '../base/errors.ts'
 import { Scope, unlessAborted } from '../base/waiting.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
 import { findParent, type NestingOptions } from '../tables/parent.ts'
@@ -14,71 +14,78 @@ import type { StoredJob } from './jobs.ts'
 
 export type Handler<Tables> = (payload: unknown, delivery: Delivery<Tables>) => unknown
 
-/** Runs the user's body in a transaction that also removes the job. A nested one has not committed yet. */
+/**
+ * Runs a callback in a transaction that also removes the job. If nested, it commits only with its
+ * parent.
+ */
 export type Finisher<Tables> = (
-  removeJob: (draft: Draft) => Promise<void>,
+  removeJob: (buffer: WriteBuffer) => Promise<void>,
   body: (tables: Tables) => unknown,
   parent: Context | null,
 ) => Promise<unknown>
 
-/** How the attempts at the jobs of a queue have ended. After `failed`, the job runs again. */
+/** Job attempts by outcome. `failed` attempts are retried. */
 export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
 
-export interface DeliveryParts<Tables> extends RetryPolicy {
+export interface DeliveryDeps<Tables> extends RetryPolicy {
   readonly store: Store
   readonly jobs: JobStore
   readonly handler: Handler<Tables>
   readonly finisher: Finisher<Tables>
   readonly counts: AttemptCounts
   readonly timeoutMs: number
-  /** Repeats a write to the queue through outages. */
-  readonly persist: (write: () => Promise<void>) => Promise<void>
+  /** Retries a queue write during outages. */
+  readonly retryTransient: (write: () => Promise<void>) => Promise<void>
 }
 
-/** The signal of a handler has two causes, which differ in whether the attempt counts. */
+/**
+ * Distinguishes a worker shutdown, which does not consume an attempt, from a lost claim, which
+ * does.
+ */
 export interface Interruption {
   readonly signal: AbortSignal
-  /** Whether the signal has aborted because the worker stops, and not because its claim is lost. */
+  /** Whether the signal was aborted by a worker shutdown. */
   readonly isStop: () => boolean
 }
 
-type Ending =
+type Completion =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
 
-/** Resolves with true when the outcome is stored, and with false if the job is no longer as it was claimed. */
+/** Returns true once the outcome is stored, or false if the worker no longer owns the job. */
 export async function deliver<Tables>(
-  parts: DeliveryParts<Tables>,
+  deps: DeliveryDeps<Tables>,
   claimed: StoredJob,
   { signal, isStop }: Interruption,
 ): Promise<boolean> {
-  const { jobs, persist, maxAttempts } = parts
-  const { report } = parts.store
+  const { jobs, retryTransient, maxAttempts } = deps
+  const { report } = deps.store
   const { job } = claimed
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
-    return await fail(parts, claimed, uncounted, new Error('its worker stopped or lost its claim'))
-  // An attempt that a deployment cuts short does not count, so deployments kill no jobs.
+    return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
+  // Do not count attempts interrupted by shutdown, so that deployments cannot dead-letter jobs.
   const giveBack = (): Promise<boolean> =>
-    unlessLost(persist(() => jobs.reschedule(claimed, uncounted, 0)))
+    unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
-  const ending = await runHandler(parts, claimed, signal)
-  if (ending.type !== 'threw') parts.counts.done++
-  if (ending.type === 'returned') return await unlessLost(persist(() => jobs.finish(claimed)))
-  if (ending.type === 'threw') {
-    const isCutShort = isStop() && !(ending.error instanceof JobError)
-    return await (isCutShort ? giveBack() : fail(parts, claimed, job, ending.error))
+  const completion = await runHandler(deps, claimed, signal)
+  if (completion.type !== 'threw') deps.counts.done++
+  if (completion.type === 'returned')
+    return await unlessLost(retryTransient(() => jobs.finish(claimed)))
+  if (completion.type === 'threw') {
+    const isCutShort = isStop() && !(completion.error instanceof JobError)
+    return await (isCutShort ? giveBack() : fail(deps, claimed, job, completion.error))
   }
-  if (ending.type === 'threw-when-finished')
-    report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, ending.error)
+  if (completion.type === 'threw-when-finished')
+    report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, completion.error)
   return true
 }
 
 async function runHandler<Tables>(
-  { store, jobs, handler, finisher, timeoutMs }: DeliveryParts<Tables>,
+  { store, jobs, handler, finisher, timeoutMs }: DeliveryDeps<Tables>,
   claimed: StoredJob,
   interrupted: AbortSignal,
-): Promise<Ending> {
+): Promise<Completion> {
   using timeout = new Timeout(store, timeoutMs)
   using scope = timeoutMs === Infinity ? null : new Scope(interrupted, timeout.signal)
   const signal = scope?.signal ?? interrupted
@@ -93,7 +100,7 @@ async function runHandler<Tables>(
     checkOptions('options', options, ['within', 'nested'])
     timeout.signal.throwIfAborted()
     const parent = findParent(store, 'transaction', options, finish)
-    const value = await finisher((draft) => jobs.remove(draft, claimed), body, parent)
+    const value = await finisher((buffer) => jobs.remove(buffer, claimed), body, parent)
     isFinished ||= parent === null
     return value
   }
@@ -105,11 +112,12 @@ async function runHandler<Tables>(
     return finished
   }
   const run = async (): Promise<void> => {
-    // In a context of its own, or an `enterWith` would reach the jobs that start after it.
+    // Isolate the async context, so that `enterWith` in a handler cannot leak into later jobs.
     await captureContext()(() =>
       handler(structuredClone(payload), { id, attempt: attempts, signal, finish }),
     )
-    // If the handler has not awaited `finish`, the job must not end without those writes.
+    // Wait for any unawaited `finish` calls, so that the job does not complete without their
+    // writes.
     await Promise.all(finishing)
   }
   try {
@@ -126,7 +134,7 @@ class Timeout extends AbortController implements Disposable {
   constructor({ clock }: Store, timeoutMs: number) {
     super()
     const expire = (): void =>
-      this.abort(new TablesError('TIMEOUT', `the handler has not ended within ${timeoutMs} ms`))
+      this.abort(new TablesError('TIMEOUT', `the handler timed out after ${timeoutMs} ms`))
     this.#stop = timeoutMs === Infinity ? () => {} : clock.after(timeoutMs, expire)
   }
 
@@ -136,7 +144,7 @@ class Timeout extends AbortController implements Disposable {
 }
 
 async function fail<Tables>(
-  { store: { clock, report }, jobs, persist, counts, ...policy }: DeliveryParts<Tables>,
+  { store: { clock, report }, jobs, retryTransient, counts, ...policy }: DeliveryDeps<Tables>,
   claimed: StoredJob,
   before: StoredJob['job'],
   error: unknown,
@@ -144,13 +152,13 @@ async function fail<Tables>(
   const job = withFailure(before, error, clock.date())
   const delayMs = findDelay(policy, job.attempts, error)
   const isStored = await unlessLost(
-    persist(() =>
+    retryTransient(() =>
       delayMs === null ? jobs.moveToDead(claimed, job) : jobs.reschedule(claimed, job, delayMs),
     ),
   )
   counts[isStored && delayMs === null ? 'dead' : 'failed']++
   const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
-  const fate = isStored ? outcome : 'is no longer with this worker'
+  const fate = isStored ? outcome : 'is no longer owned by this worker'
   report(`the job ${job.id} of ${jobs.name} ${fate} after attempt ${job.attempts}`, error)
   return isStored
 }

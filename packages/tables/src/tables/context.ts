@@ -1,12 +1,12 @@
 /**
- * One run of a user's function, as its tables and queues see it.
+ * The execution context of a user callback.
  *
- * Half of a body must not commit. So it may write only until it returns, and if code that it has not
- * awaited uses its tables later, the transaction is refused.
+ * To prevent partial commits, a callback can write only until it returns. If unawaited code uses
+ * its tables afterwards, the transaction is rejected.
  */
 import { type Deferred, deferred } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
-import { Draft } from '../commit/draft.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import { type Frame, Frames } from './frames.ts'
 
@@ -22,13 +22,16 @@ export function findContext(store: Store): Context | null {
   return frames.find(store)
 }
 
-/** Runs code that is no part of the body from which it may have been started. */
-export function outsideBodies<Result>(store: Store, action: () => Result): Result {
+/** Runs an action outside any enclosing transaction or query. */
+export function outsideCallbacks<Result>(store: Store, action: () => Result): Result {
   if (findContext(store) === null) return action()
   return frames.run({ store, body: null, isOutermost: true }, action)
 }
 
-/** The argument of a callback. Its properties are the tables and queues, and it identifies the run for `within`. */
+/**
+ * The callback argument. Exposes the tables and queues, and identifies the transaction when passed
+ * as `within`.
+ */
 export class TableSet<Handle> {
   [name: string]: Handle
   readonly #context: Context
@@ -42,22 +45,22 @@ export class TableSet<Handle> {
   }
 }
 
-/** What the functions of one run of a call share. */
+/** State shared by a top-level callback and its nested callbacks. */
 interface Shared {
-  /** The tables that they have used. */
+  /** Names of the tables accessed so far. */
   readonly tables: Set<string>
-  /** What their writes need the catalog to list. */
+  /** Catalog features required by the writes. */
   readonly features: Set<string>
-  /** Whether a nested transaction rejects if it leaves a duplicate. */
+  /** Whether to check unique constraints at the end of each nested transaction. */
   readonly checksNestedUnique: boolean
   nestedCalls: number
-  /** Resolves in the event-loop iteration to which the latest nested call was assigned. */
+  /** Resolves when the most recent nested call's time slice starts. */
   slice: Promise<void> | null
 }
 
 export class Context {
   readonly store: Store
-  readonly draft: Draft
+  readonly buffer: WriteBuffer
   readonly kind: Kind
   readonly shared: Shared
   readonly #parent: Context | null
@@ -65,11 +68,11 @@ export class Context {
   #hasChildren = false
   #isOutdated = false
   #refusal: Error | null = null
-  /** The reads and nested calls under way. */
+  /** Number of in-flight reads and nested calls. */
   #pending = 0
   #idle: Deferred<void> | null = null
 
-  /** With a context as `within`, this is a nested call. */
+  /** Pass a parent context as `within` to create a nested context. */
   constructor(
     kind: Kind,
     within: Attempt | Context,
@@ -77,7 +80,9 @@ export class Context {
   ) {
     const isNested = within instanceof Context
     this.kind = kind
-    this.draft = isNested ? new Draft(within.draft.attempt, within.draft) : new Draft(within)
+    this.buffer = isNested
+      ? new WriteBuffer(within.buffer.attempt, within.buffer)
+      : new WriteBuffer(within)
     this.store = within.store
     this.shared = isNested
       ? within.shared
@@ -102,16 +107,19 @@ export class Context {
 
   get isLocalQuery(): boolean {
     return (
-      this.#parent?.isLocalQuery ?? (this.kind === 'query' && this.draft.attempt.snapshot.isLocal)
+      this.#parent?.isLocalQuery ?? (this.kind === 'query' && this.buffer.attempt.snapshot.isLocal)
     )
   }
 
-  /** Whether it and the functions around it have yet to return. */
+  /** Whether this callback and all enclosing callbacks are still running. */
   get isRunning(): boolean {
     return this.#state === 'running' && (this.#parent?.isRunning ?? true)
   }
 
-  /** The context in which tables of this one act now: a nested body may use those of its parent. */
+  /**
+   * The innermost active context. Differs from `this` when a nested callback uses its parent's
+   * table handles.
+   */
   get current(): Context {
     if (!this.#hasChildren) return this
     const innermost = findContext(this.store)
@@ -121,9 +129,9 @@ export class Context {
   }
 
   /**
-   * Takes a call that the function makes as a part of it, unless that cannot be. A query has no commit, so a
-   * transaction in it is its own. So are the reads after that one, or they would miss its writes, and a
-   * linearizable read in a local one.
+   * Whether a call can nest implicitly in this context. A transaction inside a query runs
+   * independently, as do subsequent reads, which must see its writes. A linearizable read cannot
+   * nest in a local read.
    */
   maybeAdopt(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
@@ -132,31 +140,35 @@ export class Context {
     return !this.#isOutdated && (isLocal || !this.isLocalQuery)
   }
 
-  /** Runs the function. Calls of the database that it makes find this context. */
+  /** Runs the callback with this as the current async context. */
   async run(action: () => unknown): Promise<unknown> {
     const frame: Frame<Context> = { store: this.store, body: this, isOutermost: !this.isNested }
     try {
       return await frames.run(frame, action)
     } finally {
       this.#state = 'returned'
-      const mayHaveHelpers = this.#hasChildren || this.#pending > 0 || this.draft.attempt.isVoid
-      if (this.kind === 'query' || !mayHaveHelpers) frame.body = null
-      else this.#leaveAfterHelpers(frame).catch(this.store.halt)
+      const mayHavePendingWork =
+        this.#hasChildren || this.#pending > 0 || this.buffer.attempt.isInvalidated
+      if (this.kind === 'query' || !mayHavePendingWork) frame.body = null
+      else this.#exitWhenIdle(frame).catch(this.store.halt)
     }
   }
 
-  /** Runs an operation of a table or queue. All of it counts as under way, not only its requests. */
-  read<Result>(operation: (draft: Draft) => Promise<Result>): Promise<Result> {
+  /** Runs a table or queue operation, and tracks it as pending until it completes. */
+  read<Result>(operation: (buffer: WriteBuffer) => Promise<Result>): Promise<Result> {
     const { current } = this
     return current.track(() => {
       this.checkReader(current)
-      if (current.draft.attempt.outcome === null) return operation(current.draft)
+      if (current.buffer.attempt.outcome === null) return operation(current.buffer)
       const message = 'the transaction has ended: await everything that uses its tables'
       throw current.refuse(new TypeError(message))
     })
   }
 
-  /** A read that a shared queue starts in the context of a savepoint would see writes that may be rolled back. */
+  /**
+   * Detects outer reads that a shared task queue runs inside a savepoint, where they could see
+   * writes that are later rolled back.
+   */
   checkReader(reader: Context): void {
     for (let each: Context | null = reader; each !== null && each !== this; each = each.#parent)
       if (each.kind === 'transaction') return this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
@@ -172,55 +184,59 @@ export class Context {
   }
 
   write(key: string, value: string | undefined): void {
-    this.findWriter().draft.set(key, value)
+    this.findWriter().buffer.set(key, value)
   }
 
-  /** The context that receives a write through this context's tables. Throws if writing is not allowed. */
+  /** Returns the context that should receive a write. Throws if writing is not allowed. */
   findWriter(): Context {
     const { current } = this
-    // If a shared queue lent its context to the outer callback, a rollback of the savepoint would lose the write.
+    // A shared task queue may run an outer write inside a savepoint, where a rollback would lose
+    // it.
     if (current !== this) this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
     if (current.kind === 'transaction' && current.isRunning) return current
     const message =
-      'only the body of a transaction can write, and only until it returns: ' +
-      'await all that it starts, with Promise.allSettled if it goes on after a failure'
+      'only a transaction callback can write, and only until it returns: ' +
+      'await every operation, using Promise.allSettled if the callback continues after an error'
     throw current.refuse(new TypeError(message))
   }
 
-  /** Keeps the writes of the function from being committed, since the error may never reach it. */
+  /** Marks the transaction as rollback-only, because the callback may never observe the error. */
   refuse(error: Error): Error {
     if (this.kind === 'query')
       return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)
     this.#refusal ??= error
-    if (this.#parent === null) this.draft.attempt.refuse(error)
+    if (this.#parent === null) this.buffer.attempt.refuse(error)
     else if (this.#state === 'merged') this.#parent.refuse(error)
     return error
   }
 
-  /** Waits for what the function has not awaited, and for the code that follows it. Throws a refusal. */
+  /**
+   * Waits for unawaited operations and their continuations. Throws if the transaction is
+   * rollback-only.
+   */
   async drain(): Promise<void> {
-    if (this.#pending > 0) await this.#awaitHelpers()
+    if (this.#pending > 0) await this.#awaitPending()
     if (this.#refusal !== null) throw this.#refusal
   }
 
-  /** Hands the writes of a nested transaction to its parent. */
+  /** Merges a nested transaction's writes into its parent. */
   merge(): void {
-    this.draft.merge()
+    this.buffer.merge()
     this.#state = 'merged'
   }
 
   /**
-   * A helper may be between two calls when the body ends, as when `Promise.all` has rejected. Its next call
-   * must be refused, and not commit by itself.
+   * Keeps the context active until unawaited work finishes, for example after `Promise.all`
+   * rejects. Otherwise a late nested call would commit independently instead of failing.
    */
-  async #leaveAfterHelpers(frame: Frame<Context>): Promise<void> {
-    await this.#awaitHelpers()
-    // A void attempt runs again with all its helpers, so none of them counts, however slow.
-    if (this.draft.attempt.isVoid) await this.draft.attempt.callEnded
+  async #exitWhenIdle(frame: Frame<Context>): Promise<void> {
+    await this.#awaitPending()
+    // An invalidated attempt is retried in full, so its late nested calls must never commit.
+    if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callEnded
     frame.body = null
   }
 
-  async #awaitHelpers(): Promise<void> {
+  async #awaitPending(): Promise<void> {
     do {
       if (this.#pending > 0) await (this.#idle ??= deferred()).promise
       await promisesSettled()
@@ -228,7 +244,7 @@ export class Context {
   }
 }
 
-/** Resolves when no promise has a listener left to run. No timer and no input comes before that. */
+/** Resolves once the microtask queue is empty, before any timers or I/O callbacks run. */
 function promisesSettled(): Promise<void> {
   return Promise.resolve().then(() => new Promise((resolve) => process.nextTick(resolve)))
 }

@@ -1,8 +1,8 @@
 /**
- * The entries of indexes.
+ * Index entry encoding.
  *
- * The key of an entry is the row's values, followed by the row's key unless the index is unique. So two
- * transactions that claim the same unique values conflict on one key. The value is the row's key.
+ * An entry's key is the indexed values followed by the primary key, and its value is the primary
+ * key. Unique indexes omit the key suffix, so transactions that insert the same values conflict.
  */
 import type { TablesLayout } from '@coracle/etcd-protocol'
 import { formatError, TablesError } from '../base/errors.ts'
@@ -37,7 +37,7 @@ export function toEntryKeys(
   )
 }
 
-/** As `toEntryKeys`, for a row that was read: one that cannot be in the index is UNREADABLE. */
+/** Like `toEntryKeys`, but throws UNREADABLE if a stored row cannot be indexed. */
 export function toStoredEntryKeys(
   layout: TablesLayout,
   index: StoredIndex,
@@ -48,19 +48,19 @@ export function toStoredEntryKeys(
     return toEntryKeys(layout, index, key, row)
   } catch (cause) {
     const stored = layout.space(index.table) + encodeKey(key)
-    const message = `the row at the key ${stored} cannot enter ${formatIndexName(index)}: ${formatError(cause)}`
+    const message = `the row at the key ${stored} cannot be added to ${formatIndexName(index)}: ${formatError(cause)}`
     throw new TablesError('UNREADABLE', message, { cause })
   }
 }
 
-/** The key of the row that an entry names. */
+/** Parses the primary key stored in an index entry. */
 export function parseOwner(entry: string, text: string): Key {
   const key = parseJson(entry, text) as Key
   try {
     encodeKey(key)
     return key
   } catch (cause) {
-    const message = `the value of the key ${entry} is not the key of a row`
+    const message = `the value of the key ${entry} is not a valid primary key`
     throw new TablesError('UNREADABLE', message, { cause })
   }
 }
@@ -68,10 +68,13 @@ export function parseOwner(entry: string, text: string): Key {
 export function parseRowKey(space: string, stored: string): Key {
   const key = decodeKey(stored.slice(space.length))
   if (key !== undefined) return key
-  throw new TablesError('UNREADABLE', `the key ${stored} is not encoded as the key of a row`)
+  throw new TablesError('UNREADABLE', `the key ${stored} is not a valid row key`)
 }
 
-/** A damaged row has no entry to be found, and must not keep a put or a delete from repairing it. */
+/**
+ * Returns a stored row's index entries. Returns none for a corrupt row, so that it can still be
+ * overwritten or deleted.
+ */
 export function findOldEntries(
   layout: TablesLayout,
   index: StoredIndex,

@@ -4,26 +4,31 @@
  */
 import { TablesError } from '../base/errors.ts'
 import { measureDeletion } from '../commit/batch.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { isEach } from '../format/fields.ts'
 import { findOldEntries, parseRowKey } from './entries.ts'
 
-/** Rows within both bounds fit the smallest limits, unless an index has `each`. */
+/**
+ * Rows below both thresholds can always be deleted and skip the check, unless an index uses `each`.
+ */
 const FEW_INDEXES = 6
 const SHORT_ROW_SHARE = 0.01
 
 /** Throws TOO_LARGE in strict mode, and warns otherwise. Call it after the entries are written. */
-export async function checkRowGrowth(draft: Draft, all: readonly StoredIndex[]): Promise<void> {
-  const { store, attempt } = draft
+export async function checkRowGrowth(
+  buffer: WriteBuffer,
+  all: readonly StoredIndex[],
+): Promise<void> {
+  const { store, attempt } = buffer
   for (const table of new Set(all.map((index) => index.table))) {
     const space = store.layout.space(table)
     const indexes = all.filter((index) => index.table === table)
     const hasFewEntries =
       indexes.length <= FEW_INDEXES && !indexes.some(({ on }) => on.some(isEach))
     const safeLength = hasFewEntries ? store.maxRequestBytes * SHORT_ROW_SHARE : 0
-    const rows = [...draft.ownWrites].filter(
+    const rows = [...buffer.ownWrites].filter(
       ([stored, text]) =>
         text && stored.startsWith(space) && stored.length + text.length > safeLength,
     )
@@ -46,7 +51,8 @@ function rejectGrowth(store: Store, table: string, limit: string): void {
   const message =
     `a put gives a row of ${table} so many index entries that deleting the row would exceed ${limit}: ` +
     'store the items as separate rows, or raise the limit'
-  // Not the TypeError of `rejectOrWarn`: this depends on the data, so a program must be able to handle it.
+  // Throw a coded error instead of a TypeError, because this depends on the data and applications
+  // must handle it.
   if (store.strict) throw new TablesError('TOO_LARGE', message)
   store.warn(message)
 }

@@ -1,7 +1,7 @@
-/** Schemas, as far as the Standard Schema interface (standardschema.dev) describes them. */
+/** Validation through the Standard Schema interface (standardschema.dev). */
 import { formatPath } from '../format/json.ts'
 
-/** A schema of zod, valibot, ArkType or another library that implements Standard Schema. */
+/** A schema from Zod, Valibot, ArkType or any other Standard Schema library. */
 export interface Schema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1
@@ -10,7 +10,7 @@ export interface Schema<Input = unknown, Output = Input> {
   }
 }
 
-interface Verdict {
+interface ValidationResult {
   readonly value?: unknown
   readonly issues?: readonly {
     readonly message: string
@@ -19,7 +19,7 @@ interface Verdict {
 }
 
 /**
- * A schema that gives a type and checks nothing.
+ * Creates a type-only schema that performs no runtime validation.
  *
  * @example
  * table({ key: typed<number>(), schema: typed<Order>(), indexes: { byBuyer: { on: ['buyer'] } } })
@@ -30,22 +30,27 @@ export function typed<Type>(): Schema<Type> {
 
 export function checkSchema(name: string, schema: Schema | undefined): void {
   if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-    throw new TypeError(`${name} must be a Standard Schema, such as one of zod, valibot or ArkType`)
+    throw new TypeError(
+      `${name} must be a Standard Schema, such as a Zod, Valibot or ArkType schema`,
+    )
 }
 
-/** The schema's output. Throws a TypeError with the path of the first issue, and all as its cause. */
+/**
+ * Returns the schema's output. On failure, throws a TypeError that describes the first issue and
+ * lists all issues in `cause`.
+ */
 export function validate(subject: string, schema: Schema | undefined, input: unknown): unknown {
   if (schema === undefined) return input
-  const verdict = schema['~standard'].validate(input) as Verdict | Promise<Verdict>
-  if ('then' in verdict) {
-    // The error below stands for whatever the validation ends with.
-    verdict.catch(() => {})
+  const result = schema['~standard'].validate(input) as ValidationResult | Promise<ValidationResult>
+  if ('then' in result) {
+    // Suppress an unhandled rejection. The TypeError below is reported instead.
+    result.catch(() => {})
     throw new TypeError(`the schema of ${subject} must validate synchronously`)
   }
-  if (verdict.issues === undefined) return verdict.value
-  const { path = [], message } = verdict.issues[0] ?? {}
+  if (result.issues === undefined) return result.value
+  const { path = [], message } = result.issues[0] ?? {}
   const steps = Array.from(path, (step) => (typeof step === 'object' ? step.key : step))
   throw new TypeError(`${subject}${formatPath(steps)} is invalid: ${message}`, {
-    cause: verdict.issues,
+    cause: result.issues,
   })
 }

@@ -1,6 +1,6 @@
-/** A table, as one attempt sees it. */
+/** The table handle passed to a callback. */
 import { checkOptions } from '../base/checks.ts'
-import type { Draft } from '../commit/draft.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { parseJson } from '../format/json.ts'
 import {
   contains,
@@ -60,7 +60,7 @@ export class TableHandle implements TableReader, TableWriter {
     this.#name = name
     this.#definition = definition
     this.#space = context.store.layout.space(name)
-    // An index with the name count or page hides that method, which release 0.3 did not have.
+    // An index named `count` or `page` shadows the method, for compatibility with release 0.3.
     for (const index in definition.indexes)
       (this as Record<string, unknown>)[index] = new IndexHandle(
         context,
@@ -69,41 +69,44 @@ export class TableHandle implements TableReader, TableWriter {
       )
   }
 
-  /** For a tool that writes a row as text, and has no schema. Static, so that a body does not see it. */
+  /**
+   * Exposes internals to tools that write raw rows without a schema. Static, to hide it from user
+   * callbacks.
+   */
   static expose(handle: TableHandle, key: Key): { context: Context; stored: string } {
     return { context: handle.#context, stored: handle.#locate(key) }
   }
 
   get(key: Key): Promise<unknown> {
-    return this.#context.read(async (draft) => {
+    return this.#context.read(async (buffer) => {
       const stored = this.#locate(key)
-      const text = await draft.get(stored)
+      const text = await buffer.get(stored)
       if (text === undefined) return undefined
       const row = parseJson(stored, text)
-      const expiry = this.#declarations.findExpiry(draft.attempt, this.#name)
-      return hasExpired(draft.attempt, expiry, row) ? undefined : row
+      const expiry = this.#declarations.findExpiry(buffer.attempt, this.#name)
+      return hasExpired(buffer.attempt, expiry, row) ? undefined : row
     })
   }
 
   list(options: TableListOptions = {}): Promise<Entry[]> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
-      return list(this.#select(draft, 'list', options), options)
+      return list(this.#select(buffer, 'list', options), options)
     })
   }
 
   page(options: TablePageOptions = {}): Promise<Page> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of page', options, ['prefix', ...PAGE_OPTIONS])
-      return page(this.#select(draft, 'page', options), options)
+      return page(this.#select(buffer, 'page', options), options)
     })
   }
 
   count(options: TableBounds = {}): Promise<number> {
-    return this.#context.read((draft) => {
+    return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
-      const selection = this.#select(draft, 'count', options)
-      return draft.count(planListing(selection.whole, options, selection).range)
+      const selection = this.#select(buffer, 'count', options)
+      return buffer.count(planListing(selection.whole, options, selection).range)
     })
   }
 
@@ -111,7 +114,9 @@ export class TableHandle implements TableReader, TableWriter {
     this.#put(key, given)
   }
 
-  /** As `put`, and returns the row before and after the schema. Static, so that callbacks do not see it. */
+  /**
+   * Like `put`, but returns the schema's input and output. Static, to hide it from user callbacks.
+   */
   static importRow(
     handle: TableHandle,
     key: Key,
@@ -144,7 +149,10 @@ export class TableHandle implements TableReader, TableWriter {
     this.#context.write(this.#locate(key), undefined)
   }
 
-  /** Only the indexes of the tables that a call uses concern it. */
+  /**
+   * Returns the key prefix and marks the table as accessed, so that its indexes are checked and
+   * maintained.
+   */
   #useSpace(): string {
     this.#context.shared.tables.add(this.#name)
     return this.#space
@@ -154,8 +162,8 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#useSpace() + encodeKey(key)
   }
 
-  #select(draft: Draft, verb: string, options: TableBounds): Selection<Key, Key> {
-    const { attempt, store } = draft
+  #select(buffer: WriteBuffer, verb: string, options: TableBounds): Selection<Key, Key> {
+    const { attempt, store } = buffer
     const [name, space] = [this.#name, this.#space]
     const { prefix } = options
     const whole = this.#toRange(prefix)
@@ -163,13 +171,13 @@ export class TableHandle implements TableReader, TableWriter {
     const check = (stored: string): string => {
       if (fixed.length > 0 && !contains(whole, stored))
         store.rejectOrWarn(
-          `${name}.${verb} has a whole key as from, to or after that does not begin with its prefix, and so lists all rows there or none`,
+          `${name}.${verb} has a from, to or after key that does not begin with its prefix, so it selects either all rows under the prefix or none`,
         )
       return stored
     }
     if (prefix === undefined && 'prefix' in options)
       store.rejectOrWarn(
-        `${name}.${verb} has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
+        `${name}.${verb} has undefined as its prefix, which selects all rows; if that is intended, omit the option`,
       )
     checkBoundsDefined(store, name, options)
     return {
@@ -180,7 +188,7 @@ export class TableHandle implements TableReader, TableWriter {
       bound: (bound) =>
         check(space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
       cursor: (key) => check(this.#locate(key)),
-      scan: (range, how) => draft.scan(range, how),
+      scan: (range, how) => buffer.scan(range, how),
       toRows: (found) => {
         const expiry = this.#declarations.findExpiry(attempt, name)
         return store.pacer.map(found, ([stored, text]) => {
@@ -203,10 +211,10 @@ export class TableHandle implements TableReader, TableWriter {
     return prefix.length === 0 ? prefixRange(space) : tupleRange(space + encodeParts(prefix))
   }
 
-  /** The row as the transaction has read it. A damaged one has no fields to keep. */
+  /** Returns the row as last seen by this transaction, or null if it is unread or corrupt. */
   #recall(stored: string): unknown {
     try {
-      return JSON.parse(this.#context.current.draft.recall(stored) ?? 'null')
+      return JSON.parse(this.#context.current.buffer.recall(stored) ?? 'null')
     } catch {
       return null
     }

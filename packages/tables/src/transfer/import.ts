@@ -1,25 +1,25 @@
 /**
- * One call of `importRows`. Lines are committed in their order, so whatever stops it, one number tells what
- * is imported.
+ * Implements `importRows`. Lines commit in order, so a line number is enough to resume after any
+ * failure.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { checkInteger, checkOptions, checkType } from '../base/checks.ts'
 import { formatError, isFull, isTablesError } from '../base/errors.ts'
 import { unlessAborted } from '../base/waiting.ts'
-import type { Bodies } from '../bodies.ts'
+import type { CallbackRunner } from '../callback-runner.ts'
 import { isPlainObject } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
-import { Stride } from '../tables/stride.ts'
+import { AdaptiveBatchSize } from '../tables/adaptive-batch-size.ts'
 import { TableHandle } from '../tables/table-handle.ts'
-import type { Walker } from '../walks/walker.ts'
+import type { BulkContext } from '../scans/bulk-context.ts'
 import { ImportError, type ImportOptions, type ImportSource, type Line } from './definition.ts'
 import { parseLine, splitLines } from './json-lines.ts'
 import { SchemaCheck } from './schema-check.ts'
 
-/** So much is read before it is written. */
+/** Limits on the input buffered before a write. */
 const MAX_WAITING_ROWS = 5_000
 const MAX_WAITING_BYTES = 4 << 20
-/** A source in memory would never let a member in this process run. */
+/** Lines to parse before yielding, so that an in-memory source cannot starve an embedded member. */
 const LINES_PER_TURN = 500
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
@@ -34,35 +34,35 @@ export function checkImport(source: ImportSource, options: ImportOptions): void 
 }
 
 export class Import {
-  readonly #walker: Walker
-  readonly #bodies: Bodies
+  readonly #bulk: BulkContext
+  readonly #callbacks: CallbackRunner
   readonly #table: string
   readonly #options: ImportOptions
-  readonly #stride: Stride
+  readonly #batchSize: AdaptiveBatchSize
   readonly #schemaCheck: SchemaCheck
   readonly #waiting: Line[] = []
-  /** The line that is being read. */
+  /** The current line number. */
   #line = 1
   #imported = 0
 
-  constructor(walker: Walker, bodies: Bodies, table: string, options: ImportOptions) {
-    this.#walker = walker
-    this.#bodies = bodies
+  constructor(bulk: BulkContext, callbacks: CallbackRunner, table: string, options: ImportOptions) {
+    this.#bulk = bulk
+    this.#callbacks = callbacks
     this.#table = table
     this.#options = { ...options }
-    this.#stride = new Stride(walker.store)
-    this.#schemaCheck = new SchemaCheck(walker.store, table, { isExport: !options.convert })
+    this.#batchSize = new AdaptiveBatchSize(bulk.store)
+    this.#schemaCheck = new SchemaCheck(bulk.store, table, { isExport: !options.convert })
   }
 
-  /** Resolves with the number of rows. */
+  /** Returns the number of imported rows. */
   async run(source: ImportSource): Promise<number> {
     const lines = splitLines(source, this.#options.fromLine ?? 1)
     try {
       for (let hasMore = true; hasMore;) {
         const [read] = await Promise.allSettled([
-          unlessAborted(this.#read(lines), this.#walker.signal),
+          unlessAborted(this.#read(lines), this.#bulk.signal),
         ])
-        // The lines before a bad one are imported, too.
+        // Flush the valid lines before reporting a read error.
         await this.#writeWaiting()
         if (read.status === 'rejected') throw read.reason
         hasMore = read.value
@@ -72,12 +72,12 @@ export class Import {
       this.#options.signal?.throwIfAborted()
       throw this.#explain(error)
     } finally {
-      // This closes the source. It is not awaited, since a source that is silent would hold it up.
+      // Close the source without waiting, because a stalled source would block indefinitely.
       lines.return().catch(() => {})
     }
   }
 
-  /** Resolves with false at the end of the source. */
+  /** Buffers more rows. Returns false at the end of input. */
   async #read(lines: AsyncIterator<Buffer>): Promise<boolean> {
     const { convert = toEntry } = this.#options
     for (let bytes = 0; bytes < MAX_WAITING_BYTES && this.#waiting.length < MAX_WAITING_ROWS;) {
@@ -86,20 +86,20 @@ export class Import {
       bytes += line.length + 1
       const parsed = parseLine(line)
       if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
-      if (++this.#line % LINES_PER_TURN === 0) await this.#walker.store.pacer.rest()
+      if (++this.#line % LINES_PER_TURN === 0) await this.#bulk.store.pacer.yield()
     }
     return true
   }
 
-  /** A transaction that fails is repeated with half of its rows, until the line is found that is at fault. */
+  /** Writes the buffered rows. Bisects a failed batch to find the offending line. */
   async #writeWaiting(): Promise<void> {
     for (let most = Infinity; this.#waiting.length > 0;) {
       let rows: readonly Line[] = []
       try {
-        await this.#stride.step((begin) =>
-          this.#walker.transact((context) => {
+        await this.#batchSize.step((begin) =>
+          this.#bulk.transact((context) => {
             rows = this.#waiting.slice(0, Math.min(begin(), most))
-            return this.#bodies.runTransaction(context, (tables) =>
+            return this.#callbacks.runTransaction(context, (tables) =>
               this.#put(tables[this.#table] as TableHandle, rows),
             )
           }),
@@ -114,13 +114,13 @@ export class Import {
   }
 
   async #put(table: TableHandle, rows: readonly Line[]): Promise<void> {
-    const { pacer } = this.#walker.store
+    const { pacer } = this.#bulk.store
     const put = (key: Key, value: unknown): void => {
       const { input, row } = TableHandle.importRow(table, key, value)
       this.#schemaCheck.compare(input, row)
     }
     if (this.#options.replace) return await pacer.each(rows, ({ key, value }) => put(key, value))
-    // Reads that are made together share their requests.
+    // Prefetch the rows concurrently so that the reads are batched.
     await Promise.all(rows.map(({ key }) => table.get(key)))
     for (const { key, value } of rows) {
       const before = await table.get(key)
@@ -135,7 +135,7 @@ export class Import {
   #explain(cause: unknown): ImportError {
     const line = this.#waiting[0]?.number ?? Math.max(this.#line, this.#options.fromLine ?? 1)
     const imported = this.#imported
-    const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'perhaps some after' : 'none after'
+    const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'possibly some after' : 'none after'
     const message =
       `the import into ${this.#table} has stopped at line ${line}: ${formatError(cause)}. ` +
       `It has imported ${imported} rows before that line and ${rest}; fromLine: ${line} continues there`
@@ -143,13 +143,13 @@ export class Import {
   }
 }
 
-/** A row with these two fields among others would lose the others. */
+/** The default `convert` function. Rejects extra fields instead of silently dropping them. */
 function toEntry(line: Record<string, unknown>): { key: unknown; value: unknown } {
   const { key, value, ...others } = line
   if (key !== undefined && value !== undefined && Object.keys(others).length === 0)
     return { key, value }
   throw new TypeError(
-    'it must have just a key and a value; for other lines, give convert: ({ id, ...value }) => ({ key: id, value })',
+    'the line must contain only key and value; for other formats, pass convert: ({ id, ...value }) => ({ key: id, value })',
   )
 }
 

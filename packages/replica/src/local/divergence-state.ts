@@ -1,0 +1,134 @@
+import type { LogIndex, NodeId } from '@coracle/raft-core'
+import { ReplicaError } from '../errors.ts'
+import type { Settings } from '../options.ts'
+import {
+  type Comparison,
+  type DistrustReason,
+  findAgreed,
+  INVALID,
+  checkResultFor,
+} from '../state/comparison.ts'
+import type { Alarms } from './alarms.ts'
+import type { Finding } from './replay-rules.ts'
+
+const CAUSES =
+  'a command is not deterministic, stores a module-level object, or differs between members'
+
+/**
+ * Tracks whether this replica has diverged. The replica serves no requests while divergence is
+ * suspected.
+ */
+export class DivergenceState {
+  /** The reason the state is untrusted, or null if it is trusted. */
+  finding: Finding | null = null
+  /** This replica's digest for the latest consistency check. */
+  own: { readonly check: LogIndex; readonly digest: string } | null = null
+  /** Whether any consistency check has been resolved since startup. */
+  wasCompared = false
+  /** Members that have the authoritative state. Set once this replica is known to have diverged. */
+  sources: readonly NodeId[] = []
+  /** Completion time of log replay or the latest consistency check. */
+  progressAtMs: number
+  /** Whether a snapshot is required because replay would not reproduce the current state. */
+  isUnsaved = false
+  repairs = 0
+  readonly #settings: Settings
+  readonly #alarms: Alarms
+
+  constructor(settings: Settings, alarms: Alarms) {
+    this.#settings = settings
+    this.#alarms = alarms
+    this.progressAtMs = settings.environment.now()
+  }
+
+  /** The reason for distrust to report with this replica's digest, if any. */
+  get doubt(): DistrustReason | undefined {
+    const doubt = this.finding?.doubt
+    return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
+  }
+
+  replayed(finding: Finding): void {
+    this.#progressed()
+    this.isUnsaved = true
+    if (this.#settings.onDivergence === 'alarm') this.#warn(finding)
+    else this.finding = finding
+  }
+
+  checked(check: LogIndex, digest: string): void {
+    this.own = { check, digest }
+    this.#progressed()
+  }
+
+  /** Throws `DIVERGED` if the replica must stop. */
+  compare(comparison: Comparison): void {
+    if (this.own === null) return
+    const { check, digest } = this.own
+    const verdict = checkResultFor(digest, comparison)
+    const agreed = findAgreed(comparison)
+    // An unencodable state cannot be transferred, and does not show that other replicas diverged.
+    if (agreed === INVALID)
+      return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
+    if (verdict === 'confirmed') return this.#confirm(comparison)
+    if (verdict === 'open' || (verdict === 'disputed' && this.finding !== null)) return
+    const others = {
+      outvoted: 'the majority state',
+      overruled: 'the state chosen by the leader',
+      disputed: 'the state of another voter',
+    }[verdict]
+    const why = `the state at entry ${check} differs from ${others}: ${this.finding?.why ?? CAUSES}`
+    if (verdict === 'disputed') return this.#alarms.raise('diverged', why)
+    this.wasCompared = true
+    const { onDivergence } = this.#settings
+    if (onDivergence === 'stop' && (verdict === 'outvoted' || this.finding !== null))
+      throw new ReplicaError(
+        'DIVERGED',
+        `${why}. Fix the code, then start once without onDivergence to repair this replica`,
+      )
+    this.#alarms.raise('diverged', why)
+    if (onDivergence !== 'heal') return
+    this.finding ??= { doubt: 'unverified', why: CAUSES }
+    this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
+  }
+
+  /** Resets the check results after the state is replaced. */
+  replaced(): void {
+    this.own = null
+    this.sources = []
+  }
+
+  repaired(): void {
+    this.replaced()
+    this.finding = null
+    this.isUnsaved = true
+    this.repairs += 1
+  }
+
+  /** Creates the startup error for a replay mismatch that no other member can repair. */
+  refusal({ why, isMissing }: Finding): ReplicaError {
+    return new ReplicaError(
+      isMissing ? 'VERSION_MISSING' : 'DIVERGED',
+      `${why}: start the previous code once more and close() it, or accept the changed state by ` +
+        "starting once with onDivergence: 'alarm'",
+    )
+  }
+
+  #confirm({ digests, doubts, ruling }: Comparison): void {
+    const trusted = [...digests].filter(([id]) => doubts?.has(id) !== true)
+    const hasWitness = trusted.some(([, digest]) => digest === this.own?.digest)
+    if (this.finding !== null && !hasWitness) this.#warn(this.finding)
+    this.finding = null
+    this.sources = []
+    this.wasCompared = true
+    // Keep the alarm if the leader had to break a tie between different trusted states.
+    if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
+      this.#alarms.clear('diverged')
+  }
+
+  #progressed(): void {
+    this.progressAtMs = this.#settings.environment.now()
+  }
+
+  #warn({ why }: Finding): void {
+    this.#settings.log({ level: 'warn', type: 'state-unverified', message: why })
+  }
+}

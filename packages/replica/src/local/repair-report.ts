@@ -1,0 +1,48 @@
+/** Saves diagnostics after a replica recovers from divergence. */
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { decode } from '../codec/decode.ts'
+import { differenceOf } from '../codec/difference.ts'
+import type { Encoded } from '../codec/encode.ts'
+import type { Settings } from '../options.ts'
+import type { Replicated } from '../state/interpreter.ts'
+import type { Alarms } from './alarms.ts'
+import type { StateSize } from './size.ts'
+
+/** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
+const FILE = '.diverged.cbor'
+/** Size limit for diffing states, which blocks the event loop. */
+const MAX_COMPARED_BYTES = 256 << 10
+
+interface Repair {
+  /** The diverged state. `encoded` is null if it could not be encoded. */
+  readonly discarded: { readonly state: object; readonly encoded: Encoded | null }
+  readonly state: object
+  readonly size: StateSize
+}
+
+export function reportRepair(repair: Repair, alarms: Alarms, settings: Settings): void {
+  const { encoded } = repair.discarded
+  const cause = alarms.raised.find(({ type }) => type === 'diverged')?.message
+  const message = `${cause}. This replica adopted the cluster's state${locate(repair)}`
+  if (encoded === null) return alarms.raise('diverged', message)
+  const readState = (): unknown => (decode(Buffer.concat(encoded.chunks)) as Replicated).state
+  if (settings.location === undefined) return alarms.raise('diverged', message, { readState })
+  const path = join(settings.location, FILE)
+  alarms.raise('diverged', `${message}, and saves its previous state to ${path}`, { readState })
+  writeFile(path, encoded.chunks, { mode: 0o600 }).catch((error: Error) =>
+    settings.log({ level: 'warn', type: 'copy-failed', message: error.message }),
+  )
+}
+
+function locate({ discarded, state, size }: Repair): string {
+  if (Math.max(size.bytes, discarded.encoded?.bytes ?? Infinity) > MAX_COMPARED_BYTES) return ''
+  try {
+    const path = differenceOf([discarded.state, state], 'state')
+    return path === null ? '' : `, which differed at ${path}`
+  } catch {
+    // A command made the new state unencodable after the transfer. A separate alarm reports the
+    // path.
+    return ''
+  }
+}

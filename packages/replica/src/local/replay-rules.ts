@@ -1,0 +1,120 @@
+/** Rules that decide whether the state can be trusted after log replay. */
+import type { Call } from '../state/entries.ts'
+import { formatCalls } from './receipts.ts'
+
+export interface ReplayFacts {
+  /** A command that appears in the log but is not defined in this release. */
+  readonly missing: string | null
+  /** Calls whose replayed outcomes differ from the originals. */
+  readonly differing: readonly Call[] | null
+  /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
+  readonly edited: Set<string>
+  /**
+   * Whether the log shows that a caller received a result from a command that has since changed.
+   */
+  readonly wasAcknowledged: boolean
+  /** Whether this member's previous process shut down cleanly with `close`. */
+  readonly wasClosed: boolean
+  /** Whether members already disagreed, in which case no release can reproduce every outcome. */
+  readonly membersDisagreed: boolean
+  readonly wasTransferred: boolean
+  /**
+   * Whether the state was unencodable, which prevents the previous release from taking a snapshot.
+   */
+  readonly wasInvalid: boolean
+  readonly wasThawed: boolean
+  readonly isOtherEngine: boolean
+  /**
+   * Whether the replayed code reads the system clock or produced different outcomes on a second
+   * replay.
+   */
+  readonly isNondeterministic: boolean
+  /** Whether the final state matches the logged checksum, or null if no checksum was logged. */
+  readonly matchesChecksum: boolean | null
+}
+
+/** The reason a replayed state may have diverged. */
+export interface Finding {
+  readonly doubt: 'unverified' | 'contradicted'
+  readonly why: string
+  /** Set if a logged command is not defined in this release. */
+  readonly isMissing?: true
+}
+
+/** The first matching rule wins. */
+const RULES: readonly ((facts: ReplayFacts) => Finding | null)[] = [
+  lacksCommand,
+  cannotRepeatOutcome,
+  givesOtherOutcome,
+  runsEditedCode,
+  followsDivergence,
+  givesOtherState,
+]
+
+/** Returns null if the state can be trusted. */
+export function classifyReplay(facts: ReplayFacts): Finding | null {
+  for (const rule of RULES) {
+    const finding = rule(facts)
+    if (finding !== null) return finding
+  }
+  return null
+}
+
+function lacksCommand({ missing }: ReplayFacts): Finding | null {
+  if (missing === null) return null
+  const why = `the log contains calls to ${missing}, which this code does not define`
+  return { doubt: 'contradicted', why, isMissing: true }
+}
+
+/**
+ * Allows startup if no release could reproduce the outcomes, because the operator would have no way
+ * to recover.
+ */
+function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
+  const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
+  if (differing === null || edited.size > 0) return null
+  if (!isOtherEngine && !wasThawed && !isNondeterministic) return null
+  const cause = isOtherEngine ? 'the version of Node has changed' : 'it is not deterministic'
+  return { doubt: 'unverified', why: `${describeDiffering(differing)}: ${cause}` }
+}
+
+function givesOtherOutcome({ differing, membersDisagreed }: ReplayFacts): Finding | null {
+  if (differing === null) return null
+  return {
+    doubt: membersDisagreed ? 'unverified' : 'contradicted',
+    why: describeDiffering(differing),
+  }
+}
+
+function runsEditedCode(facts: ReplayFacts): Finding | null {
+  const { edited, matchesChecksum, wasClosed, wasAcknowledged, wasInvalid, membersDisagreed } =
+    facts
+  if (edited.size === 0 || matchesChecksum === true) return null
+  const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
+  const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
+  // The last member to shut down may leave calls that commit only after restart. Acknowledged calls
+  // are always in their member's final snapshot, unless that member crashed.
+  const isLeftOver = wasClosed && !wasAcknowledged
+  return {
+    doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',
+    why,
+  }
+}
+
+function followsDivergence({ wasTransferred }: ReplayFacts): Finding | null {
+  if (!wasTransferred) return null
+  return { doubt: 'unverified', why: 'replicas diverged before this restart' }
+}
+
+/** A digest mismatch alone never fails startup, because it has many harmless causes. */
+function givesOtherState({ matchesChecksum }: ReplayFacts): Finding | null {
+  if (matchesChecksum !== false) return null
+  const why =
+    'replay produced the same results but a different state: a command is not ' +
+    'deterministic, or calls a function that has changed'
+  return { doubt: 'unverified', why }
+}
+
+function describeDiffering(calls: readonly Call[]): string {
+  return `replaying ${formatCalls(calls)} produced a different outcome than the original call`
+}

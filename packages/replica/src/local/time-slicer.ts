@@ -1,0 +1,41 @@
+import { bindContext, type Environment } from '@coracle/raft-core'
+import type { Work } from '../codec/work.ts'
+
+/** Runs incremental tasks serially, yielding to the event loop between time slices. */
+export class TimeSlicer {
+  readonly #environment: Environment
+  /** Resolves when all queued tasks finish. Null when idle. */
+  #idle: Promise<void> | null = null
+  /**
+   * Runs user code in the replica's async context, because the results are shared by all callers.
+   */
+  readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
+
+  constructor(environment: Environment) {
+    this.#environment = environment
+  }
+
+  /** Runs a task. Completes synchronously if the queue is idle and the task never yields. */
+  run<Value>(work: Work<Value>): Value | Promise<Value> {
+    if (this.#idle === null) {
+      const step = this.#step(work)
+      if (step.done === true) return step.value
+    }
+    const done = this.#continue(work, this.#idle)
+    const release = (): void => {
+      if (this.#idle === idle) this.#idle = null
+    }
+    const idle = done.then(release, release)
+    this.#idle = idle
+    return done
+  }
+
+  async #continue<Value>(work: Work<Value>, earlier: Promise<void> | null): Promise<Value> {
+    await earlier
+    for (;;) {
+      await new Promise<void>((resume) => this.#environment.schedule(resume))
+      const step = this.#step(work)
+      if (step.done === true) return step.value
+    }
+  }
+}

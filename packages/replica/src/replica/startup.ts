@@ -1,0 +1,118 @@
+import { RaftError, type Waiting } from '@coracle/raft-core'
+import { encode } from '../codec/encode.ts'
+import { ReplicaError } from '../errors.ts'
+import type { Versions } from '../machine.ts'
+import { failureOf } from '../state/outcome.ts'
+import type { ConsistencyChecks } from './consistency-checks.ts'
+import { saveState } from './maintenance.ts'
+import { createRegistration, warnOfOtherCode } from './registration.ts'
+import type { ReplicaDeps } from './tasks.ts'
+import type { Upgrades } from './upgrades.ts'
+
+interface Running extends ReplicaDeps {
+  readonly versions: Versions
+  readonly checks: ConsistencyChecks
+  readonly upgrades: Upgrades
+  /**
+   * Resolves on the next tick or state change. Rejects if startup is aborted or the replica stops.
+   */
+  readonly next: (what: 'tick' | 'change') => Promise<void>
+}
+
+/** Startup steps that run after the member catches up and before it serves requests. */
+export class Startup {
+  readonly #deps: Running
+
+  constructor(deps: Running) {
+    this.#deps = deps
+  }
+
+  /** Registers this process's session and returns the session id. */
+  async register(waiting: Waiting): Promise<number> {
+    const { node, local, versions } = this.#deps
+    // Dry-run migrations before announcing the new version, so that a failure does not block other
+    // members.
+    if (local.isTrusted) await this.#tryMigrations()
+    for (;;) {
+      const { index, result } = await this.#retry(() =>
+        node.propose(encode(createRegistration(this.#deps, versions), 'entry'), waiting),
+      )
+      if (result !== true) continue
+      warnOfOtherCode(this.#deps)
+      return index
+    }
+  }
+
+  /**
+   * Waits until the state is verified and upgraded to the newest version that all members support.
+   */
+  async settle(): Promise<void> {
+    const { local, upgrades } = this.#deps
+    const { version } = local.interpreter.replicated
+    const { finding } = local.divergence
+    // Format 1 does not support repairing a diverged replica.
+    if (finding !== null && local.interpreter.replicated.format === 1)
+      throw local.divergence.refusal(finding)
+    await this.#retry(() => upgrades.reformat())
+    await this.#awaitCheck()
+    if (finding !== null) await this.#tryMigrations()
+    await this.#retry(() => upgrades.upgrade())
+    if (local.divergence.isUnsaved || local.interpreter.replicated.version > version)
+      await saveState(this.#deps).catch(unlessOperational)
+  }
+
+  async #tryMigrations(): Promise<void> {
+    const { local, versions } = this.#deps
+    const { version } = local.interpreter.replicated
+    if (version === 0) return
+    try {
+      await local.slicer.run(local.interpreter.migrateToNewest())
+    } catch (cause) {
+      throw new ReplicaError(
+        'VERSION_MISSING',
+        `the state cannot be migrated from version ${version} to ${versions.newest}, and is ` +
+          `unchanged: ${failureOf(cause).message}. Correct migrate, or start the previous code`,
+        { cause },
+      )
+    }
+  }
+
+  /**
+   * Waits for the startup consistency check. If the state is already trusted, waits only briefly.
+   */
+  async #awaitCheck(): Promise<void> {
+    const { node, local, settings, checks, next } = this.#deps
+    const { divergence, interpreter } = local
+    let sinceMs = settings.environment.now()
+    for (let status = node.status(); checks.isUnchecked(status); status = node.status()) {
+      const { finding } = divergence
+      const { voters, doubts } = interpreter.replicated.comparison
+      if (local.incoming?.chunks.length) sinceMs = local.incoming.progressAtMs
+      const waitedMs = settings.environment.now() - sinceMs
+      if (finding === null && waitedMs >= checks.stepTimeoutMs) return
+      const isUnrecoverable =
+        (divergence.own !== null && voters.every((id) => doubts?.get(id) === 'contradicted')) ||
+        waitedMs >= Math.max(settings.timeoutMs, 4 * checks.stepTimeoutMs)
+      if (finding?.doubt === 'contradicted' && isUnrecoverable) throw divergence.refusal(finding)
+      checks.run(status)
+      await next('change')
+    }
+  }
+
+  /** Retries a proposal on operational errors. */
+  async #retry<Value>(propose: () => Promise<Value>): Promise<Value> {
+    for (;;) {
+      try {
+        return await propose()
+      } catch (cause) {
+        if (!(cause instanceof RaftError) || cause.code === 'PROPOSAL_TOO_LARGE') throw cause
+      }
+      await this.#deps.next('tick')
+    }
+  }
+}
+
+/** Ignores Raft errors. Use for operations that are retried later or at the next startup. */
+export function unlessOperational(error: unknown): void {
+  if (!(error instanceof RaftError)) throw error
+}

@@ -1,0 +1,164 @@
+/** Sends requests to the cluster, tracks its availability and reports outages. */
+import {
+  type CallOptions,
+  ClientError,
+  Code,
+  type EtcdClient,
+  type Keys,
+  type Txn,
+  type TxnOutcome,
+  type WatchBatch,
+  type WatchOptions,
+} from '@coracle/etcd-client'
+import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
+import { isOutage } from '../base/errors.ts'
+
+/**
+ * Fail-fast options for requests that depend on earlier reads. Retrying through an outage would
+ * leave the outcome unknown, and could compare stale revisions against a restored cluster.
+ */
+export const FAIL_FAST: CallOptions = { retry: false, waitForReady: false }
+/** Options for best-effort lease revocation. The lease expires anyway. */
+export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
+
+/** Minimum outage duration to report. Long enough to ignore leader elections. */
+const OUTAGE_MS = 3_000
+const CHECK_MS = 250
+
+export interface ClusterLinkDeps {
+  readonly etcd: EtcdClient
+  readonly clock: Clock
+  readonly closed: AbortSignal
+  readonly report: (what: string, cause: unknown) => void
+}
+
+interface Outage {
+  readonly since: number
+  failure: unknown
+  isReported: boolean
+}
+
+export class ClusterLink {
+  /** Revision of this process's latest commit. Updated by the commit paths. */
+  lastCommit = 0
+  readonly #deps: ClusterLinkDeps
+  /** The current outage. Cleared by any response. */
+  #outage: Outage | null = null
+  #responses = 0
+  #failures = 0
+  #inFlight = 0
+  /**
+   * Time spent waiting for any response. Counted in timer ticks, so that process pauses are
+   * excluded.
+   */
+  #silentMs = 0
+  #stopChecking = (): void => {}
+
+  constructor(deps: ClusterLinkDeps) {
+    this.#deps = deps
+  }
+
+  /** The cause of the current outage, or undefined if the cluster appears healthy. */
+  get failure(): unknown {
+    return (
+      this.#outage?.failure ?? (this.#silentMs > CHECK_MS ? this.#describeSilence() : undefined)
+    )
+  }
+
+  /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
+  async request<Answer>(
+    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
+    options?: CallOptions,
+  ): Promise<Answer> {
+    const { etcd, closed } = this.#deps
+    if (this.#inFlight++ === 0) this.#checkSilence()
+    try {
+      const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
+      this.#recordResponse()
+      return answer
+    } catch (error) {
+      this.#note(error)
+      throw error
+    } finally {
+      if (--this.#inFlight === 0) this.#stopChecking()
+    }
+  }
+
+  /**
+   * Tracks an embedded member's quorum wait like a request. Resolves to true if its peers
+   * responded.
+   */
+  async follow(wait: Promise<boolean>): Promise<boolean> {
+    if (this.#inFlight++ === 0) this.#checkSilence()
+    const isAnswered = await wait
+    if (isAnswered) this.#recordResponse()
+    if (--this.#inFlight === 0) this.#stopChecking()
+    return isAnswered
+  }
+
+  txn(txn: Txn, options?: TracedOptions): Promise<TxnOutcome> {
+    return this.request((etcd, all) => etcd.txn(txn, all), options)
+  }
+
+  async *watch(keys: Keys, options: WatchOptions): AsyncGenerator<WatchBatch, void> {
+    const traced = { ...options, traceRetry: this.#note }
+    try {
+      for await (const batch of this.#deps.etcd.watchBatches(keys, traced)) {
+        this.#recordResponse()
+        yield batch
+      }
+    } catch (error) {
+      this.#note(error)
+      throw error
+    }
+  }
+
+  /** Resolves when the cluster has been unresponsive for `OUTAGE_MS`, or the signal aborts. */
+  async untilUnresponsive(signal: AbortSignal): Promise<void> {
+    for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
+      const [answers, failures] = [this.#responses, this.#failures]
+      await this.#deps.clock.sleep(CHECK_MS, signal)
+      if (this.#responses > answers) silentMs = 0
+      else if (this.#inFlight > 0 || this.#failures > failures) silentMs += CHECK_MS
+    }
+  }
+
+  #checkSilence(): void {
+    this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
+      // An embedded member's quorum wait can outlive the database.
+      if (this.#deps.closed.aborted) return
+      this.#silentMs += CHECK_MS
+      if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
+        this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
+      this.#checkSilence()
+    })
+  }
+
+  #describeSilence(): ClientError {
+    const message = `no response from the cluster for ${this.#silentMs} ms`
+    return new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
+  }
+
+  readonly #note = (error: unknown): void => {
+    if (isOutage(error)) this.#noteFailure(error)
+    else if (error instanceof ClientError) this.#recordResponse()
+  }
+
+  #recordResponse(): void {
+    this.#responses++
+    this.#silentMs = 0
+    this.#outage = null
+  }
+
+  #noteFailure(failure: unknown): void {
+    const now = this.#deps.clock.now()
+    const outage = (this.#outage ??= { since: now, failure, isReported: false })
+    outage.failure = failure
+    this.#failures++
+    const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
+    // Report immediately if the cluster has never responded, because the address is probably wrong.
+    if (outage.isReported || (this.#responses > 0 && isShort)) return
+    outage.isReported = true
+    this.#deps.report('the cluster does not answer, so calls are blocked', failure)
+  }
+}

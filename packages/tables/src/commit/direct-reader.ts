@@ -1,0 +1,83 @@
+/**
+ * Fast path that reads directly from an embedded member. A null result means the caller must fall
+ * back to an RPC.
+ */
+import type { EtcdClient } from '@coracle/etcd-client'
+import {
+  type Clock,
+  detached,
+  findLocalMember,
+  type TextPair,
+  type TextRange,
+} from '@coracle/etcd-client/carrier'
+import type { ClusterLink } from './cluster-link.ts'
+import { type Stored, toMissing } from './stored.ts'
+
+/**
+ * Key-value pairs to read before yielding. This takes about 20 ms, including processing by callers.
+ */
+const BUDGET = 4_000
+const PAIRS_PER_READ = 8
+const BYTES_PER_PAIR = 1_024
+
+export class DirectReader {
+  readonly #etcd: EtcdClient
+  readonly #link: ClusterLink
+  readonly #clock: Clock
+  #spent = 0
+
+  constructor(etcd: EtcdClient, link: ClusterLink, clock: Clock) {
+    this.#etcd = etcd
+    this.#link = link
+    this.#clock = clock
+  }
+
+  get isOpen(): boolean {
+    return (findLocalMember(this.#etcd)?.revision ?? null) !== null
+  }
+
+  /**
+   * Whether readers must yield to the event loop. Direct reads are synchronous, so a read loop
+   * could otherwise block heartbeats.
+   */
+  get isSpent(): boolean {
+    return this.#spent >= BUDGET
+  }
+
+  /** Returns the member's revision if it is at least `atLeast` or is known to be current. */
+  findRevision(atLeast: number): number | null {
+    const member = findLocalMember(this.#etcd)
+    const revision = member?.revision ?? null
+    return revision !== null && (revision >= atLeast || member?.isCurrent) ? revision : null
+  }
+
+  /**
+   * Waits for the member to apply all acknowledged writes, then returns its revision. Never
+   * rejects.
+   */
+  async catchUp(): Promise<number | null> {
+    const member = this.isOpen ? findLocalMember(this.#etcd) : null
+    if (member === null || !(await this.#link.follow(member.catchUp()))) return null
+    // Reset the budget, because catching up yielded to the event loop.
+    this.#spent = 0
+    return member.revision
+  }
+
+  get(keys: readonly string[], revision: number): Stored[] | null {
+    const pairs = this.#pay(findLocalMember(this.#etcd)?.get(keys, revision))
+    return pairs && pairs.map((pair, at) => pair ?? toMissing(keys[at] as string))
+  }
+
+  scan(range: TextRange, revision: number): Stored[] | null {
+    return this.#pay(findLocalMember(this.#etcd)?.scan(range, revision))
+  }
+
+  #pay<Pair extends TextPair | undefined>(pairs: Pair[] | null | undefined): Pair[] | null {
+    if (!pairs) return null
+    const wasSpent = this.isSpent
+    this.#spent += PAIRS_PER_READ
+    for (const pair of pairs) this.#spent += 1 + (pair?.value.length ?? 0) / BYTES_PER_PAIR
+    if (this.isSpent && !wasSpent) detached(() => this.#clock.schedule(() => (this.#spent = 0)))
+    return pairs
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Publishes reservations to other processes. A reservation is a leased key that lists a slow
+ * transaction's read ranges.
+ */
+import { isTransient } from '../base/errors.ts'
+import { deferred, Scope, whenAborted } from '../base/waiting.ts'
+import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
+import type { Attempt } from './attempt.ts'
+import type { Snapshot, Stored } from './snapshot.ts'
+import type { Store } from './store.ts'
+
+/** Lease TTL in seconds. Limits how long a crashed process holds a reservation. */
+const TTL = 3
+
+export class PublishedReservation {
+  /** Resolves when the reservation is published or publishing fails. */
+  readonly isVisible: Promise<void>
+  readonly #scope: Scope
+  #revision = Infinity
+
+  constructor(store: Store, { reads, scans }: Attempt) {
+    const { promise, resolve } = deferred()
+    const ranges = [
+      ...Array.from(reads.keys(), (key) => ({ from: key, to: successor(key) })),
+      ...scans.map(({ range }) => range),
+    ]
+    this.isVisible = promise
+    this.#scope = new Scope(store.closed)
+    store.tasks.add(this.#keep(store, ranges, resolve).finally(resolve))
+  }
+
+  /**
+   * The reservation key's revision. Transactions wait only for older reservations, which prevents
+   * deadlock.
+   */
+  get revision(): number {
+    return this.#revision
+  }
+
+  end(): void {
+    this.#scope[Symbol.dispose]()
+  }
+
+  async #keep(store: Store, ranges: readonly Range[], onVisible: () => void): Promise<void> {
+    const { etcd, layout, report } = store
+    const { signal } = this.#scope
+    try {
+      await using lease = await etcd.lease(TTL, { signal })
+      const key = layout.reservations + lease.id.toString(16)
+      this.#revision = (await etcd.put(key, JSON.stringify(ranges), { lease, signal })).revision
+      onVisible()
+      await whenAborted(signal)
+    } catch (error) {
+      if (!signal.aborted && !isTransient(error))
+        report('a slow transaction is continuing without a reservation', error)
+    }
+  }
+}
+
+export class PublishedReservations {
+  readonly #parsed = new WeakMap<Stored, readonly Range[]>()
+
+  /** Whether a reservation created before the given revision covers any of the keys. */
+  cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
+    const earlier = reservations.filter(({ createRevision }) => createRevision < before)
+    const sorted = earlier.length === 0 ? [] : keys.toSorted(compareKeys)
+    return earlier.some((pair) => this.#parse(pair).some((range) => containsAny(range, sorted)))
+  }
+
+  #parse(pair: Stored): readonly Range[] {
+    const ranges = this.#parsed.get(pair) ?? parseRanges(pair)
+    this.#parsed.set(pair, ranges)
+    return ranges
+  }
+}
+
+/** Uses binary search, because reservations and transactions can both contain thousands of keys. */
+function containsAny(range: Range, sorted: readonly string[]): boolean {
+  let first = 0
+  for (let end = sorted.length; first < end;) {
+    const middle = (first + end) >>> 1
+    if (compareKeys(sorted[middle] as string, range.from) < 0) first = middle + 1
+    else end = middle
+  }
+  return first < sorted.length && contains(range, sorted[first] as string)
+}
+
+/**
+ * Ignores malformed or unleased reservations left by external tools. An unleased reservation would
+ * never expire.
+ */
+function parseRanges({ value = '', hasLease }: Stored): readonly Range[] {
+  if (!hasLease) return []
+  try {
+    return (JSON.parse(value) as Range[]).filter(
+      ({ from, to }) => typeof from === 'string' && typeof to === 'string',
+    )
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * Finds and claims jobs under a worker's lease.
+ *
+ * Claims bypass the transaction scheduler, so that losing a race for a job does not fail an entire
+ * batch.
+ */
+import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
+import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
+import type { ChangeWatcher } from '../commit/change-watcher.ts'
+import { FAIL_FAST } from '../commit/cluster-link.ts'
+import type { Scheduler } from '../commit/scheduler.ts'
+import type { Stored } from '../commit/snapshot.ts'
+import type { Store } from '../commit/store.ts'
+import { prefixRange } from '../format/keys.ts'
+import { peekCatalog } from '../tables/values.ts'
+import { withFailure } from './failures.ts'
+import { searchFromFront, sweep } from './cursor-scan.ts'
+import { GroupScheduler } from './groups.ts'
+import { nextJobId, type QueueLayout, type StoredJob } from './jobs.ts'
+import { type Candidate, MalformedEntryError, JobScan, type Wanted } from './job-scan.ts'
+import type { WorkSettings } from './work-options.ts'
+
+export interface JobClaimerDeps {
+  readonly store: Store
+  readonly scheduler: Scheduler
+  readonly changes: ChangeWatcher
+}
+
+/**
+ * Interval between full scans of claims and running jobs. Without them, an orphaned claim could
+ * hide a job.
+ */
+const SWEEP_MS = 60_000
+/**
+ * How long to use full scans after a request fails, because the request may still create a claim.
+ */
+const FULL_SCAN_WINDOW_MS = 3_000
+
+export class JobClaimer {
+  readonly #deps: JobClaimerDeps
+  readonly #store: Store
+  readonly #layout: QueueLayout
+  readonly #lease: Lease
+  /** The worker id stored in claims. */
+  readonly #name: string
+  readonly #groups: GroupScheduler
+  /** Alternates priority between grouped and ungrouped jobs. */
+  #areGroupsNext = false
+  #sweepAt = 0
+  #fullScansUntil = 0
+
+  constructor(deps: JobClaimerDeps, layout: QueueLayout, lease: Lease, settings: WorkSettings) {
+    this.#deps = deps
+    this.#store = deps.store
+    this.#layout = layout
+    this.#lease = lease
+    this.#name = lease.id.toString(16)
+    this.#groups = new GroupScheduler(settings.concurrencyPerGroup)
+  }
+
+  /** Scans for claimable jobs. Malformed entries are moved to the dead-letter queue. */
+  async scan(wanted: Wanted): Promise<JobScan> {
+    for (;;) {
+      try {
+        // Copy the running set, because a job that finishes mid-scan may still be claimed in the
+        // snapshot.
+        return await this.#scan({ ...wanted, running: new Set(wanted.running) })
+      } catch (error) {
+        if (error instanceof BinaryKeyError) await this.#moveUnreadable(error.stored, error)
+        else if (error instanceof MalformedEntryError)
+          await this.#moveUnreadable(error.stored, error.cause)
+        else throw error
+      }
+    }
+  }
+
+  /** Resolves when the scanned keys change or the signal aborts. */
+  waitForChange({ attempt }: JobScan, signal: AbortSignal): Promise<void> {
+    return this.#deps.changes.wait(attempt, signal)
+  }
+
+  /** Tries to claim the scanned jobs, and returns the jobs that this worker now owns. */
+  async claim({ found }: JobScan): Promise<StoredJob[]> {
+    const wanted = found.filter(({ isOwn }) => !isOwn)
+    const own = found.filter(({ isOwn }) => isOwn)
+    if (wanted.length === 0) return own
+    const front = wanted.findLast(({ isFront }) => isFront)
+    const claims = wanted.map((each) => this.#planClaim(each, each === front))
+    const success = claims.map(({ operation }) => operation)
+    // Claiming a grouped job deletes its old key, so update the deletion marker for range
+    // validation.
+    if (wanted.some(({ job }) => job.group !== undefined))
+      success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
+    const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
+    const won = claims.filter((_, at) => this.#hasWon(answers[at]))
+    return [...own, ...won.map(({ claimed }) => claimed)]
+  }
+
+  /** Applies pending updates to group flags and timers. Returns true if any succeeded. */
+  async updateGroups({ groupUpdates }: JobScan): Promise<boolean> {
+    const outcomes = await Promise.all(
+      groupUpdates.map((txn) => this.#store.link.txn(txn, FAIL_FAST)),
+    )
+    return outcomes.some(({ succeeded }) => succeeded)
+  }
+
+  /** Releases a claim so that any worker can take the job. */
+  async dropClaim({ job }: StoredJob): Promise<void> {
+    const key = this.#layout.claim(job.id)
+    const compare = [{ key, value: this.#name }]
+    await this.#rescanOnError(this.#store.link.txn({ compare, success: [{ delete: key }] }))
+    // Mark the group as ready, in case an external tool deleted the job without doing so.
+    if (job.group !== undefined)
+      await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
+  }
+
+  async #scan(wanted: Wanted): Promise<JobScan> {
+    const layout = this.#layout
+    const attempt = new Attempt(this.#store, this.#deps.scheduler.takeSnapshot())
+    const startedAt = this.#store.clock.now()
+    await attempt.load([layout.front])
+    peekCatalog(attempt)
+    const scan = new JobScan(attempt, layout, wanted, this.#name)
+    const isSweep = startedAt >= this.#sweepAt
+    const areGroupsFirst = this.#areGroupsNext && !isSweep
+    if (areGroupsFirst) await this.#groups.search(scan)
+    const [groups] = await Promise.all([
+      attempt.count(prefixRange(layout.groups)),
+      scan.capacity > 0 ? (isSweep ? sweep : searchFromFront)(scan) : null,
+    ])
+    this.#areGroupsNext = groups > 0 && !areGroupsFirst
+    if (this.#areGroupsNext) await this.#groups.search(scan)
+    if (isSweep && startedAt >= this.#fullScansUntil) this.#sweepAt = startedAt + SWEEP_MS
+    return scan
+  }
+
+  #planClaim(candidate: Candidate, isFront: boolean): { claimed: StoredJob; operation: Operation } {
+    const layout = this.#layout
+    const { stored, condition, isSuspect } = candidate
+    const job = { ...candidate.job, attempts: candidate.job.attempts + 1 }
+    const [key, text] = [layout.started(stored.key), JSON.stringify(job)]
+    const [claim, pointer] = [layout.claim(job.id), layout.toPointer(stored.key)]
+    const success: Operation[] = [
+      { put: key, value: text },
+      { put: claim, value: this.#name, lease: this.#lease },
+    ]
+    if (job.key !== undefined)
+      success.push({ put: layout.sibling(job.key, job.id), value: layout.toPointer(key) })
+    if (key !== stored.key) success.push({ delete: stored.key })
+    if (isFront) success.push({ put: layout.front, value: pointer })
+    if (job.key !== undefined) {
+      const holder = layout.holder(job.key)
+      const compare = [{ key: holder, value: pointer }]
+      success.push({ txn: { compare, success: [{ delete: holder }] } })
+    }
+    const unchanged = { key: stored.key, modRevision: stored.modRevision }
+    const compare = condition === undefined ? [unchanged] : [unchanged, condition]
+    const operation = { txn: { compare, success, failure: [{ get: claim }] } }
+    return { claimed: { key, text, job, isSuspect }, operation }
+  }
+
+  #hasWon(answer: OperationAnswer | undefined): boolean {
+    if (answer?.type !== 'txn') return false
+    // This worker already holds the claim, due to a duplicated or delayed request.
+    if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#forceFullScans()
+    return answer.succeeded
+  }
+
+  async #rescanOnError(request: Promise<TxnOutcome>): Promise<TxnOutcome> {
+    try {
+      return await request
+    } catch (error) {
+      this.#forceFullScans()
+      throw error
+    }
+  }
+
+  #forceFullScans(): void {
+    this.#sweepAt = 0
+    this.#fullScansUntil = this.#store.clock.now() + FULL_SCAN_WINDOW_MS
+  }
+
+  /** Moves a malformed entry to the dead-letter queue, with its raw value as the payload. */
+  async #moveUnreadable(stored: Stored, cause: unknown): Promise<void> {
+    const { key, keyBytes, value = '', modRevision } = stored
+    const { link, layout, clock, maxRequestBytes, report } = this.#store
+    // JSON escaping can expand a character to six bytes.
+    const payload = value.slice(0, maxRequestBytes / 8)
+    const job = withFailure({ id: nextJobId(), payload, attempts: 0 }, cause, clock.date())
+    const compare = [{ key: keyBytes ?? key, modRevision }]
+    const success = [
+      { delete: keyBytes ?? key },
+      { put: layout.deletionMarker(this.#layout.jobs), value: '' },
+      { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
+    ]
+    // Another worker may have moved the entry first.
+    if ((await link.txn({ compare, success })).succeeded)
+      report(
+        `the job ${job.id} of ${this.#layout.name} is malformed and was moved to the dead-letter queue`,
+        cause,
+      )
+  }
+}

@@ -1,0 +1,147 @@
+/** Collects jobs from one snapshot for a worker to claim in a single request. */
+import type { Condition, Txn } from '@coracle/etcd-client'
+import { TablesError } from '../base/errors.ts'
+import type { Attempt } from '../commit/attempt.ts'
+import type { ScanOptions, Stored } from '../commit/snapshot.ts'
+import type { Range } from '../format/keys.ts'
+import { parseJob, type QueueLayout, type StoredJob } from './jobs.ts'
+
+export interface Wanted {
+  readonly count: number
+  /** Ids of the jobs currently running in this worker. */
+  readonly running: ReadonlySet<string>
+  readonly maySuspectRun: boolean
+}
+
+export interface DatedJob extends Omit<StoredJob, 'isSuspect'> {
+  readonly dueAt: number
+  readonly stored: Stored
+}
+
+export interface Candidate extends DatedJob, StoredJob {
+  /** Whether this worker already claimed the job but never received the response. */
+  readonly isOwn?: boolean
+  /** Whether claiming the job advances the `front` cursor. */
+  readonly isFront?: boolean
+  /** An additional precondition for the claim. */
+  readonly condition?: Condition
+}
+
+/** Thrown when a queue contains a malformed entry written by an external tool. */
+export class MalformedEntryError extends Error {
+  readonly stored: Stored
+
+  constructor(stored: Stored, cause: unknown) {
+    super(`the key ${stored.key} cannot be read`, { cause })
+    this.stored = stored
+  }
+}
+
+/** Use only half of `maxTxnOps`, because nested `txn` operations count towards the same limit. */
+const SHARE_OF_OPERATIONS = 0.5
+const MAX_JOBS = 64
+/** Maximum number of job-key-sized strings in a claim, for estimating request size. */
+const KEYS_PER_CLAIM = 10
+
+export class JobScan {
+  readonly attempt: Attempt
+  readonly layout: QueueLayout
+  readonly found: Candidate[] = []
+  /** Pending updates to group flags and timers. */
+  readonly groupUpdates: Txn[] = []
+  /** The snapshot revision. */
+  readonly revision: number
+  /** The next job's due time, in milliseconds since the Unix epoch. */
+  nextAt: number = Infinity
+  /** Number of running jobs across all workers, or 0 if the scan filled up before counting them. */
+  claims = 0
+  /** The worker id stored in claims. */
+  readonly worker: string
+  readonly #wanted: Wanted
+  #capacity: number
+  #bytes = 0
+
+  /** The snapshot must be open, and `wanted` must have been captured before it was opened. */
+  constructor(attempt: Attempt, layout: QueueLayout, wanted: Wanted, worker: string) {
+    this.attempt = attempt
+    this.layout = layout
+    this.revision = attempt.snapshot.revision
+    this.worker = worker
+    this.#wanted = wanted
+    this.#capacity = Math.min(
+      wanted.count,
+      MAX_JOBS,
+      Math.floor(attempt.store.maxTxnOps * SHARE_OF_OPERATIONS),
+    )
+  }
+
+  /** Number of additional jobs that the scan can accept. */
+  get capacity(): number {
+    return this.#capacity
+  }
+
+  /** Whether `dueAt` has passed. If not, records it as a wake-up time. */
+  isDue(dueAt: number): boolean {
+    if (dueAt <= this.attempt.store.clock.date()) return true
+    this.nextAt = Math.min(this.nextAt, dueAt)
+    return false
+  }
+
+  /** Whether the job was running in this worker when the scan began. */
+  isRunning(id: string): boolean {
+    return this.#wanted.running.has(id)
+  }
+
+  /**
+   * Whether the job can be claimed together with `others`, ignoring capacity. At most one suspected
+   * poison job is allowed.
+   */
+  accepts({ job, isSuspect }: Candidate, others: readonly Candidate[] = []): boolean {
+    const before = [...this.found, ...others]
+    // Skip duplicate ids created by external tools, because a request cannot write the same claim
+    // twice.
+    if (this.isRunning(job.id) || before.some((each) => each.job.id === job.id)) return false
+    return !isSuspect || (this.#wanted.maySuspectRun && !before.some((each) => each.isSuspect))
+  }
+
+  /** Adds the job if it is eligible and fits in the request. */
+  offer(candidate: Candidate): void {
+    const { key, text, job } = candidate
+    if (this.#capacity === 0 || !this.accepts(candidate)) return
+    const holder = job.key === undefined ? '' : this.layout.holder(job.key)
+    this.#bytes += Buffer.byteLength(text + key.repeat(KEYS_PER_CLAIM) + holder.repeat(3))
+    if (this.found.length > 0 && this.#bytes > this.attempt.store.maxRequestBytes / 2) {
+      this.#capacity = 0
+      return
+    }
+    this.found.push(candidate)
+    this.#capacity--
+  }
+
+  /** Scans and parses a range. Throws a {@link MalformedEntryError} if `parse` throws. */
+  async read<Value>(
+    range: Range,
+    options: ScanOptions,
+    parse: (stored: Stored) => Value,
+  ): Promise<Value[]> {
+    const found = await this.attempt.scan(range, options)
+    return found.map(([key]) => {
+      const stored = this.attempt.snapshot.peek(key) as Stored
+      try {
+        return parse(stored)
+      } catch (error) {
+        throw new MalformedEntryError(stored, error)
+      }
+    })
+  }
+
+  readJobs(range: Range, options: ScanOptions): Promise<DatedJob[]> {
+    return this.read(range, options, (stored) => {
+      const { key, value: text = '' } = stored
+      const [job, place] = [parseJob(key, text), this.layout.findPlace(key)]
+      if (place !== null && place.group === job.group)
+        return { key, text, job, dueAt: place.dueAt, stored }
+      throw new TablesError('UNREADABLE', `the key ${key} is not a valid job key`)
+    })
+  }
+}

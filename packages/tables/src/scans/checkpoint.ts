@@ -1,0 +1,144 @@
+/** The persistent checkpoint of a named scan. Its value is part of the storage format. */
+import { TablesError } from '../base/errors.ts'
+import { retryTransient } from '../base/waiting.ts'
+import type { WriteBuffer } from '../commit/write-buffer.ts'
+import type { Store } from '../commit/store.ts'
+import { isPlainObject, parseJson } from '../format/json.ts'
+import { compareKeys, encodeKey, encodeParts, SEPARATOR } from '../format/keys.ts'
+import type { EachOptions } from './definition.ts'
+
+export interface Position {
+  /** Cursor for the next page. Undefined before the first page and after the last. */
+  readonly cursor: string | undefined
+  readonly isDone: boolean
+  /**
+   * The checkpoint value last read or written. It lags behind the cursor while the database is
+   * full.
+   */
+  readonly stored?: string | undefined
+}
+
+export const BEGINNING: Position = { cursor: undefined, isDone: false }
+
+type ScanBounds = Pick<EachOptions, 'from' | 'to'>
+
+interface CheckpointOptions {
+  /** The table or index name, followed by the prefix. */
+  readonly over: readonly unknown[]
+  readonly bounds: ScanBounds
+  /** Undefined for a scan that only deletes. */
+  readonly once: boolean | undefined
+}
+
+export class Checkpoint {
+  /**
+   * Name of the lock that serialises scans with this name. Slashes are escaped, because lock names
+   * cannot contain them.
+   */
+  readonly lock: string
+  /**
+   * Key prefix for visited-row markers. It is unambiguous because encoded names contain no
+   * separator.
+   */
+  readonly markers: string
+  readonly #store: Store
+  readonly #key: string
+  readonly #over: readonly unknown[]
+  readonly #bounds: ScanBounds
+  readonly #once: CheckpointOptions['once']
+
+  constructor(store: Store, name: string, { over, bounds, once }: CheckpointOptions) {
+    this.lock = `.walk.${encodeKey(name).replaceAll('/', '%2f')}`
+    this.#store = store
+    this.#key = store.layout.walk(encodeKey(name))
+    this.markers = this.#key + SEPARATOR
+    this.#over = over
+    this.#bounds = bounds
+    this.#once = once
+  }
+
+  /** Deletes the markers, unless a scan is in progress. */
+  async clearMarkers(signal: AbortSignal): Promise<void> {
+    const { link, clock } = this.#store
+    const key = this.#key
+    const clear = async (): Promise<void> => {
+      const pair = await link.request((etcd, options) => etcd.get(key, options), { signal })
+      if (pair !== null && !this.#parse(pair.text).isDone) return
+      const compare = [{ key, modRevision: pair?.modRevision ?? 0 }]
+      await link.txn({ compare, success: [{ delete: { prefix: this.markers } }] }, { signal })
+    }
+    await retryTransient(clock, clear, signal)
+  }
+
+  /**
+   * Returns the position to resume from. The stored checkpoint wins if another process or a restore
+   * changed it.
+   */
+  async read(buffer: WriteBuffer, own: Position): Promise<Position> {
+    const stored = await buffer.get(this.#key)
+    if (stored === own.stored) return own
+    return stored === undefined ? BEGINNING : this.#parse(stored)
+  }
+
+  /**
+   * Saves or deletes the checkpoint and returns the updated position. Deleting works even when the
+   * database is full.
+   */
+  write(
+    buffer: WriteBuffer,
+    position: Position,
+    { mayPut }: { readonly mayPut: boolean },
+  ): Position {
+    const { cursor, isDone } = position
+    const isForgotten = isDone && this.#once !== true
+    if (!isForgotten && !mayPut) return position
+    const stored = isForgotten
+      ? undefined
+      : JSON.stringify({ over: this.#over, cursor, done: isDone, bounds: this.#bounds })
+    if (stored !== position.stored) buffer.set(this.#key, stored)
+    return { cursor, isDone, stored }
+  }
+
+  #parse(stored: string): Position {
+    const key = this.#key
+    const value = parseJson(key, stored)
+    const { over, cursor, done, bounds } = isPlainObject(value) ? value : {}
+    if (typeof done !== 'boolean' || typeof cursor !== (done ? 'undefined' : 'string'))
+      throw new TablesError('UNREADABLE', `the value of the key ${key} is not a scan checkpoint`)
+    // Resuming from a different scan's checkpoint would silently skip rows.
+    if (JSON.stringify(over) !== JSON.stringify(this.#over))
+      throw new TablesError(
+        'INCOMPATIBLE',
+        `${key} belongs to a scan of ${JSON.stringify(over)}, but this call scans ${JSON.stringify(this.#over)}: use another name`,
+      )
+    // Checkpoints written by format version 5 have no bounds.
+    if (isPlainObject(bounds)) this.#checkBounds(bounds, done)
+    return { cursor: cursor as string | undefined, isDone: done, stored }
+  }
+
+  /**
+   * Checks whether a scan can resume with different bounds. Bounds may move forward, as time-based
+   * bounds do. Delete-only scans may also use an earlier `to`, which skips no requested rows. Other
+   * changes are rejected.
+   */
+  #checkBounds(stored: ScanBounds, isDone: boolean): void {
+    const given = this.#bounds
+    if (JSON.stringify(stored) === JSON.stringify(given)) return
+    const mayResume =
+      isAtOrAfter(given.from, stored.from) &&
+      (this.#once === undefined || isAtOrAfter(given.to, stored.to))
+    if (this.#store.strict || !(isDone || mayResume))
+      throw new TablesError(
+        'INCOMPATIBLE',
+        `${this.#key} belongs to a scan with the bounds ${JSON.stringify(stored)}, and this call has ${JSON.stringify(given)}: pass the original bounds, or use another name`,
+      )
+    this.#store.warn(
+      `a named each over ${String(this.#over[0])} was called again with different bounds, and may skip rows: pass the original bounds, or use another name`,
+    )
+  }
+}
+
+function isAtOrAfter(a: ScanBounds['from'], b: ScanBounds['from']): boolean {
+  if (a === undefined || b === undefined) return a === b
+  return compareKeys(encodeParts([a].flat()), encodeParts([b].flat())) >= 0
+}

@@ -1,0 +1,207 @@
+/**
+ * Deletes expired rows and their index entries in the background. Reads filter out expired rows
+ * independently.
+ *
+ * Only the process that holds the table's lock sweeps. A full database cannot grant locks, so
+ * processes then sweep without the lock to free space.
+ *
+ * The sweeper bypasses the scheduler, whose serial commits could not keep up with multiple writers.
+ */
+import { Code } from '@coracle/etcd-client'
+import {
+  formatError,
+  hasCode,
+  isFull,
+  isTooLarge,
+  isTransient,
+  TablesError,
+} from '../base/errors.ts'
+import { retryTransient, Scope, settleAll, unlessAborted } from '../base/waiting.ts'
+import { Attempt, type Found } from '../commit/attempt.ts'
+import { WriteBuffer } from '../commit/write-buffer.ts'
+import { FAIL_FAST } from '../commit/cluster-link.ts'
+import { PublishedReservations } from '../commit/published-reservations.ts'
+import { Snapshot } from '../commit/snapshot.ts'
+import type { Store } from '../commit/store.ts'
+import { ContentionLock } from '../commit/contention-lock.ts'
+import { EXPIRY, findIndex, formatIndexName } from '../format/catalog.ts'
+import { listDueRanges, listImplausibleRanges } from '../format/expiry-times.ts'
+import { contains, type Range } from '../format/keys.ts'
+import { runExclusive } from '../tables/exclusive.ts'
+import { describeSuspiciousTime } from '../tables/expiry.ts'
+import { skipPast } from '../tables/listing.ts'
+import { FIRST_PAGE_ROWS, nextPageRows } from '../tables/page-size.ts'
+import { readCatalog } from '../tables/values.ts'
+import { type Deletion, planDeletions, SweepRequest } from './sweep-requests.ts'
+
+const SWEEP_MS = 1_000
+/**
+ * Backoff after a persistent error, such as a missing permission. Another process can take over
+ * during the delay.
+ */
+const PAUSE_MS = 10_000
+const MAX_REQUESTS_IN_FLIGHT = 10
+
+interface Page {
+  readonly range: Range
+  readonly limit: number
+}
+
+export class Sweeper {
+  readonly #store: Store
+  readonly #contentionLock: ContentionLock
+  readonly #reservations = new PublishedReservations()
+  readonly #table: string
+  /** The qualified name of the expiry index. */
+  readonly #name: string
+  #reported: string | null = null
+  /** The first row that the current sweep skipped because of its size. */
+  #oversized: string | undefined
+  #maxRowsPerRequest = Infinity
+
+  constructor(store: Store, table: string) {
+    this.#store = store
+    this.#contentionLock = new ContentionLock(store)
+    this.#table = table
+    this.#name = formatIndexName({ table, name: EXPIRY })
+  }
+
+  /** Resolves when the signal aborts or the client is closed. Failures are reported. */
+  async run(signal: AbortSignal): Promise<void> {
+    const store = this.#store
+    while (!signal.aborted) {
+      try {
+        await runExclusive(store, `.sweep.${this.#table}`, signal, (held) =>
+          this.#serve(held, signal),
+        )
+      } catch (error) {
+        const isLasting = !isTransient(error)
+        if (signal.aborted || (isLasting && hasCode(error, Code.CANCELLED))) return
+        if (isLasting) this.#report(error)
+        await store.clock.sleep(isLasting ? PAUSE_MS : SWEEP_MS, signal)
+      }
+    }
+  }
+
+  /** Sweeps for as long as the lock is held, or once without a lock. */
+  async #serve(held: AbortSignal | null, signal: AbortSignal): Promise<void> {
+    using scope = new Scope(signal, held ?? undefined)
+    while (!scope.signal.aborted) {
+      await unlessAborted(this.#sweep(signal, scope.signal), signal)
+      await this.#store.clock.sleep(SWEEP_MS, scope.signal)
+      if (held === null) return
+    }
+  }
+
+  async #sweep(signal: AbortSignal, stop: AbortSignal): Promise<void> {
+    const { layout, clock, strict } = this.#store
+    this.#oversized = undefined
+    for (const range of listDueRanges(layout.space(this.#name), { date: clock.date(), strict })) {
+      let next: Page | null = { range, limit: FIRST_PAGE_ROWS }
+      while (next !== null && !stop.aborted) {
+        const page: Page = next
+        next = await retryTransient(clock, () => this.#deletePage(page, signal), signal)
+      }
+    }
+    this.#reportOversized()
+  }
+
+  /**
+   * Deletes a page of expired rows and returns the next page, if any. Skipped rows are retried in
+   * the next sweep.
+   */
+  async #deletePage({ range, limit }: Page, signal: AbortSignal): Promise<Page | null> {
+    const store = this.#store
+    const attempt = new Attempt(store, new Snapshot(store, { isForCommit: true }))
+    const catalog = await readCatalog(new WriteBuffer(attempt))
+    const index = findIndex(catalog, this.#name)
+    if (index === undefined) return null
+    const due = await attempt.scan(range, { limit, reverse: false })
+    if (due.length === 0) return null
+    this.#warnOfSuspiciousTimes(attempt, due)
+    await store.limits.keepFresh()
+    const deletions = await planDeletions(attempt, catalog, index, due)
+    await this.#sendAll(attempt, await this.#pack(attempt, deletions), signal)
+    const last = due[limit - 1]
+    if (last === undefined) return null
+    const texts = [...attempt.reads.values(), ...deletions.flatMap(({ keys }) => keys)]
+    const bytes = texts.reduce((sum, text = '') => sum + text.length, 0)
+    return { range: skipPast(range, last[0], false), limit: nextPageRows(limit, bytes) }
+  }
+
+  async #pack(attempt: Attempt, deletions: readonly Deletion[]): Promise<SweepRequest[]> {
+    const requests: SweepRequest[] = []
+    await this.#store.pacer.each(deletions, (deletion) => {
+      if (this.#reservations.cover(attempt.snapshot, deletion.keys, Infinity)) return
+      const last = requests.at(-1)
+      if (last && last.deletions.length < this.#maxRowsPerRequest && last.add(deletion)) return
+      const request = new SweepRequest(attempt)
+      if (request.add(deletion)) requests.push(request)
+      else this.#oversized ??= deletion.keys[0]
+    })
+    return requests
+  }
+
+  /** Respects the contention lock, so that a long sweep does not starve transactions. */
+  async #sendAll(
+    { snapshot }: Attempt,
+    requests: SweepRequest[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#contentionLock.mustYield(snapshot)) await this.#contentionLock.maybeAcquire()
+    try {
+      while (requests.length > 0) {
+        const some = requests.splice(0, MAX_REQUESTS_IN_FLIGHT)
+        await settleAll(
+          some.map((request) =>
+            this.#send(request, signal).catch((error: unknown) => this.#shrink(request, error)),
+          ),
+        )
+      }
+      this.#contentionLock.count(true, true)
+    } finally {
+      this.#contentionLock.end()
+    }
+  }
+
+  async #send(request: SweepRequest, signal: AbortSignal): Promise<void> {
+    const { link, pacer } = this.#store
+    await pacer.yield()
+    try {
+      await link.txn(request.toTxn({ mayPut: true }), { ...FAIL_FAST, signal })
+    } catch (error) {
+      if (!isFull(error)) throw error
+      await link.txn(request.toTxn({ mayPut: false }), { ...FAIL_FAST, signal })
+    }
+  }
+
+  /**
+   * Halves the request size after a size error, because etcd's limits may be lower than assumed.
+   * Rethrows other errors.
+   */
+  #shrink({ deletions }: SweepRequest, error: unknown): void {
+    if (!isTooLarge(error)) throw error
+    if (deletions.length === 1) this.#oversized ??= deletions[0]?.keys[0]
+    else this.#maxRowsPerRequest = Math.min(this.#maxRowsPerRequest, deletions.length >> 1)
+  }
+
+  #warnOfSuspiciousTimes({ store, date }: Attempt, due: readonly Found[]): void {
+    const ranges = listImplausibleRanges(store.layout.space(this.#name), { date, strict: true })
+    if (ranges.some((range) => due.some(([entry]) => contains(range, entry))))
+      store.warn(describeSuspiciousTime(this.#table))
+  }
+
+  #reportOversized(): void {
+    if (this.#oversized === undefined) this.#reported = null
+    else {
+      const message = `the row at the key ${this.#oversized} has too many index entries for one request, and is skipped: raise the limits of the server, or drop an index`
+      this.#report(new TablesError('TOO_LARGE', message))
+    }
+  }
+
+  #report(error: unknown): void {
+    if (formatError(error) !== this.#reported)
+      this.#store.report(`this process cannot delete the expired rows of ${this.#table}`, error)
+    this.#reported = formatError(error)
+  }
+}
