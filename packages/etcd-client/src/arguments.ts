@@ -1,7 +1,10 @@
-/** Checks of arguments. The codec encodes a value of the wrong type as zero, which etcd accepts. */
+/**
+ * Argument validation. Without it, the codec would silently encode values of the wrong type as
+ * zero.
+ */
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
 
-/** Names the type and never the value, which may be a secret. */
+/** The message omits the value, which may be a secret. */
 export function wrongType(name: string, expected: string, value: unknown): TypeError {
   const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
   return new TypeError(
@@ -39,14 +42,16 @@ export function integer(name: string, value: unknown): number {
   return value
 }
 
-/** A number above 0, Infinity included. */
+/** Validates a positive number. Infinity is allowed. */
 export function positive(name: string, value: unknown): number {
   if (typeof value !== 'number') throw wrongType(name, 'a number', value)
   if (!(value > 0)) throw new RangeError(`${name} must be above 0, not ${value}`)
   return value
 }
 
-/** The id of a lease or a member. A number beyond the safe integers has lost digits. */
+/**
+ * Validates a lease or member id. Unsafe integers are rejected because they have lost precision.
+ */
 export function id64(name: string, value: unknown): Int64 {
   if (Number.isSafeInteger(value)) return value as number
   if (typeof value !== 'bigint') throw wrongType(name, 'a bigint', value)
@@ -65,7 +70,7 @@ export function callback<Callback>(name: string, value: Callback): Callback {
   return value
 }
 
-/** What the table has for a word. */
+/** Looks up `word` in `table`. Throws a TypeError if it is missing. */
 export function choice<Meaning>(
   name: string,
   word: string,

@@ -1,6 +1,6 @@
 /**
- * The client over another carrier than the network, such as a server in the same process, and what
- * the packages on top of the client share with it.
+ * Support for custom transports, such as an in-process server, and utilities shared with dependent
+ * packages.
  *
  * @internal
  * @packageDocumentation

@@ -1,4 +1,4 @@
-/** Puts the parts of the client together. */
+/** Assembles the client from its components. */
 import { type Auth, auth, type Roles, roles, type Users, users } from './admin/auth.ts'
 import { type Maintenance, maintenance } from './admin/maintenance.ts'
 import { type Members, members } from './admin/members.ts'
@@ -19,25 +19,26 @@ import { type Mirror, type MirrorOptions, startMirror } from './watch/mirror.ts'
 import { watchBatches, watchEvents, type WatchOptions } from './watch/watch.ts'
 
 /**
- * A call rejects with a ClientError, with the reason of its signal, or, before anything is sent, with
- * a TypeError or RangeError. A write is sent again only if it certainly was not applied.
+ * An etcd client. Calls reject with a ClientError or the signal's abort reason. Invalid arguments
+ * cause a TypeError or RangeError before anything is sent. A write is retried only if it was
+ * definitely not applied.
  */
 export interface EtcdClient extends Kv, Maintenance, AsyncDisposable {
   /**
-   * Every change from now on, or from a revision: once and in order, across lost connections. The
-   * watch starts with the first `next`, and ends when the iteration is left, the signal aborts or the
-   * client closes.
+   * Watches keys from now or from a given revision. Events are delivered exactly once and in order,
+   * even across reconnects. The watch starts on the first `next()` and stops when the loop exits,
+   * the signal aborts or the client closes.
    *
-   * If its next revision is compacted, it throws OUT_OF_RANGE with `compactRevision`. If the cluster
-   * was replaced or restored to an earlier revision, it throws ABORTED.
+   * Throws OUT_OF_RANGE with `compactRevision` if the next revision was compacted. Throws ABORTED
+   * if the cluster was replaced or restored to an earlier revision.
    */
   watch(keys: Keys, options?: WatchOptions): AsyncIterable<WatchedEvent>
   /**
-   * The same in batches of whole revisions. The first batch is empty and confirms that the watch
-   * exists; later empty ones report progress.
+   * Like `watch`, but yields batches of complete revisions. The first batch is empty and confirms
+   * that the watch was created. Later empty batches are progress notifications.
    */
   watchBatches(keys: Keys, options?: WatchOptions): AsyncIterable<WatchBatch>
-  /** Lists the keys into a Map, and keeps it in step until the mirror is closed. */
+  /** Loads the keys into a Map and keeps it in sync until the mirror is closed. */
   mirror(keys: Keys, options?: MirrorOptions): Promise<Mirror>
   /**
    * Grants a lease with a TTL in seconds, and keeps it alive until it is closed. The signal and the
@@ -62,7 +63,7 @@ export interface CarriedClientOptions extends ClientOptions {
   readonly environment?: Environment
 }
 
-/** A client that sends its calls through the carrier, and closes it at the end. */
+/** Creates a client that uses the given transport. Closing the client closes the transport. */
 export function clientOver(carrier: Carrier, options: CarriedClientOptions = {}): EtcdClient {
   const caller = new Caller(
     carrier,

@@ -1,4 +1,4 @@
-/** The client over the network. */
+/** Creates network clients. */
 import { checkNames } from './arguments.ts'
 import { CLIENT_OPTIONS, type ClientOptions } from './call/options.ts'
 import { clientOver, type EtcdClient } from './client.ts'
@@ -9,7 +9,7 @@ export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}
 
 /**
  * Creates a client, which connects on its first call. An idle client does not keep the process
- * running. Throws a TypeError or RangeError that names a wrong option.
+ * alive. Throws a TypeError or RangeError if an option is invalid.
  *
  * @example
  * const etcd = etcdClient({ endpoints: ['10.0.0.1:2379', '10.0.0.2:2379', '10.0.0.3:2379'] })

@@ -1,5 +1,5 @@
 /**
- * A client for etcd from 3.4 on, and for Coracle.
+ * A client for Coracle and for etcd 3.4 or later.
  *
  * @packageDocumentation
  */

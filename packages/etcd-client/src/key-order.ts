@@ -1,14 +1,14 @@
-/** Keys are ordered by their bytes, and a range ends before its `range_end`. */
+/** Key ordering helpers. Keys sort bytewise, and `range_end` is exclusive. */
 
-/** As a key, the first of all; as the end of a range, no end. */
+/** The smallest key. As a `range_end`, it means that the range is unbounded. */
 export const ZERO: Uint8Array = Uint8Array.of(0)
 
-/** The first key after this one. */
+/** Returns the smallest key greater than `key`. */
 export function successorOf(key: Uint8Array): Uint8Array {
   return Buffer.concat([key, ZERO])
 }
 
-/** The first key after all that have the prefix; without such a key the range has no end. */
+/** Returns the exclusive upper bound of a prefix range, or `ZERO` if it is unbounded. */
 export function endOfPrefix(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff)
   if (last < 0) return ZERO

@@ -1,6 +1,6 @@
 /**
- * Lets `toString` and `JSON.stringify` do what their callers expect of bytes and ids. The methods are
- * hidden properties, not those of a subclass, so that a result still equals a plain value.
+ * Adds `toString` and `toJSON` support to byte arrays and ids. Uses non-enumerable properties
+ * instead of subclasses, so that results remain deep-equal to plain values.
  */
 
 const TO_STRING: PropertyDescriptor = {
@@ -20,12 +20,12 @@ const TO_JSON: PropertyDescriptor = {
   configurable: true,
 }
 
-/** A copy whose `toString` decodes as that of a Buffer does, instead of listing numbers. */
+/** Returns a copy with a Buffer-style `toString`. */
 export function printableBytes(bytes: ArrayLike<number>): Uint8Array {
   return Object.defineProperty(new Uint8Array(bytes), 'toString', TO_STRING)
 }
 
-/** The same object or array. In JSON, its own bigints are decimal strings, which `BigInt` reads. */
+/** Adds a `toJSON` method in place, which serializes top-level bigints as decimal strings. */
 export function withPrintableIds<Result extends object>(result: Result): Result {
   return Object.defineProperty(result, 'toJSON', TO_JSON)
 }

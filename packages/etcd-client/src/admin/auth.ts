@@ -6,17 +6,20 @@ import type { CallOptions, User } from '../call/options.ts'
 import { intervalOf, type Keys, keysOf } from '../kv/keys.ts'
 
 export interface Auth {
-  /** Requires a user `root` with the role `root`. */
+  /** Enables authentication. Requires a `root` user with the `root` role. */
   enable(options?: CallOptions): Promise<void>
   disable(options?: CallOptions): Promise<void>
-  /** UNIMPLEMENTED in etcd 3.4. */
+  /** Returns whether authentication is enabled. Rejects with UNIMPLEMENTED on etcd 3.4. */
   isEnabled(options?: CallOptions): Promise<boolean>
 }
 
 export interface Users {
   list(options?: CallOptions): Promise<readonly string[]>
   get(name: string, options?: CallOptions): Promise<{ readonly roles: readonly string[] }>
-  /** With a password of null, only a client certificate identifies the user. */
+  /**
+   * Creates a user. If `password` is null, the user can only authenticate with a client
+   * certificate.
+   */
   add(
     user: { readonly name: string; readonly password: string | null },
     options?: CallOptions,
@@ -46,7 +49,7 @@ export interface Roles {
   add(name: string, options?: CallOptions): Promise<void>
   delete(name: string, options?: CallOptions): Promise<void>
   grantPermission(name: string, permission: Permission, options?: CallOptions): Promise<void>
-  /** The keys must be those of a permission that was granted. */
+  /** Revokes a permission. The key range must exactly match a granted permission. */
   revokePermission(
     name: string,
     permission: Pick<Permission, 'keys'>,
@@ -138,7 +141,10 @@ function accessOf(type: number): Access {
   return type === WRITE ? 'write' : 'readwrite'
 }
 
-/** etcd refuses an empty name with the error for a missing token, and the client would log in for it. */
+/**
+ * Rejects empty names locally. etcd reports them with its missing-token error, which would trigger
+ * re-authentication.
+ */
 function nameOf(name: string): string {
   if (text('name', name) === '') throw new RangeError('name must not be empty')
   return name

@@ -12,7 +12,7 @@ import { withPrintableIds } from '../printable.ts'
 export interface Status {
   readonly clusterId: bigint
   readonly memberId: bigint
-  /** The id of the leader, or null if the member knows none. */
+  /** The leader's id, or null if the member has no leader. */
   readonly leader: bigint | null
   readonly isLearner: boolean
   readonly version: string
@@ -22,7 +22,7 @@ export interface Status {
   readonly raftAppliedIndex: number
   readonly dbSizeBytes: number
   readonly dbSizeInUseBytes: number
-  /** Alarms, and the lack of a leader. */
+  /** Active alarms, plus an error if there is no leader. */
   readonly errors: readonly string[]
 }
 
@@ -36,17 +36,27 @@ export interface Alarms {
   disarm(alarm: Alarm, options?: CallOptions): Promise<void>
 }
 
-/** These concern the member that answers. For a certain one, use a client with its endpoint alone. */
+/**
+ * Maintenance operations on the connected member. To target a specific member, create a client with
+ * only that endpoint.
+ */
 export interface Maintenance {
   status(options?: CallOptions): Promise<Status>
   /**
-   * The bytes of a backup, as `etcdctl snapshot save` writes them. The file is whole only if the
-   * iteration ends without an error; DATA_LOSS if its digest is wrong. A timeout ends with the first bytes.
+   * Streams a backup in the format of `etcdctl snapshot save`. The file is complete only if
+   * iteration finishes without an error. Throws DATA_LOSS on a checksum mismatch. The timeout
+   * applies only until the first chunk arrives.
    */
   snapshot(options?: CallOptions): AsyncIterable<Uint8Array>
-  /** Returns free space to the file system. The client's default timeout ends when the request is sent. */
+  /**
+   * Returns free space to the file system. The client's default timeout applies only until the
+   * request is sent.
+   */
   defragment(options?: CallOptions): Promise<void>
-  /** Hands leadership to a voter. FAILED_PRECONDITION unless the member is the leader. */
+  /**
+   * Transfers leadership to a voter. Rejects with FAILED_PRECONDITION if the connected member is
+   * not the leader.
+   */
   moveLeader(id: bigint, options?: CallOptions): Promise<void>
   readonly alarms: Alarms
 }
@@ -112,8 +122,8 @@ function statusOf(response: wire.StatusResponse): Status {
 const DIGEST_BYTES = 32
 
 /**
- * The bytes of a snapshot, which ends with the SHA-256 of all that came before. That digest is passed on
- * only if it matches, so a reader that counts bytes cannot take a damaged snapshot for a whole one.
+ * Streams a snapshot and verifies its trailing SHA-256 digest. The digest is withheld on a
+ * mismatch, so that a corrupt snapshot also fails a length check.
  *
  * @internal
  */

@@ -1,4 +1,4 @@
-/** The members of the cluster. */
+/** Cluster membership API. */
 import { toUnsigned } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import { checkNames, flag, id64, list, text } from '../arguments.ts'
@@ -21,28 +21,33 @@ export interface MemberList {
 }
 
 export interface ListMembersOptions extends CallOptions {
-  /** List what the member knows, also without a leader, as etcd 3.4 always does. Default: false. */
+  /**
+   * Return the member's local view, which works without a leader. etcd 3.4 always does this.
+   * Default: false.
+   */
   readonly serializable?: boolean | undefined
 }
 
 export interface AddMemberOptions extends CallOptions {
-  /** The member has no vote until it is promoted. Default: false. */
+  /** Add the member as a non-voting learner. Default: false. */
   readonly learner?: boolean | undefined
   /**
-   * The member joins as a learner, and the cluster promotes it when it has caught up. Needs Coracle
-   * 0.4 on all members; etcd answers UNIMPLEMENTED. Default: false.
+   * Add the member as a learner and promote it automatically once it catches up. Requires Coracle
+   * 0.4 on all members; etcd returns UNIMPLEMENTED. Default: false.
    */
   readonly autoPromote?: boolean | undefined
 }
 
-/** Each change returns the members after it. */
+/** Membership operations. Each change returns the updated member list. */
 export interface Members {
   list(options?: ListMembersOptions): Promise<MemberList>
   add(
     peerUrls: readonly string[],
     options?: AddMemberOptions,
   ): Promise<MemberList & { readonly added: Member }>
-  /** Makes a learner a voter. FAILED_PRECONDITION until it has caught up. */
+  /**
+   * Promotes a learner to voter. Rejects with FAILED_PRECONDITION if the learner has not caught up.
+   */
   promote(id: bigint, options?: CallOptions): Promise<MemberList>
   update(id: bigint, peerUrls: readonly string[], options?: CallOptions): Promise<MemberList>
   remove(id: bigint, options?: CallOptions): Promise<MemberList>
@@ -55,7 +60,7 @@ export function members(caller: Caller): Members {
       return listOf(await caller.call('etcdserverpb.Cluster/MemberList', request, options))
     },
     async add(peerUrls, options = {}) {
-      // A voter that was meant to be a learner can cost the cluster its majority.
+      // Reject unknown options: a misspelt `learner` would add a voter and could cause quorum loss.
       checkNames('options', options, ['learner', 'autoPromote', ...CALL_OPTIONS])
       const request = { peerURLs: urlsOf(peerUrls), isLearner: flag('learner', options.learner) }
       const method = flag('autoPromote', options.autoPromote)

@@ -1,6 +1,6 @@
-/** Cancellation. */
+/** AbortSignal helpers. */
 
-/** One listener on each signal serves all its calls: Node warns of more than ten. */
+/** Calls share one listener per signal, to avoid Node's MaxListenersExceededWarning. */
 const audiences = new WeakMap<AbortSignal, Audience>()
 
 class Audience extends Set<() => void> {
@@ -9,7 +9,9 @@ class Audience extends Set<() => void> {
   }
 }
 
-/** Calls `listener` when the signal aborts, or now if it has, unless the returned function is called. */
+/**
+ * Calls `listener` on abort, or immediately if already aborted. Returns an unsubscribe function.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener()
   if (!signal || signal.aborted) return () => {}
@@ -26,8 +28,8 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
 }
 
 /**
- * Iterations whose `return` ends a pending `next` by aborting `left`. A plain generator would first
- * wait for its next item, which may never come.
+ * Creates an async iterable whose `return()` interrupts a pending `next()` by aborting `left`. A
+ * plain generator would block until its next item, possibly forever.
  */
 export function interruptible<Item>(
   generate: (left: AbortSignal) => AsyncGenerator<Item, void>,

@@ -1,18 +1,23 @@
 /**
- * The context of `AsyncLocalStorage`, in which a service keeps the user, the tenant or the trace of a
- * request. Node hands it on to whatever a call starts. So a loop that serves many callers would keep the
- * context of the one that happened to start it, and run the functions of all others there.
+ * `AsyncLocalStorage` context helpers. Node propagates the context to all async work that a call
+ * starts, so a shared loop would leak its first caller's context (user, tenant, trace) into other
+ * callers' callbacks.
  */
 import { AsyncResource } from 'node:async_hooks'
 
-/** Runs a function, and all that it starts, in a context that was captured earlier. */
+/** Runs a function in a previously captured async context. */
 export type InContext = <Result>(action: () => Result) => Result
 
-/** Captures the context of the caller. `AsyncLocalStorage.snapshot` is slow on Node 20. */
+/**
+ * Captures the current async context. Avoids `AsyncLocalStorage.snapshot`, which is slow on Node
+ * 20.
+ */
 export function captureContext(): InContext {
   const resource = new AsyncResource('coracle')
   return (action) => resource.runInAsyncScope(action)
 }
 
-/** For work that belongs to no caller. Its context is the one in which the program loaded this package. */
+/**
+ * Runs shared background work in the async context that was active when this package was loaded.
+ */
 export const detached: InContext = /* @__PURE__ */ captureContext()

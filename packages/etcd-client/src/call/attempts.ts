@@ -1,4 +1,4 @@
-/** The attempts of one call or stream, under one deadline. Every retry is decided here. */
+/** Retry and deadline handling for a single call or stream. */
 import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import { onAbort } from './abort.ts'
@@ -18,19 +18,19 @@ import {
 import { type CallOptions, checkCallOptions, type Settings, type TracedOptions } from './options.ts'
 import { verdictOf } from './verdict.ts'
 
-/** What all calls of a client share. */
+/** State shared by all of a client's calls. */
 export interface Shared {
   readonly carrier: Carrier
   readonly environment: Environment
   readonly settings: Settings
   readonly login: Login | null
-  /** Aborts with an EtcdError when the client ends. */
+  /** Aborts with an EtcdError when the client shuts down. */
   readonly ended: AbortSignal
 }
 
 export interface OpenStream<P extends Path> {
   readonly connection: Connection
-  /** What the stream was opened with, the token included. */
+  /** The metadata used to open the stream, including the auth token. */
   readonly metadata: Metadata
   send(request: Request<P>): void
   next(): Promise<Response<P> | null>
@@ -41,33 +41,35 @@ interface Attempt {
   readonly traits: Traits
   connection: Connection | null
   credentials: Metadata | null
-  /** Set from the moment at which a member may see the request. */
+  /** Set once the request may have reached a member. */
   sent: PendingCall | Stream | null
 }
 
 const FIRST_BACKOFF_MS = 10
 const MAX_BACKOFF_MS = 500
 
-/** Serves one flow of control: there is one attempt and one wait at a time. */
+/** Not safe for concurrent use: supports one attempt and one `wait` at a time. */
 export class Attempts implements Disposable {
   /** When the latest request was sent. */
   sentAt = 0
   /** Whether the deadline has passed. */
   isExpired = false
-  /** Takes over the call that is in flight at the deadline, which is otherwise canceled. */
+  /**
+   * If set, receives the in-flight call when the deadline expires. Otherwise the call is cancelled.
+   */
   onOverdue: ((call: PendingCall) => void) | null = null
   readonly #shared: Shared
   readonly #options: TracedOptions
   readonly #login: Login | null
   readonly #releases: (() => void)[] = []
   #stopDeadline = (): void => {}
-  /** When the deadline passes; null once a stream is established. */
+  /** Absolute deadline, or null once a stream is established. */
   #deadline: number | null
   #waitForReady: boolean
   #attempt: Attempt | null = null
   #failures = 0
   #lastFailure: ClientError | null = null
-  /** Whether an earlier attempt may have changed something. */
+  /** Whether an earlier attempt may have been applied. */
   #isInDoubt = false
   #end: { readonly reason: unknown } | null = null
   #interrupt: (reason: unknown) => void = () => {}
@@ -88,17 +90,17 @@ export class Attempts implements Disposable {
     )
   }
 
-  /** When the signal aborts, the attempt is canceled and waits reject with its reason. */
+  /** When the signal aborts, cancels the attempt and rejects `wait` with the abort reason. */
   endWith(signal: AbortSignal | undefined): void {
     if (signal) this.#releases.push(onAbort(signal, () => this.#finish(signal.reason)))
   }
 
-  /** Sends the request until it is answered, or must not be sent again. */
+  /** Sends the request, retrying until it succeeds or fails with a non-retryable error. */
   async call<P extends Path>(path: P, request: Request<P>): Promise<Response<P>> {
     const method = methodOf(path)
     const traits = traitsOf(path, request)
     const { namespace } = this.#shared.settings
-    // Encoded before the first wait, so that the caller may reuse its buffers.
+    // Encode before the first await, so that the caller can reuse its buffers.
     const bytes =
       this.#options.encoded ??
       method.requests.encode(namespace.qualify(method.requestType, request))
@@ -117,7 +119,10 @@ export class Attempts implements Disposable {
     }
   }
 
-  /** Opens a stream, which lasts until `recover` or the end. Its failures are for `recover`. */
+  /**
+   * Opens a stream. The caller must pass stream errors to `recover`. Both `recover` and disposal
+   * close the stream.
+   */
   async open<P extends Path>(
     path: P,
     first?: Request<P>,
@@ -140,7 +145,7 @@ export class Attempts implements Disposable {
     return { ...route, send, next }
   }
 
-  /** The stream works: from now on there is no deadline, and the backoff starts anew. */
+  /** Marks the stream as established, which clears the deadline and resets the backoff. */
   established(): void {
     this.#stopDeadline()
     this.#deadline = null
@@ -148,7 +153,7 @@ export class Attempts implements Disposable {
     this.#failures = Math.min(this.#failures, 1)
   }
 
-  /** Resolves when the next attempt is due. Rejects if there must be none. */
+  /** Waits for the retry backoff. Rejects if the error is not retryable. */
   async recover(error: unknown): Promise<void> {
     const attempt = this.#attempt
     const failure = this.fail(error)
@@ -166,8 +171,8 @@ export class Attempts implements Disposable {
   }
 
   /**
-   * Ends the attempt, applies the remedy so that later calls fare better, and returns the error for
-   * the user. Throws whatever is no failure of an attempt, such as the reason of a signal.
+   * Cancels the attempt, fails over or invalidates the token if needed, and returns the user-facing
+   * error. Rethrows non-RPC errors such as abort reasons.
    */
   fail(error: unknown): ClientError {
     this.throwIfEnded()
@@ -184,7 +189,7 @@ export class Attempts implements Disposable {
     return failure
   }
 
-  /** The promise, unless the deadline, a signal or the end of the client comes first. */
+  /** Races the promise against the deadline, abort signals and client shutdown. */
   wait<Value>(promise: Promise<Value>): Promise<Value> {
     return new Promise((resolve, reject) => {
       this.#interrupt = reject
@@ -203,7 +208,7 @@ export class Attempts implements Disposable {
     this.#attempt?.sent?.cancel()
   }
 
-  /** Calls `send` as soon as there are a connection with room and a token. */
+  /** Calls `send` once a connection and an auth token are available. */
   async #start<Sent extends PendingCall | Stream>(
     path: Path,
     traits: Traits,
@@ -249,7 +254,9 @@ export class Attempts implements Disposable {
     this.#stopDeadline = after(this.#shared.environment, delayMs, () => this.#expire())
   }
 
-  /** Unless a request is unanswered, the last failure says more than that the time is up. */
+  /**
+   * If no request is in flight, reports the last failure, which is more informative than a timeout.
+   */
   #expire(): void {
     const { timeoutMs = this.#shared.settings.timeoutMs } = this.#options
     const connection = this.#attempt?.connection ?? null

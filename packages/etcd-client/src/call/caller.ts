@@ -1,4 +1,4 @@
-/** Calls methods by name through a carrier. All parts of the client stand on this. */
+/** The RPC layer used by all client APIs. Invokes methods by name over a transport. */
 import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import { interruptible, onAbort } from './abort.ts'
@@ -25,7 +25,7 @@ export class Caller implements Shared {
     this.settings = settings
     this.login = settings.user === null ? null : new Login(settings.user, settings.metadata)
     this.ended = this.#end.signal
-    // Otherwise calls that come one at a time would each add and remove the signal's listener.
+    // Keep the abort listener installed, so that sequential calls do not each add and remove it.
     onAbort(this.ended, () => {})
     this.#leaveCarrier = onAbort(carrier.ended, () => this.#end.abort(carrier.ended?.reason))
   }
@@ -48,7 +48,9 @@ export class Caller implements Shared {
     return await attempts.call(path, request)
   }
 
-  /** The responses of a server stream. Retries and the deadline end with the first. */
+  /**
+   * Calls a server-streaming method. Retries and the deadline apply only until the first response.
+   */
   stream<P extends Path>(
     path: P,
     request: Request<P>,

@@ -1,4 +1,7 @@
-/** What carries requests to a member. A carrier never retries, and fails with EtcdErrors. */
+/**
+ * The transport interface. A transport (`Carrier`) never retries, and reports failures as
+ * EtcdErrors.
+ */
 import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { LocalMember } from './local-member.ts'
@@ -7,46 +10,51 @@ import type { Method } from './methods.ts'
 export type Metadata = Readonly<Record<string, string>>
 
 export interface Carrier {
-  /** Where calls go at present. */
+  /** The current endpoint. */
   readonly endpoint: string
-  /** A connection with room for one more call, or null. */
+  /** Returns a connection with spare capacity, or null. */
   ready(): Connection | null
-  /** Resolves when `ready` is worth asking again. Rejects with a NotSentError. */
+  /** Resolves when the caller should check `ready` again. Rejects with a NotSentError. */
   connect(): Promise<void>
-  /** Aborts with an EtcdError when no member will ever answer again. That ends the client. */
+  /** Aborts with an EtcdError when the transport fails permanently, which shuts down the client. */
   readonly ended?: AbortSignal
-  /** The member that calls go to, if it is in this process and takes calls. */
+  /** Returns the connected member if it runs in this process and is accepting requests. */
   findLocalMember?(): LocalMember | null
   close(): Promise<void>
 }
 
-/** Requests are encoded. Responses are decoded, and their bytes belong to the caller. */
+/** Accepts encoded requests and returns decoded responses. The caller owns the response buffers. */
 export interface Connection {
   readonly endpoint: string
-  /** Sends one request for one response, also to a duplex method. */
+  /** Sends one request and expects one response. Also works for bidirectional streaming methods. */
   call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall
-  /** With `mayFragment`, the carrier may deliver a long watch response as fragments. */
+  /**
+   * Opens a stream. If `mayFragment` is set, large watch responses may be delivered in fragments.
+   */
   open(method: Method, metadata: Metadata, mayFragment?: boolean): Stream
-  /** Asks the carrier to take later calls elsewhere. Calls in progress go on. */
+  /** Routes subsequent calls to another endpoint. In-flight calls continue. */
   abandon(): void
 }
 
 export interface PendingCall {
   readonly response: Promise<object>
-  /** Has no effect after the end. */
+  /** Cancels the call. No-op if it has already completed. */
   cancel(): void
 }
 
 export interface Stream {
-  /** After the end, requests are discarded. */
+  /** Sends a request. No-op if the stream is closed. */
   send(request: Uint8Array): void
-  /** The next response, or null at the end. While nobody asks, the member is held back. */
+  /**
+   * Returns the next response, or null at end of stream. Unread responses apply backpressure to the
+   * server.
+   */
   next(): Promise<object | null>
-  /** Has no effect after the end. */
+  /** Cancels the stream. No-op if it is already closed. */
   cancel(): void
 }
 
-/** No member has seen the request. */
+/** The request failed before it reached a member. */
 export class NotSentError extends EtcdError {
   constructor(message: string) {
     super(Code.UNAVAILABLE, message)

@@ -3,10 +3,10 @@ import { types } from 'node:util'
 import { enumOf, fieldsOf } from '@coracle/etcd-protocol'
 import { checkNames, flag, integer, list, text, wrongType } from '../arguments.ts'
 
-/** Throws a TypeError with the path of an unknown field, or of a value of the wrong type. */
+/** Throws a TypeError with the field path if a field is unknown or has the wrong type. */
 export function checkMessage(name: string, message: unknown, type: string): void {
   const fields = fieldsOf(type)
-  // The codec notes in a decoded message which member of a oneof is set.
+  // Allow oneof names too, because decoded messages use them as discriminator properties.
   checkNames(name, message, [
     ...new Set(fields.flatMap((field) => [field.name, field.oneof ?? field.name])),
   ])

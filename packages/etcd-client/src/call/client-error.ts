@@ -2,8 +2,11 @@ import { recognizeCopies } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /**
- * `not-applied`: the call changed nothing and never will. `unknown`: it may have been applied, or may
- * still be, even after a read has missed it. Repeat it only under a comparison that lets it apply once.
+ * The outcome of a failed call.
+ *
+ * - `not-applied`: the call definitely had no effect.
+ * - `unknown`: the call may have been applied, or may be applied later even if a read does not show
+ *   it yet. Retry only in a transaction whose comparison prevents a duplicate write.
  */
 export type Outcome = 'not-applied' | 'unknown'
 
@@ -14,16 +17,18 @@ interface Details {
   readonly cause?: unknown
 }
 
-/** A failed call. `code` is gRPC's status code; a member's message is passed on unchanged. */
+/**
+ * The error for a failed call. `code` is the gRPC status code. Server error messages are preserved.
+ */
 export class ClientError extends EtcdError {
   static {
     recognizeCopies(this, 'ClientError')
   }
 
   readonly outcome: Outcome
-  /** Where the last attempt went, if there was a connection. */
+  /** The endpoint of the last attempt, if a connection was established. */
   declare readonly endpoint?: string
-  /** Of a watch that fell behind a compaction: the oldest revision that is left. */
+  /** The oldest available revision. Set when a watch fails because its revision was compacted. */
   declare readonly compactRevision?: number
 
   constructor(
@@ -38,7 +43,10 @@ export class ClientError extends EtcdError {
   }
 }
 
-/** Whether the error is this one of etcd's. Texts are stable across its versions; codes are not. */
+/**
+ * Matches an etcd error by message, because messages are stable across etcd versions and codes are
+ * not.
+ */
 export function is(error: unknown, known: EtcdError): boolean {
   return error instanceof EtcdError && error.message === known.message
 }

@@ -1,14 +1,20 @@
-/** The time of a client, for the packages that stand on it. A simulation thus replaces one clock for all. */
+/**
+ * Exposes a client's clock to dependent packages, so that a simulation only needs to inject one
+ * clock.
+ */
 import { onAbort } from './abort.ts'
 import { after, type Environment, systemEnvironment } from './environment.ts'
 
-/** The property of a client. It survives a spread, and is the same in every copy of this package. */
+/**
+ * Property key for a client's environment. It survives object spread and is shared by all copies of
+ * this package.
+ */
 export const ENVIRONMENT: unique symbol = Symbol.for('@coracle/etcd-client/environment')
 
 export class Clock {
   readonly #environment: Environment
 
-  /** A mock of a client gets real time. */
+  /** Falls back to the system clock for mock clients. */
   constructor(client: object) {
     this.#environment = Reflect.get(client, ENVIRONMENT) ?? systemEnvironment
   }
@@ -18,12 +24,12 @@ export class Clock {
     return this.#environment.now()
   }
 
-  /** Milliseconds since 1970. This time may be set back. */
+  /** Unix time in milliseconds. Not monotonic. */
   date(): number {
     return (this.#environment.date ?? systemEnvironment.date)()
   }
 
-  /** Runs `action` once after the delay, unless the returned function is called first. */
+  /** Runs `action` after the delay. Returns a cancel function. */
   after(delayMs: number, action: () => void): () => void {
     return after(this.#environment, delayMs, action)
   }
@@ -42,12 +48,12 @@ export class Clock {
     })
   }
 
-  /** Runs `turn` in a later turn of the event loop. */
+  /** Runs the callback in a later event-loop iteration. */
   schedule(turn: () => void): void {
     this.#environment.schedule(turn)
   }
 
-  /** Resolves in a later turn of the event loop, when all pending promises have settled. */
+  /** Yields to the event loop. Resolves after the microtask queue has drained. */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.#environment.schedule(resolve))
   }

@@ -1,16 +1,16 @@
 import { setImmediate } from 'node:timers'
 
-/** Time and randomness. An `Environment` of `@coracle/raft-core` fits. */
+/** Source of time and randomness. Compatible with `Environment` from `@coracle/raft-core`. */
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
-  /** Milliseconds since 1970. Default: the system's. */
+  /** Unix time in milliseconds. Default: the system clock. */
   readonly date?: () => number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number
-  /** Runs `turn` once, in a later task of the event loop. */
+  /** Runs the callback in a later event-loop iteration. */
   schedule(turn: () => void): void
-  /** Runs `beat` about every `intervalMs`, until the returned function is called. */
+  /** Runs the callback approximately every `intervalMs`. Returns a cancel function. */
   every(intervalMs: number, beat: () => void): () => void
 }
 
@@ -25,10 +25,10 @@ export const systemEnvironment: Required<Environment> = {
   },
 }
 
-/** Node fires a longer timer at once. */
+/** Node's maximum timer delay. Longer delays overflow and fire immediately. */
 const MAX_TIMER_MS = 2 ** 31 - 1
 
-/** Runs `action` once after a delay of any length, unless the returned function is called first. */
+/** Runs `action` after a delay, which may exceed Node's timer limit. Returns a cancel function. */
 export function after(environment: Environment, delayMs: number, action: () => void): () => void {
   let stop = environment.every(Math.min(Math.max(Math.ceil(delayMs), 1), MAX_TIMER_MS), () => {
     stop()

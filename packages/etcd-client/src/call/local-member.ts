@@ -1,6 +1,6 @@
-/** A member in the process of its client, whose keys the packages on top of the client read without a request. */
+/** A fast path that lets dependent packages read from an in-process member without an RPC. */
 
-/** A pair whose key and value are UTF-8. */
+/** A key-value pair decoded as UTF-8. */
 export interface TextPair {
   readonly key: string
   readonly value: string
@@ -17,15 +17,24 @@ export interface TextRange {
   readonly reverse: boolean
 }
 
-/** It answers only what is short and ordinary. For a result of null, make a request, which also tells of any error. */
+/**
+ * Serves only small, simple reads. On a null result, fall back to an RPC, which also reports any
+ * error.
+ */
 export interface LocalMember {
-  /** What the member has applied. Null if it serves only requests at present, as with authentication. */
+  /**
+   * The applied revision, or null if direct reads are unavailable, for example because
+   * authentication is enabled.
+   */
   readonly revision: number | null
-  /** Whether it knows, without asking another member, that it has applied every acknowledged write. */
+  /** Whether local state alone proves that every acknowledged write has been applied. */
   readonly isCurrent: boolean
-  /** Resolves with whether it has applied every write that was acknowledged before. Never rejects. */
+  /**
+   * Read barrier. Resolves to true if all previously acknowledged writes have been applied. Never
+   * rejects.
+   */
   catchUp(): Promise<boolean>
-  /** One result for each key. */
+  /** Returns one result per key. */
   get(keys: readonly string[], revision: number): (TextPair | undefined)[] | null
   scan(range: TextRange, revision: number): TextPair[] | null
 }
@@ -37,7 +46,10 @@ interface Reader {
 
 const LOCAL_MEMBER = Symbol.for('@coracle/etcd-client/local-member')
 
-/** The hidden property of a client. A copy with other methods for reads, such as a spy, sees all reads. */
+/**
+ * Creates the hidden client property for the fast path. The fast path is disabled if a wrapper,
+ * such as a spy, overrides the read methods.
+ */
 export function offerLocalMember({ txn, range }: Reader, find: () => LocalMember | null): object {
   return {
     [LOCAL_MEMBER]: (client: Reader) =>
@@ -45,7 +57,7 @@ export function offerLocalMember({ txn, range }: Reader, find: () => LocalMember
   }
 }
 
-/** The member that serves the client at present, if it is in this process. */
+/** Returns the connected member if it runs in this process. */
 export function findLocalMember(client: Reader): LocalMember | null {
   return Reflect.get(client, LOCAL_MEMBER)?.(client) ?? null
 }

@@ -1,4 +1,4 @@
-/** The token that all calls of a client share. */
+/** Manages the auth token shared by a client's calls. */
 import { authNotEnabled } from '@coracle/etcd-protocol/errors'
 import type { AuthenticateResponse } from '@coracle/etcd-protocol/wire'
 import { detached } from './async-context.ts'
@@ -8,11 +8,13 @@ import { methodOf } from './methods.ts'
 import type { User } from './options.ts'
 
 export class Login {
-  /** Null if a login is due; without a token while the cluster asks for none. */
+  /** Null if the client needs to authenticate. Empty if authentication is disabled. */
   credentials: Metadata | null = null
   readonly #user: User
   readonly #metadata: Metadata
-  /** By connection, so that a silent member holds up no call that has moved on. */
+  /**
+   * Keyed by connection, so that an unresponsive member does not block calls that have failed over.
+   */
   readonly #pending = new Map<Connection, Promise<void>>()
 
   constructor(user: User, metadata: Metadata) {
@@ -20,7 +22,10 @@ export class Login {
     this.#metadata = { hasleader: 'true', ...metadata }
   }
 
-  /** Makes one attempt, or joins the one in progress: a login costs the member a bcrypt hash. */
+  /**
+   * Authenticates once. Concurrent calls are coalesced, because each login costs the server a
+   * bcrypt hash.
+   */
   renew(connection: Connection): Promise<void> {
     const pending =
       this.#pending.get(connection) ??
@@ -29,7 +34,7 @@ export class Login {
     return pending
   }
 
-  /** Forgets credentials that were refused, unless another call has renewed them already. */
+  /** Invalidates rejected credentials, unless another call has already refreshed them. */
   expire(refused: Metadata | null): void {
     if (this.credentials === refused) this.credentials = null
   }

@@ -1,4 +1,4 @@
-/** What the client must know of each method: whether it changes anything, and what it waits for. */
+/** Per-method metadata that determines retry and timeout behaviour. */
 import {
   type Codec,
   codecNamed,
@@ -18,7 +18,7 @@ export type Request<P extends Path> = Init<RequestOf<P>>
 export type Response<P extends Path> = Methods[P]['response']
 
 export interface Method {
-  /** As in gRPC: `/etcdserverpb.KV/Put`. */
+  /** The gRPC path, for example `/etcdserverpb.KV/Put`. */
   readonly route: string
   readonly kind: 'unary' | 'server-stream' | 'duplex'
   readonly requestType: string
@@ -26,7 +26,7 @@ export interface Method {
   readonly responses: Codec<object>
 }
 
-/** With what only the client itself needs: carriers were released with {@link Method} as it is. */
+/** Adds internal fields without changing the released {@link Method} interface. */
 interface TypedMethod extends Method {
   readonly responseType: string
 }
@@ -52,9 +52,12 @@ export function methodOf(path: Path): TypedMethod {
 }
 
 export interface Traits {
-  /** `idempotent`: applied twice, the request changes no more than applied once. */
+  /** The request's side effect, which determines whether it is safe to retry. */
   readonly effect: 'none' | 'idempotent' | 'write'
-  /** If so, a member without a leader is told to refuse at once, so that another can be tried. */
+  /**
+   * If true, a member without a leader rejects the request immediately, so that the client can fail
+   * over.
+   */
   readonly needsLeader: boolean
 }
 
@@ -63,7 +66,10 @@ const READ: Traits = { effect: 'none', needsLeader: true }
 const IDEMPOTENT: Traits = { effect: 'idempotent', needsLeader: true }
 const WRITE: Traits = { effect: 'write', needsLeader: true }
 
-/** Every other method is a write. So is a put: repeated, it could overwrite a later one. */
+/**
+ * Unlisted methods are non-idempotent writes. This includes Put, because a retry could overwrite a
+ * newer value.
+ */
 const TRAITS: { readonly [P in Path]?: Traits | ((request: Request<P>) => Traits) } = {
   'etcdserverpb.KV/Range': ({ serializable }) => (serializable ? LOCAL_READ : READ),
   'etcdserverpb.KV/RangeStream': ({ serializable }) => (serializable ? LOCAL_READ : READ),
@@ -113,7 +119,10 @@ function isReadOnly({ success, failure }: Init<TxnRequest>): boolean {
   )
 }
 
-/** These wait for another client or for the whole database, so the default timeout ends at sending. */
+/**
+ * Methods that block on another client or scan the database. The default timeout applies only until
+ * the request is sent.
+ */
 export const LONG_RUNNING: ReadonlySet<Path> = new Set<Path>([
   'v3lockpb.Lock/Lock',
   'v3electionpb.Election/Campaign',

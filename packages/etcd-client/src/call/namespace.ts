@@ -1,19 +1,22 @@
 /**
- * Confines a client to the keys below a prefix. Messages are translated just before they are encoded and
- * just after they are decoded, so every call, the raw ones included, works with the short keys alone.
+ * Restricts a client to a key prefix. Keys are translated at the codec boundary, so all calls,
+ * including raw calls, use unprefixed keys.
  */
 import { enumOf, fieldsOf } from '@coracle/etcd-protocol'
 import { endOfPrefix, ZERO } from '../key-order.ts'
 
-/** Translates messages of a type such as `etcdserverpb.PutRequest`. It changes none that it is given. */
+/**
+ * Translates the keys in a message without mutating it. `type` is a name such as
+ * `etcdserverpb.PutRequest`.
+ */
 export interface Namespace {
-  /** Puts the prefix before the keys. Throws a TypeError for a request that cannot be confined. */
+  /** Prepends the prefix to all keys. Throws a TypeError if the request cannot be namespaced. */
   qualify<Message extends object>(type: string, request: Message): Message
-  /** Takes the prefix off the keys. */
+  /** Strips the prefix from all keys. */
   shorten<Message extends object>(type: string, response: Message): Message
 }
 
-/** The fields of any message that hold keys. */
+/** Message fields that contain keys. */
 interface KeyFields {
   readonly key?: Uint8Array
   readonly range_end?: Uint8Array
@@ -21,7 +24,7 @@ interface KeyFields {
   readonly keys?: readonly Uint8Array[]
 }
 
-/** By the type of a message, the fields to replace in it. */
+/** Field rewrite rules, keyed by message type. */
 type Rules = Readonly<Record<string, (message: KeyFields) => KeyFields>>
 
 const NONE = new Uint8Array()
@@ -41,7 +44,7 @@ export function namespace(prefix: Uint8Array): Namespace {
 
 function requestRules(prefix: Uint8Array): Rules {
   const qualify = (key: Uint8Array | undefined): Uint8Array => Buffer.concat([prefix, key ?? NONE])
-  // An empty key stays empty, so that the member refuses it as it does without a namespace.
+  // Leave an empty key unprefixed, so that the server still rejects it.
   const single = ({ key }: KeyFields): KeyFields => (key?.length ? { key: qualify(key) } : {})
   const range = ({ key, range_end: end }: KeyFields): KeyFields => {
     if (!end?.length) return single({ key: key ?? NONE })
@@ -57,7 +60,7 @@ function requestRules(prefix: Uint8Array): Rules {
     'etcdserverpb.RangeRequest': range,
     'etcdserverpb.DeleteRangeRequest': range,
     'etcdserverpb.Compare': range,
-    // For a watch, a member does not refuse the empty key, but takes it for the first of all.
+    // Watches accept an empty key and treat it as the smallest key.
     'etcdserverpb.WatchCreateRequest': ({ key, range_end = NONE }) =>
       range({ key: key?.length ? key : ZERO, range_end }),
     'v3lockpb.LockRequest': named,
@@ -65,7 +68,7 @@ function requestRules(prefix: Uint8Array): Rules {
     'v3electionpb.CampaignRequest': named,
     'v3electionpb.LeaderRequest': named,
     'v3electionpb.LeaderKey': (leader) => ({ ...named(leader), ...single(leader) }),
-    // A role applies to all clients, and "all keys" must not mean two things in one permission.
+    // Roles are global, so "all keys" in a permission would be ambiguous inside a namespace.
     'etcdserverpb.AuthRoleGetRequest': refuse,
     'etcdserverpb.AuthRoleGrantPermissionRequest': refuse,
     'etcdserverpb.AuthRoleRevokePermissionRequest': refuse,
@@ -83,7 +86,7 @@ function responseRules(prefix: Uint8Array): Rules {
     'mvccpb.KeyValue': ({ key }) => ({ key: shorten(key) }),
     'v3lockpb.LockResponse': ({ key }) => ({ key: shorten(key) }),
     'v3electionpb.LeaderKey': ({ name, key }) => ({ name: shorten(name), key: shorten(key) }),
-    // Other clients may have attached keys of their own to the lease.
+    // Omit attached keys that are outside the namespace.
     'etcdserverpb.LeaseTimeToLiveResponse': ({ keys = [] }) => ({
       keys: keys.filter(isInside).map((key) => shorten(key)),
     }),
@@ -94,9 +97,9 @@ function refuse(): never {
   throw new TypeError('this call concerns the keys of all clients: use one without a namespace')
 }
 
-/** Applies the rules to the message and to all that it contains, such as nested transactions. */
+/** Applies the rules recursively, including to nested transactions. */
 function translate<Message extends object>(type: string, message: Message, rules: Rules): Message {
-  // A decoded message has the zero values of its absent fields in its prototype.
+  // Preserve the prototype, which supplies default values for absent fields.
   const copy = Object.assign(Object.create(Object.getPrototypeOf(message) as object), message)
   for (const field of fieldsOf(type)) {
     const value = copy[field.name] as object | null | undefined

@@ -1,4 +1,4 @@
-/** The options of a client over any carrier, and of each call. */
+/** Transport-independent client options and per-call options. */
 import { callback, checkNames, checkObject, flag, positive, text, wrongType } from '../arguments.ts'
 import { captureContext } from './async-context.ts'
 import type { Metadata } from './carrier.ts'
@@ -6,24 +6,36 @@ import type { ClientError } from './client-error.ts'
 import { type Namespace, namespace, WHOLE_KEY_SPACE } from './namespace.ts'
 
 export interface CallOptions {
-  /** Stops the wait and rejects with the signal's reason. The outcome of a write is then unknown. */
+  /**
+   * Aborts the call, which rejects with the abort reason. An aborted write may still be applied.
+   */
   readonly signal?: AbortSignal | undefined
-  /** The time for all attempts together, in milliseconds, or Infinity. Default: the client's. */
+  /**
+   * Total timeout including retries, in milliseconds, or Infinity. Defaults to the client setting.
+   */
   readonly timeoutMs?: number | undefined
-  /** Further gRPC metadata, in printable ASCII. */
+  /** Additional gRPC metadata. Values must be printable ASCII. */
   readonly metadata?: Readonly<Record<string, string>> | undefined
-  /** If false, the call fails as soon as no endpoint can be reached. Default: the client's. */
+  /**
+   * If false, the call fails fast when no endpoint is reachable. Defaults to the client setting.
+   */
   readonly waitForReady?: boolean | undefined
-  /** If false, the call fails with the first failure at a member, except for an expired token. Default: the client's. */
+  /**
+   * If false, a failed request is retried only if the auth token expired. Defaults to the client
+   * setting.
+   */
   readonly retry?: boolean | undefined
 }
 
 export interface TracedOptions extends CallOptions {
-  /** Sees the failures that the retries of this call hide. Must not throw. */
+  /** Called with each error that causes a retry. Must not throw. */
   readonly traceRetry?: (error: ClientError) => void
-  /** A long `txn` that writes is encoded in slices, with this between them. It must not change until the call ends. */
+  /**
+   * If set, a large write transaction is encoded in chunks, and this function is awaited between
+   * chunks. Do not modify the transaction until the call completes.
+   */
   readonly rest?: () => Promise<void>
-  /** What to send in place of the request, which then only tells what kind of call it is. */
+  /** Pre-encoded request body. If set, the request object is only used to classify the call. */
   readonly encoded?: Uint8Array
 }
 
@@ -40,31 +52,39 @@ export interface User {
   readonly password: string
 }
 
-/** An attempt failed, and no call rejects for it. */
+/** Reports a failed attempt that is not surfaced to the caller. */
 export interface ClientEvent {
   readonly type: 'attempt-failed'
-  /** Such as `etcdserverpb.KV/Range`. */
+  /** The gRPC method, for example `etcdserverpb.KV/Range`. */
   readonly method: string
   readonly error: ClientError
 }
 
 export interface ClientOptions {
   /**
-   * Confines the client to the keys with this prefix, such as `billing/`. It is put before every key that
-   * the client sends, and taken off every key that it returns. Default: none.
+   * Restricts the client to a key prefix, such as `billing/`. The prefix is prepended to keys in
+   * requests and stripped from keys in responses. Default: none.
    */
   readonly namespace?: string | undefined
-  /** The client logs in with this password, and again whenever its token has expired. Default: none. */
+  /**
+   * Credentials for password authentication. Expired tokens are refreshed automatically. Default:
+   * none.
+   */
   readonly user?: User | undefined
-  /** The time for all attempts of a call together, in milliseconds, or Infinity. Default 10,000. */
+  /** Total timeout per call including retries, in milliseconds, or Infinity. Default: 10,000. */
   readonly timeoutMs?: number | undefined
   /** gRPC metadata for every call, in printable ASCII. */
   readonly metadata?: Readonly<Record<string, string>> | undefined
-  /** While no endpoint can be reached, calls keep trying until their timeout. Default true. */
+  /** If no endpoint is reachable, keep reconnecting until the call times out. Default: true. */
   readonly waitForReady?: boolean | undefined
-  /** After a failure at a member, calls are repeated where that is safe, and watches resume. Default true. */
+  /**
+   * Retry failed requests when it is safe to do so, and resume interrupted watches. Default: true.
+   */
   readonly retry?: boolean | undefined
-  /** Sees the failures that retries hide. Must not throw. */
+  /**
+   * Called for failures that the client handles internally, such as retried attempts. Must not
+   * throw.
+   */
   readonly trace?: ((event: ClientEvent) => void) | undefined
 }
 
@@ -111,8 +131,9 @@ function userOf(user: User): User {
 }
 
 /**
- * Programs hand their own options on, so a call ignores names that it does not know. These are the
- * exception: other clients have them, and ignoring one would do something else than was meant.
+ * Option names from other etcd clients, which are rejected because ignoring them would silently
+ * change the meaning of a call. Other unknown options are ignored, so that applications can forward
+ * their own option objects.
  */
 export const MISTAKEN_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['prefix', 'pass { prefix } in place of the key'],

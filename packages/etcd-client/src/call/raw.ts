@@ -1,4 +1,4 @@
-/** Any method by its path, with the messages of the schema. */
+/** Low-level access to any RPC using protobuf messages. */
 import type { Init, RequestOf } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
 import type { Attempts, OpenStream } from './attempts.ts'
@@ -8,8 +8,9 @@ import { type Method, methodOf, type Path } from './methods.ts'
 import type { CallOptions } from './options.ts'
 
 /**
- * Fields have the names of etcd's .proto files, and missing ones are zero. `@coracle/etcd-protocol`
- * converts 64-bit integers. Failover, logins and retries are those of every call.
+ * Low-level RPC API with the usual failover, authentication and retries. Field names follow etcd's
+ * .proto files, and omitted fields default to zero. Use `@coracle/etcd-protocol` to convert 64-bit
+ * integers.
  */
 export interface RawCalls {
   /** Calls a unary method, such as `etcdserverpb.Maintenance/HashKV`. */
@@ -18,20 +19,25 @@ export interface RawCalls {
     request?: Init<RequestOf<P>>,
     options?: CallOptions,
   ): Promise<Methods[P]['response']>
-  /** The responses of a server stream. Retries and the timeout end with the first. */
+  /**
+   * Calls a server-streaming method. Retries and the timeout apply only until the first response.
+   */
   stream<P extends keyof Methods>(
     path: P,
     request?: Init<RequestOf<P>>,
     options?: CallOptions,
   ): AsyncIterable<Methods[P]['response']>
-  /** Opens a duplex stream within the timeout. If it fails later, it is not opened again. */
+  /**
+   * Opens a bidirectional stream. The timeout applies only to opening, and the stream does not
+   * reconnect.
+   */
   open<P extends keyof Methods>(path: P, options?: CallOptions): Promise<DuplexStream<P>>
 }
 
 export interface DuplexStream<P extends keyof Methods> extends Disposable {
-  /** If the member leaves 16 MiB of requests unread, the stream fails. */
+  /** Sends a request. The stream fails if more than 16 MiB of requests are buffered. */
   send(request: Init<RequestOf<P>>): void
-  /** The next response, or null at the end. One call at a time. */
+  /** Returns the next response, or null at end of stream. Do not call concurrently. */
   next(): Promise<Methods[P]['response'] | null>
   close(): void
 }

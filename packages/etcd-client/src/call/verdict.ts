@@ -1,4 +1,4 @@
-/** The retry table: what a failed attempt says about its request, and what helps. */
+/** Classifies errors by request outcome and retry action. */
 import { Code } from '@coracle/etcd-protocol'
 import * as errors from '@coracle/etcd-protocol/errors'
 import { NotSentError } from './carrier.ts'
@@ -28,7 +28,7 @@ const BY_MESSAGE: ReadonlyMap<string, Verdict> = new Map([
   [errors.userEmpty.message, STALE_TOKEN],
   [errors.unhealthy.message, REFUSED],
   [errors.following.message, REFUSED],
-  // Internal errors that etcd passes on without a status code.
+  // Internal errors that etcd returns without a status code.
   ['raft proposal dropped', BUSY],
   ['auth: invalid auth token', STALE_TOKEN],
   ['auth: revision in header is old', STALE_TOKEN],

@@ -1,4 +1,4 @@
-/** etcd's responses as JavaScript values. */
+/** Converts etcd responses to the client's result types. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import { type Pair, pairOf } from './pair.ts'
@@ -7,7 +7,7 @@ export interface RangeAnswer {
   readonly pairs: readonly Pair[]
   /** The number of keys in the range, regardless of the limit. */
   readonly count: number
-  /** Whether the limit left pairs out. */
+  /** Whether the result was truncated by the limit. */
   readonly more: boolean
   /** The revision of the store. */
   readonly revision: number
@@ -15,15 +15,15 @@ export interface RangeAnswer {
 
 export interface PutAnswer {
   readonly revision: number
-  /** The pair that was replaced, if requested and if there was one. */
+  /** The previous key-value pair, if requested and the key existed. */
   readonly previous?: Pair
 }
 
 export interface DeleteAnswer {
   readonly revision: number
-  /** The number of keys. */
+  /** The number of keys deleted. */
   readonly deleted: number
-  /** The deleted pairs, if requested and if there were any. */
+  /** The deleted key-value pairs, if requested. Absent if nothing was deleted. */
   readonly previous?: readonly Pair[]
 }
 
@@ -34,12 +34,12 @@ export type OperationAnswer =
   | ({ readonly type: 'txn' } & TxnOutcome)
 
 export interface TxnOutcome {
-  /** Whether all conditions were true, so that `success` was executed and not `failure`. */
+  /** True if all comparisons passed and the `success` branch ran. */
   readonly succeeded: boolean
   readonly revision: number
-  /** One for each executed operation: the pairs of a `get`, and an empty list for others. */
+  /** The key-value pairs read by each executed operation. Empty for operations other than `get`. */
   readonly results: readonly (readonly Pair[])[]
-  /** One for each executed operation: all that it would have returned alone. */
+  /** The full result of each executed operation. */
   readonly answers: readonly OperationAnswer[]
 }
 
@@ -68,7 +68,7 @@ export function deleteAnswer(response: wire.DeleteRangeResponse): DeleteAnswer {
     : answer
 }
 
-/** A nested transaction has no revision of its own. */
+/** Nested transactions inherit the outer transaction's revision. */
 export function txnOutcome(
   response: wire.TxnResponse,
   revision: number = revisionOf(response),

@@ -1,4 +1,4 @@
-/** Keys and ranges of keys, as users write them and as etcd does. */
+/** Converts between user-facing key selectors and etcd key ranges. */
 import { types } from 'node:util'
 import { checkNames, wrongType } from '../arguments.ts'
 import { endOfPrefix, ZERO } from '../key-order.ts'
@@ -8,8 +8,7 @@ import { printableBytes } from '../printable.ts'
 export type Bytes = string | Uint8Array
 
 /**
- * A single key, all keys with a prefix, or a range from `from` (inclusive) to `to` (exclusive;
- * default: no end).
+ * A single key, a prefix, or the range [`from`, `to`). The range is unbounded if `to` is omitted.
  */
 export type Keys =
   | Bytes
@@ -23,7 +22,7 @@ export interface Interval {
 
 const NONE = new Uint8Array()
 
-/** Not by `instanceof`: under Jest, a Buffer belongs to another realm. */
+/** Avoids `instanceof`, which fails under Jest because Buffers come from another realm. */
 export function isBytes(value: unknown): value is Bytes {
   return typeof value === 'string' || types.isUint8Array(value)
 }
@@ -33,19 +32,21 @@ export function bytesOf(name: string, value: unknown): Uint8Array {
   return typeof value === 'string' ? Buffer.from(value) : value
 }
 
-/** The keys as the fields of a raw request. They share no bytes with the argument. */
+/**
+ * Converts a key selector to the `key` and `range_end` fields of a raw request. Copies the bytes.
+ */
 export function intervalOf(keys: Keys): Interval {
   if (isBytes(keys)) return { key: Buffer.from(keys), range_end: NONE }
   if (typeof keys !== 'object' || keys === null || !('prefix' in keys || 'from' in keys))
     throw wrongType('keys', 'a string, a Uint8Array, { prefix } or { from, to }', keys)
   if ('prefix' in keys) {
-    // Ignoring a bound would select, and delete, more than was meant.
+    // Silently ignoring a bound could delete more keys than intended.
     const { from, to } = keys as { readonly from?: unknown; readonly to?: unknown }
     if (from !== undefined || to !== undefined) throw new TypeError('prefix excludes from and to')
     const prefix = bytesOf('prefix', keys.prefix)
     return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
   }
-  // With a misspelt `to`, a deletion would have no end.
+  // A misspelt `to` would otherwise cause an unbounded delete.
   if (keys.to === undefined) checkNames('keys', keys, ['from', 'to'])
   const range_end = keys.to === undefined ? ZERO : Buffer.from(bytesOf('to', keys.to))
   return { key: firstKey(bytesOf('from', keys.from)), range_end }

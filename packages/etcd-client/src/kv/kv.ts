@@ -1,4 +1,4 @@
-/** Keys and values. */
+/** The key-value API. */
 import type { Init } from '@coracle/etcd-protocol'
 import type { RangeRequest, TxnRequest } from '@coracle/etcd-protocol/wire'
 import { flag, integer, positive, wrongType } from '../arguments.ts'
@@ -45,24 +45,27 @@ export interface CompactOptions extends CallOptions {
 }
 
 export interface Kv {
-  /** The pair, or null if the key does not exist. */
+  /** Returns the key-value pair, or null if the key does not exist. */
   get(key: Bytes, options?: ReadOptions): Promise<Pair | null>
-  /** The pairs of a range in one response. */
+  /** Reads a key range in a single request. */
   range(keys: Keys, options?: RangeOptions): Promise<RangeAnswer>
   /**
-   * A range of any size in key order, as one page or more. All are read at one revision, which is their
-   * `revision`; if it is compacted meanwhile, the iteration throws OUT_OF_RANGE. The timeout applies to
-   * each page.
+   * Paginates a range in key order, yielding at least one page. All pages are read at the same
+   * `revision`. Throws OUT_OF_RANGE if that revision is compacted during iteration. The timeout
+   * applies per page.
    */
   pages(keys: Keys, options?: PageOptions): AsyncIterable<RangeAnswer>
   put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutAnswer>
   delete(keys: Keys, options?: DeleteOptions): Promise<DeleteAnswer>
   /**
-   * Executes `success` or `failure` atomically, depending on the comparisons. These see the latest
-   * state, unless there are operations and each is a `get` with `serializable`.
+   * Atomically runs `success` or `failure`, depending on the comparisons. Comparisons are
+   * linearizable, except in a non-empty transaction that contains only serializable reads.
    */
   txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome>
-  /** Discards the history before the revision. OUT_OF_RANGE if it is compacted already, or in the future. */
+  /**
+   * Discards history before the revision. Rejects with OUT_OF_RANGE if the revision is already
+   * compacted or in the future.
+   */
   compact(revision: number, options?: CompactOptions): Promise<void>
 }
 
@@ -101,8 +104,8 @@ export function kv(caller: Caller): Kv {
 }
 
 /**
- * A member answers from its own state if all operations are serializable reads, and so also if there is
- * none. A read of a compared key, which needs no further permission, makes it ask the leader.
+ * The server treats a compare-only transaction as serializable. To make it linearizable, add a
+ * dummy read of a compared key, which requires no extra permission.
  */
 async function transact(
   caller: Caller,
@@ -117,7 +120,10 @@ async function transact(
   return { ...txnOutcome(response), results: [], answers: [] }
 }
 
-/** Pairs to convert before yielding to the event loop, which a member in this process needs. */
+/**
+ * Number of pairs to convert before yielding to the event loop, to avoid starving an in-process
+ * member.
+ */
 const PAIRS_PER_TURN = 2_000
 
 async function range(

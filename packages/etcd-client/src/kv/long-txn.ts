@@ -1,4 +1,4 @@
-/** A transaction of many thousand operations, whose encoding would hold up a member in this process. */
+/** Encodes large transactions in chunks, to avoid blocking an in-process member. */
 import type { TxnResponse } from '@coracle/etcd-protocol/wire'
 import type { Caller } from '../call/caller.ts'
 import { methodOf } from '../call/methods.ts'
@@ -7,14 +7,14 @@ import { type Txn, txnRequest } from './txn.ts'
 
 const PATH = 'etcdserverpb.KV/Txn'
 const OPERATIONS_PER_SLICE = 2_000
-/** So that it is sent again only if it certainly was not applied. */
+/** Placeholder request that selects the retry policy for writes. */
 const ANY_WRITE = { success: [{ request_put: {} }] }
 
 export function isLong({ compare = [], success = [] }: Txn): boolean {
   return compare.length + success.length > OPERATIONS_PER_SLICE
 }
 
-/** In protobuf, messages that follow each other are one message with all their lists joined. */
+/** Relies on protobuf merging concatenated messages by appending their repeated fields. */
 export async function sendInSlices(
   caller: Caller,
   txn: Txn,

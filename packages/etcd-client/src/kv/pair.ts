@@ -5,25 +5,25 @@ import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { printableBytes } from '../printable.ts'
 
 /**
- * A key with its value. The bytes are the caller's own, and their `toString()` decodes them as UTF-8.
+ * A key-value pair. The caller owns the byte arrays, and their `toString()` decodes UTF-8.
  *
- * In JSON, a pair has `keyText` and `text`, or `key` and `value` in base64 where they are no UTF-8. Its
- * lease is a decimal string.
+ * The JSON form contains `keyText` and `text`, or base64 `key` and `value` for invalid UTF-8. The
+ * lease id is serialized as a decimal string.
  */
 export interface Pair {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** The key as text, if it is UTF-8. */
+  /** The key decoded as UTF-8. */
   readonly keyText: string
-  /** The value as text, if it is UTF-8. */
+  /** The value decoded as UTF-8. */
   readonly text: string
   readonly createRevision: number
   readonly modRevision: number
   /** The number of puts since the key was created. */
   readonly version: number
-  /** 0n for none. */
+  /** The id of the attached lease, or 0n if there is none. */
   readonly lease: bigint
-  /** Parses the value. Throws a SyntaxError that names the key. */
+  /** Parses the value as JSON. On failure, throws a SyntaxError that includes the key. */
   json(): unknown
 }
 
@@ -33,7 +33,7 @@ export function pairOf(kv: Partial<KeyValue>): Pair {
 
 const decoder = new TextDecoder()
 
-/** Decoded on demand, yet an own property, so that a copy of the pair has it too. */
+/** A lazy getter, defined as an own property so that object spread copies the value. */
 function textOf(field: 'key' | 'value'): PropertyDescriptor {
   return {
     enumerable: true,
@@ -57,7 +57,7 @@ class StoredPair implements Pair {
   readonly lease: bigint
 
   constructor(kv: Partial<KeyValue>) {
-    // Copies: a view would keep the whole response in memory.
+    // Copy the bytes, because a view would retain the entire response buffer.
     this.key = printableBytes(kv.key ?? [])
     this.value = printableBytes(kv.value ?? [])
     this.createRevision = toSafeInteger(kv.create_revision)
@@ -89,7 +89,7 @@ class StoredPair implements Pair {
     }
   }
 
-  /** Otherwise `console.log` shows lists of bytes, and `[Getter]` for the texts. */
+  /** Makes `console.log` print strings instead of byte arrays and `[Getter]`. */
   [inspect.custom](): Partial<Pair> {
     const { key, value, createRevision, modRevision, version, lease } = this
     return {

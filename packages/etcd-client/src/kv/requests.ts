@@ -1,4 +1,4 @@
-/** Reads, puts and deletions as etcd's requests, alone or in a transaction. */
+/** Builds range, put and delete requests, both standalone and for transactions. */
 import type { Init, Int64 } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import { choice, flag, id64, integer } from '../arguments.ts'
@@ -10,22 +10,28 @@ export type LeaseId = bigint | { readonly id: bigint }
 export interface ReadFields {
   /** Read at this revision. Default: the latest. */
   readonly revision?: number | undefined
-  /** Read what the member has applied, without asking the leader; it may be stale. Default: false. */
+  /**
+   * Read the member's local state without contacting the leader. The result may be stale. Default:
+   * false.
+   */
   readonly serializable?: boolean | undefined
 }
 
 export interface RangeFields extends ReadFields {
-  /** The maximum number of pairs. Default, and 0: all. */
+  /** The maximum number of pairs to return. Default: 0 (no limit). */
   readonly limit?: number | undefined
-  /** Leave the values empty. */
+  /** Return only keys, with empty values. */
   readonly keysOnly?: boolean | undefined
-  /** Return `count` and no pairs. */
+  /** Return only `count`. */
   readonly countOnly?: boolean | undefined
-  /** Default `key`. */
+  /** The field to sort by. Default: `key`. */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value' | undefined
-  /** Default `ascending`. */
+  /** The sort order. Default: `ascending`. */
   readonly order?: 'ascending' | 'descending' | undefined
-  /** This and the following bounds are inclusive, and 0 is none. `count` ignores them. */
+  /**
+   * Minimum modification revision. All revision filters are inclusive, are disabled by 0, and do
+   * not affect `count`.
+   */
   readonly minModRevision?: number | undefined
   readonly maxModRevision?: number | undefined
   readonly minCreateRevision?: number | undefined
@@ -33,14 +39,17 @@ export interface RangeFields extends ReadFields {
 }
 
 export interface DeleteFields {
-  /** Return what was stored before. Default: false. */
+  /** Return the previous key-value pairs. Default: false. */
   readonly previous?: boolean | undefined
 }
 
 export interface PutFields extends DeleteFields {
-  /** The key is deleted when this lease ends. Default: none, also if the key had one. */
+  /**
+   * Attach the key to this lease, so that it is deleted on expiry or revocation. By default, any
+   * existing lease is detached.
+   */
   readonly lease?: LeaseId | undefined
-  /** Keep the lease that the key has. The key must exist. */
+  /** Keep the key's current lease. The key must exist. */
   readonly keepLease?: boolean | undefined
 }
 
@@ -82,7 +91,7 @@ export function rangeRequest(keys: Keys, fields: RangeFields): Init<wire.RangeRe
     keys_only: flag('keysOnly', fields.keysOnly),
     count_only: flag('countOnly', fields.countOnly),
     sort_target: target,
-    // With any order, etcd reads the whole range before it applies the limit.
+    // An explicit sort order makes etcd read the entire range before applying the limit.
     sort_order: target === KEY && order === ASCEND ? NONE : order,
     min_mod_revision: integer('minModRevision', fields.minModRevision ?? 0),
     max_mod_revision: integer('maxModRevision', fields.maxModRevision ?? 0),

@@ -1,4 +1,7 @@
-/** Transactions. Every name is checked: without its condition, a transaction would overwrite. */
+/**
+ * Builds transaction requests. Unknown properties are rejected, because a typo could make a write
+ * unconditional.
+ */
 import type { Init } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import { checkNames, checkObject, choice, integer, list } from '../arguments.ts'
@@ -15,12 +18,12 @@ import {
   rangeRequest,
 } from './requests.ts'
 
-/** How the stored value must compare with the given one. */
+/** A comparison operator. The stored value is the left operand. */
 export type Comparison = '=' | '!=' | '>' | '<'
 
 /**
- * A comparison with one attribute of a key, or of every key of a range; `is` defaults to `=`. A missing
- * key has version, revisions and lease 0, and its value satisfies no comparison.
+ * Compares one attribute of a key, or of every key in a range. `is` defaults to `=`. For a missing
+ * key, the version, revisions and lease are 0, and value comparisons always fail.
  */
 export type Condition = { readonly key: Keys; readonly is?: Comparison } & (
   | { readonly version: number }
@@ -37,7 +40,7 @@ export type Operation =
   | { readonly txn: Txn }
 
 export interface Txn {
-  /** All must be true for `success` to run. Default: none, which selects `success`. */
+  /** Conditions that must all hold for `success` to run. If omitted, `success` always runs. */
   readonly compare?: readonly Condition[]
   readonly success?: readonly Operation[]
   readonly failure?: readonly Operation[]

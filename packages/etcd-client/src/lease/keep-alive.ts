@@ -1,4 +1,7 @@
-/** A lease that the client keeps alive, and gives up before the cluster can let it expire. */
+/**
+ * Automatic lease renewal. If renewal fails, the client reports the lease as lost before it can
+ * expire on the server.
+ */
 import { Code } from '@coracle/etcd-protocol'
 import { type EtcdError, leaseNotFound } from '@coracle/etcd-protocol/errors'
 import { onAbort } from '../call/abort.ts'
@@ -18,16 +21,23 @@ export interface Lease extends GrantedLease, AsyncDisposable {
    * closed. A revocation by another client is noticed at the next keep-alive.
    */
   readonly ended: AbortSignal
-  /** Ends the lease and deletes its keys. If this rejects, they stay until the lease expires. */
+  /**
+   * Revokes the lease and deletes its keys. On failure, the keys remain until the lease expires.
+   */
   revoke(options?: CallOptions): Promise<void>
-  /** The same, but leaves a lease that cannot be revoked to expire, and never rejects. Idempotent. */
+  /**
+   * Like `revoke`, but never rejects. If revocation fails, the lease is left to expire. Idempotent.
+   */
   close(): Promise<void>
 }
 
-/** As fractions of the TTL: after an unanswered keep-alive, there is time for two other endpoints. */
+/**
+ * Fractions of the TTL, chosen to leave time to try two more endpoints after a keep-alive times
+ * out.
+ */
 const RENEW_AFTER = 1 / 3
 const ANSWER_WITHIN = 1 / 4
-/** The rest is a margin for late timers, and for clocks that run at different rates. */
+/** Leaves a safety margin for timer delays and clock drift. */
 const VALID_FOR = 0.95
 
 export async function keptLease(caller: Caller, ttl: number, options: CallOptions): Promise<Lease> {
@@ -35,7 +45,8 @@ export async function keptLease(caller: Caller, ttl: number, options: CallOption
   for (;;) {
     const granted = await grant(attempts, ttl)
     const used = (caller.environment.now() - attempts.sentAt) / (granted.ttl * 1_000)
-    // A grant that waited for an election leaves no time for a keep-alive. It expires unused.
+    // If a slow grant (for example, during an election) left no time for a keep-alive, let that
+    // lease expire and grant another.
     if (used + ANSWER_WITHIN <= VALID_FOR)
       return keepAlive(caller, granted, attempts.sentAt, options.metadata)
   }
@@ -57,7 +68,9 @@ function keepAlive(
   let closed: Promise<void> | undefined
   const overdue = new OverdueRenewals(extend)
 
-  /** The leader started the TTL at some time after the request was sent, so the sending counts. */
+  /**
+   * Measures the TTL from the send time, which is safe because the leader starts its timer later.
+   */
   function extend(sentAt: number): void {
     overdue.cancelUpTo(sentAt)
     stopExpiry()

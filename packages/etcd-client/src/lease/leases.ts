@@ -1,4 +1,4 @@
-/** Single calls about leases. */
+/** Low-level lease operations. */
 import { randomBytes } from 'node:crypto'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { leaseExists, leaseNotFound } from '@coracle/etcd-protocol/errors'
@@ -12,30 +12,36 @@ import { printableBytes, withPrintableIds } from '../printable.ts'
 
 export interface GrantedLease {
   readonly id: bigint
-  /** In seconds. Members raise a TTL that is too short to outlast an election. */
+  /**
+   * The granted TTL in seconds. The server increases a TTL that is too short to survive an
+   * election.
+   */
   readonly ttl: number
 }
 
 export interface LeaseInfo extends GrantedLease {
-  /** In whole seconds. */
+  /** The remaining TTL in whole seconds. */
   readonly remainingTtl: number
   /** The attached keys, if requested. */
   readonly keys: readonly Uint8Array[]
 }
 
 export interface Leases {
-  /** Grants a lease that nobody keeps alive: it expires after `ttl` seconds. */
+  /** Grants a lease without automatic keep-alive. It expires after `ttl` seconds. */
   grant(ttl: number, options?: CallOptions): Promise<GrantedLease>
-  /** Starts the lease's TTL anew and returns it. NOT_FOUND if the lease has ended. */
+  /**
+   * Renews the lease and returns its TTL. Rejects with NOT_FOUND if the lease expired or was
+   * revoked.
+   */
   renew(lease: LeaseId, options?: CallOptions): Promise<number>
-  /** Ends the lease and deletes its keys. Resolves also if it had ended. */
+  /** Revokes the lease and deletes its keys. Succeeds even if the lease no longer exists. */
   revoke(lease: LeaseId, options?: CallOptions): Promise<void>
-  /** Null if the lease has ended. */
+  /** Returns the lease's details, or null if it expired or was revoked. */
   get(
     lease: LeaseId,
     options?: CallOptions & { readonly keys?: boolean },
   ): Promise<LeaseInfo | null>
-  /** The ids of all leases that the member knows. */
+  /** Lists all lease ids from the member's local state. */
   list(options?: CallOptions): Promise<readonly bigint[]>
 }
 
@@ -73,7 +79,7 @@ export function leases(caller: Caller): Leases {
   }
 }
 
-/** The client chooses the id, so that it can repeat a grant whose answer was lost. */
+/** Generates the lease id on the client, which makes the grant idempotent. */
 export async function grant(attempts: Attempts, ttl: number): Promise<GrantedLease> {
   const TTL = integer('ttl', typeof ttl === 'number' ? Math.ceil(ttl) : ttl)
   for (;;) {
@@ -87,7 +93,7 @@ export async function grant(attempts: Attempts, ttl: number): Promise<GrantedLea
     } catch (error) {
       if (!is(error, leaseExists)) throw error
     }
-    // An earlier attempt has granted it, and it may be about to expire.
+    // An earlier attempt created the lease. Renew it, because it may be about to expire.
     const renewed = await keepAliveOnce(attempts, id)
     if (renewed > 0) return { id, ttl: renewed }
   }
@@ -107,7 +113,7 @@ export async function revoke(caller: Caller, lease: LeaseId, options?: CallOptio
   }
 }
 
-/** A stream for each keep-alive: like any call, it gets the current endpoint and token. */
+/** Opens a new stream per keep-alive, so that it always uses the current endpoint and token. */
 async function keepAliveOnce(attempts: Attempts, lease: LeaseId): Promise<number> {
   const { TTL } = await attempts.call('etcdserverpb.Lease/LeaseKeepAlive', { ID: leaseIdOf(lease) })
   return toSafeInteger(TTL)

@@ -3,8 +3,8 @@ import type { LeaseKeepAliveResponse } from '@coracle/etcd-protocol/wire'
 import type { PendingCall } from '../call/carrier.ts'
 
 /**
- * Keep-alives that have been retried, but whose response still proves a renewal. On a slow cluster,
- * every response arrives after the retry. The lease's expiry bounds their number.
+ * Tracks timed-out keep-alives, because a late response still confirms a renewal. On a slow
+ * cluster, every response may be late. Lease expiry bounds the number of entries.
  */
 export class OverdueRenewals {
   readonly #sentAt = new Map<PendingCall, number>()
@@ -14,7 +14,7 @@ export class OverdueRenewals {
     this.#onRenewed = onRenewed
   }
 
-  /** Failures are ignored here: the retry reports a lasting one. */
+  /** Errors are ignored here, because the retry reports any persistent failure. */
   add(call: PendingCall, sentAt: number): void {
     this.#sentAt.set(call, sentAt)
     call.response

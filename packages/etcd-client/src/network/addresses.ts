@@ -1,23 +1,23 @@
-/** The addresses behind the name of an endpoint. Each counts as an endpoint of its own. */
+/** Failover between the IP addresses that an endpoint's host name resolves to. */
 import dns from 'node:dns'
 import type { LookupFunction } from 'node:net'
 
 /**
- * Remembers which addresses have failed, and not a position in the list: a name is resolved for each
- * connection, and its addresses may change or come in another order.
+ * Tracks failed addresses instead of a list index, because DNS results can change or be reordered
+ * between connections.
  */
 export class Addresses {
   readonly #failed = new Set<string>()
-  /** What the latest lookup found, without those that have failed. */
+  /** Addresses from the latest lookup that have not failed. */
   #remaining: readonly string[] = []
-  /** What the latest socket was given to try. */
+  /** Addresses passed to the most recent socket. */
   #offered: readonly string[] = []
 
   get hasFailures(): boolean {
     return this.#failed.size > 0
   }
 
-  /** For a socket, which by itself moves on to the next address until one accepts the connection. */
+  /** The socket's DNS lookup hook. The socket tries the returned addresses until one connects. */
   readonly lookup: LookupFunction = (host, options, respond) => {
     this.#offered = []
     dns.lookup(host, { ...options, all: true }, (error, found) => {
@@ -32,7 +32,10 @@ export class Addresses {
     })
   }
 
-  /** Gives up an address, or without one all that the latest socket has tried. False if none is left. */
+  /**
+   * Marks `address` as failed, or all addresses that the last socket tried if it is undefined.
+   * Returns false if none remain.
+   */
   leave(address: string | undefined): boolean {
     const before = this.#remaining.length
     const failed = address === undefined ? this.#offered : [address]

@@ -12,24 +12,30 @@ export interface Dialed {
   readonly socket: Socket
 }
 
-/** How the caller takes part in the choice of an address. */
+/** Hooks for address selection. */
 export interface Route {
   readonly lookup: LookupFunction
-  /** An address has accepted the connection. The handshakes are still to come. */
+  /** Called when the TCP connection is established, before the TLS and HTTP/2 handshakes. */
   reached(address: string | undefined): void
 }
 
-/** What a member may send on a stream that nobody reads. */
+/** Per-stream flow-control window. */
 const STREAM_WINDOW_BYTES = 1 << 20
 const SESSION_WINDOW_BYTES = 16 << 20
-/** Node's default of 10 counts unsent requests, and resets streams when a few large puts exceed it. */
+/**
+ * Node's default limit of 10 MB includes unsent requests, so a few large puts would cause stream
+ * resets.
+ */
 const SESSION_MEGABYTES = 1 << 20
-/** Keeps idle connections in the tables of firewalls. etcd allows them no PING. */
+/**
+ * Stops firewalls from dropping idle connections. etcd does not allow HTTP/2 PINGs on idle
+ * connections.
+ */
 const TCP_KEEPALIVE_MS = 30_000
 
 /**
- * Resolves when the member's SETTINGS have arrived. Only they show that it runs and has accepted the
- * client's certificate; a write that was sent earlier would end with an unknown outcome.
+ * Resolves on the server's SETTINGS frame, which proves that the server is running and accepted the
+ * client certificate. A write sent earlier could fail with an unknown outcome.
  */
 export async function dial(
   endpoint: Endpoint,
@@ -81,7 +87,9 @@ function openSocket(
   return connectTls({ ...name, ...tls(), ...address, lookup, ALPNProtocols: ['h2'] })
 }
 
-/** One line on an error of a socket. A name with several addresses fails with a code and no message. */
+/**
+ * Formats a socket error as one line. Multi-address connection errors have a code but no message.
+ */
 export function reasonOf(error: unknown): string {
   const { reason, message, code } = error as Partial<Record<'reason' | 'message' | 'code', string>>
   return reason || message || code || String(error)

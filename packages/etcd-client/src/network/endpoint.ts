@@ -1,7 +1,7 @@
-/** The address of a member, in the forms that etcdctl accepts. */
+/** Parses endpoints in the formats that etcdctl accepts. */
 
 export interface Endpoint {
-  /** As the user wrote it. */
+  /** The original endpoint string. */
   readonly name: string
   readonly isSecure: boolean
   readonly authority: string

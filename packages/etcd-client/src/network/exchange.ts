@@ -16,14 +16,14 @@ export interface ExchangeOwner {
 
 export abstract class Exchange {
   readonly id: number
-  /** Whether it lasts until the client ends it. */
+  /** Whether the stream stays open until the client closes it. */
   abstract readonly isEndless: boolean
   protected readonly stream: ClientHttp2Stream
   readonly #method: Method
   readonly #owner: ExchangeOwner
   readonly #deframer: Deframer
   #status: Status
-  /** Whether the member has begun its response. */
+  /** Whether response headers have been received. */
   #isAnswered = false
   #isFinished = false
 
@@ -45,7 +45,8 @@ export abstract class Exchange {
       this.#status = statusOfHeaders(headers, owner.endpoint)
       if (this.#status !== undefined) this.finish(this.#status)
     })
-    // Trailers overtake the data that a paused stream has buffered, so the status waits for the end.
+    // Trailers can arrive before a paused stream's buffered data is read, so defer the status until
+    // the stream ends.
     stream.on('trailers', (trailers: IncomingHttpHeaders) => {
       this.#status = statusOfTrailers(trailers)
     })
@@ -57,12 +58,12 @@ export abstract class Exchange {
     this.finish(canceled)
   }
 
-  /** Only the first call counts. */
+  /** Completes the RPC. Subsequent calls are no-ops. */
   finish(error: EtcdError | null): void {
     if (this.#isFinished) return
     this.#isFinished = true
     const { stream } = this
-    // Node frees a stream only after its data was read.
+    // Drain the stream so that Node can free it.
     stream.resume()
     if (!stream.closed && (error !== null || !stream.writableEnded))
       setImmediate(() => stream.close(constants.NGHTTP2_CANCEL))
@@ -96,7 +97,8 @@ export abstract class Exchange {
     if (this.#status) return this.finish(this.#status)
     if (this.#status === null && readableEnded && !this.#deframer.isInsideMessage)
       return this.finish(null)
-    // Streams inherit the code of a GOAWAY, and then it says nothing about them.
+    // After a session error, `rstCode` is the GOAWAY code and does not prove that this stream was
+    // refused.
     const isOfSession = session?.destroyed === true || error?.code === 'ERR_HTTP2_SESSION_ERROR'
     if (rstCode === constants.NGHTTP2_REFUSED_STREAM && !this.#isAnswered && !isOfSession)
       return this.finish(new NotSentError(`${endpoint} refused the stream`))
@@ -106,8 +108,8 @@ export abstract class Exchange {
 }
 
 /**
- * One request and one response. On a duplex method the request side stays open until the response has
- * come: etcd's gRPC proxy takes its end for a cancellation, and ends the stream with an error.
+ * An RPC with one request and one response. A bidirectional stream is half-closed only after the
+ * response arrives, because etcd's gRPC proxy treats a half-close as cancellation.
  */
 export class UnaryExchange extends Exchange implements PendingCall {
   readonly isEndless = false
@@ -148,7 +150,7 @@ const MAX_UNSENT_BYTES = 16 << 20
 
 export class StreamExchange extends Exchange implements Stream {
   readonly isEndless: boolean
-  /** The messages of one chunk at most: the stream is paused while there are any. */
+  /** Holds at most one chunk's messages, because the stream is paused until they are consumed. */
   readonly #messages: object[] = []
   #result: Status
   #wake = (): void => {}

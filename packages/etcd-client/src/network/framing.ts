@@ -1,7 +1,7 @@
-/** gRPC's framing of messages: a byte for compression, four for the length, and the message. */
+/** gRPC message framing: a 1-byte compression flag, a 4-byte length and the payload. */
 
 const PREFIX_BYTES = 5
-/** A message that can be split is split whenever this much more of it has arrived. */
+/** Number of bytes to buffer between attempts to split a large message. */
 const SPLIT_BYTES = 1 << 20
 
 export function framed(message: Uint8Array, length: number = message.length): Buffer {
@@ -12,16 +12,22 @@ export function framed(message: Uint8Array, length: number = message.length): Bu
   return frame
 }
 
-/** Makes a whole message and the beginning of another out of the beginning of one, if it can. */
+/**
+ * Splits a partially received message into a complete message and a remainder. Returns null if that
+ * is not possible.
+ */
 export type Split = (
   beginning: Uint8Array,
 ) => { readonly whole: Uint8Array; readonly rest: Uint8Array } | null
 
-/** Finds the messages in chunks of any size. */
+/** Reassembles messages from arbitrarily sized chunks. */
 export class Deframer {
   readonly #split: Split | null
   #chunks: Buffer[] = []
-  /** Chunks are joined only after this many more bytes, so that a long message is copied once. */
+  /**
+   * Bytes still needed before the chunks are concatenated. Avoids copying a large message
+   * repeatedly.
+   */
   #awaited = PREFIX_BYTES
 
   constructor(split: Split | null) {
@@ -32,7 +38,10 @@ export class Deframer {
     return this.#chunks.length > 0
   }
 
-  /** The messages that this chunk completes. Throws on a compressed one, which nobody asked for. */
+  /**
+   * Returns the messages completed by this chunk. Throws on compressed messages, because
+   * compression is never negotiated.
+   */
   push(chunk: Buffer): Uint8Array[] {
     this.#chunks.push(chunk)
     this.#awaited -= chunk.length
@@ -56,7 +65,7 @@ export class Deframer {
   }
 }
 
-/** While the prefix is incomplete, the end of the prefix. */
+/** Returns the frame's end offset, or the prefix's end offset if the prefix is incomplete. */
 function endOfFrame(bytes: Buffer, at: number): number {
   if (bytes.length < at + PREFIX_BYTES) return at + PREFIX_BYTES
   if (bytes[at] !== 0) throw new RangeError('the message is compressed')

@@ -1,4 +1,4 @@
-/** An HTTP/2 session with a member, and the calls on it. */
+/** An HTTP/2 connection to a member. */
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import { Code } from '@coracle/etcd-protocol'
@@ -19,17 +19,17 @@ import type { NetworkSettings } from './options.ts'
 import { splitWatchResponse } from './watch-fragments.ts'
 
 interface Listener {
-  /** The endpoint should be left. */
+  /** Called when the client should fail over to another endpoint. */
   failed(): void
   closed(): void
 }
 
-/** Stream ids end at 2^31, and a client has the odd ones. */
+/** Stays below the stream id limit: ids have 31 bits, and clients use only odd ids. */
 const MAX_REQUESTS = 2 ** 29
 
 export class Http2Connection implements Connection, ExchangeOwner {
   readonly endpoint: string
-  /** It takes no new calls, and closes after its last one. */
+  /** Whether the connection is draining: it accepts no new calls and closes once idle. */
   isRetired = false
   readonly #authority: string
   readonly #session: ClientHttp2Session
@@ -81,7 +81,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
 
   retire(): void {
     this.isRetired = true
-    // Not from within a callback of the session, whose state Node is still using.
+    // Deferred, because destroying a session inside one of its callbacks is unsafe.
     if (this.#exchanges.size === 0) setImmediate(() => this.#destroy())
   }
 
@@ -138,11 +138,11 @@ export class Http2Connection implements Connection, ExchangeOwner {
     const step = this.#liveness.tick(this.#socket.bytesRead, this.#unanswered.size > 0)
     if (step === 'wait') return
     if (this.#session.closed) {
-      // After GOAWAY, Node sends no PING. Streams without an end move to where they can have one.
+      // Node cannot send PINGs after GOAWAY, so force long-lived streams to reconnect.
       for (const exchange of this.#exchanges)
         if (exchange.isEndless) exchange.finish(this.#lost('silent after its GOAWAY'))
     } else if (step === 'dead') this.#lose('no answer to a PING')
-    // Any byte counts as the answer.
+    // No callback is needed, because any received data proves liveness.
     else this.#session.ping(() => {})
   }
 
@@ -159,7 +159,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
   #destroy(): void {
     clearInterval(this.#ticks)
     this.#session.destroy()
-    // The session alone would wait for a silent member to close its side.
+    // Destroying only the session would wait for an unresponsive peer to close the socket.
     this.#socket.destroy()
     this.#listener.closed()
   }

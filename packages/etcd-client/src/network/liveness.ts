@@ -1,9 +1,12 @@
-/** Decides when a silent connection gets a PING, and when it is dead. */
+/** Detects dead connections with keepalive PINGs. */
 import type { NetworkSettings } from './options.ts'
 
 type Timing = Pick<NetworkSettings, 'keepaliveIntervalMs' | 'keepaliveTimeoutMs'>
 
-/** It counts ticks and reads no clock, so that a pause of this process is not held against the member. */
+/**
+ * Counts ticks instead of elapsed time, so that a local process pause does not cause a false
+ * timeout.
+ */
 export class Liveness {
   readonly tickMs: number
   readonly #timing: Timing
@@ -11,8 +14,8 @@ export class Liveness {
   #silentMs = 0
   #sincePingMs: number | null = null
   /**
-   * A server ends the connection at the third PING that comes too soon, and forgives them whenever it
-   * responds. So each response pays for one early PING.
+   * Allows one early PING per response. gRPC servers disconnect after three early PINGs, but reset
+   * the count on each response.
    */
   #mayPingEarly = true
 
@@ -25,7 +28,7 @@ export class Liveness {
     this.#mayPingEarly = true
   }
 
-  /** Called while streams are open. A call that waits cannot afford the whole keepalive interval. */
+  /** Called while streams are open. Pings early if a call is waiting, to detect failures sooner. */
   tick(bytesRead: number, isCallWaiting: boolean): 'wait' | 'ping' | 'dead' {
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = this.#timing
     if (bytesRead !== this.#bytesRead) {

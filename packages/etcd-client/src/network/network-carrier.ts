@@ -1,4 +1,4 @@
-/** Chooses the endpoint and its address: one at a time, and the next when it fails. */
+/** The network transport. Uses one endpoint address at a time and fails over to the next. */
 import { detached } from '../call/async-context.ts'
 import { type Carrier, type Connection, NotSentError } from '../call/carrier.ts'
 import { Addresses } from './addresses.ts'
@@ -8,28 +8,27 @@ import { Http2Connection } from './http2-connection.ts'
 import type { NetworkSettings } from './options.ts'
 
 /**
- * Proxies limit the streams of a connection, nginx to 128. If watches held them all, no call would get
- * through, so the carrier opens further connections, up to this number.
+ * Maximum connection pool size. Proxies limit streams per connection (128 in nginx), so extra
+ * connections prevent watches from starving other calls.
  */
 const MAX_CONNECTIONS = 128
-/** For this long after all endpoints have failed, calls get that failure and start no new round. */
+/** How long calls fail with the cached error after all endpoints have failed. */
 const REDIAL_PAUSE_MS = 20
 
-/** Where a connection goes. */
 interface Place {
   readonly endpoint: Endpoint
   readonly addresses: Addresses
-  /** Once one has accepted the connection. */
+  /** The remote IP address, set once connected. */
   address?: string | undefined
 }
 
 export class NetworkCarrier implements Carrier {
   readonly #settings: NetworkSettings
-  /** Also those that only finish their calls. */
+  /** All open connections, including draining connections. */
   readonly #connections = new Set<Http2Connection>()
   readonly #closed = new AbortController()
   #current = 0
-  /** Of the current endpoint. */
+  /** The current endpoint's resolved addresses. */
   #addresses = new Addresses()
   #dialing: Promise<void> | null = null
   #failure: { readonly error: NotSentError; readonly until: number } | null = null
@@ -65,7 +64,8 @@ export class NetworkCarrier implements Carrier {
       throw new NotSentError(`all streams of ${MAX_CONNECTIONS} connections are in use`)
     const { endpoints } = this.#settings
     const reasons: string[] = []
-    // A round that begins among the addresses of an endpoint ends with those that it has left out.
+    // If some of the current endpoint's addresses are skipped as failed, revisit the endpoint at
+    // the end.
     let turns = endpoints.length + (this.#addresses.hasFailures ? 1 : 0)
     while (turns > 0 && !this.#closed.signal.aborted) {
       const place: Place = {
@@ -100,7 +100,9 @@ export class NetworkCarrier implements Carrier {
     if (!connection.hasRoom) throw new Error('it accepts no calls')
   }
 
-  /** A single address gets a new connection too: behind a load balancer, that is another member. */
+  /**
+   * Reconnects even if there is only one address, because a load balancer may pick another member.
+   */
   #leave({ endpoint, addresses, address }: Place): void {
     if (addresses === this.#addresses && !addresses.leave(address)) {
       this.#current = (this.#current + 1) % this.#settings.endpoints.length
@@ -111,7 +113,7 @@ export class NetworkCarrier implements Carrier {
   }
 }
 
-/** Names the address only where the endpoint does not. */
+/** Appends the IP address unless the endpoint name already contains it. */
 function formatPlace({ endpoint: { name }, address }: Place): string {
   return address === undefined || name.includes(address) ? name : `${name} at ${address}`
 }

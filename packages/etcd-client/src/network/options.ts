@@ -1,10 +1,10 @@
-/** The options of the network carrier, and their defaults. */
+/** Network transport options and defaults. */
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { checkObject, list, positive, text } from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
 import { checkHostName, trustAuthorities } from './trust.ts'
 
-/** As for `tls.connect`: `ca`, and `cert` and `key` for a client certificate, as PEM and not as paths. */
+/** TLS options, as in `tls.connect`. `ca`, `cert` and `key` take PEM contents, not file paths. */
 export interface ClientTls
   extends
     SecureContextOptions,
@@ -12,23 +12,27 @@ export interface ClientTls
 
 export interface NetworkOptions {
   /**
-   * The members: `host:port`, `http(s)://host:port` or `unix(s)://path`, as a list or joined by commas.
-   * The client uses the first until it fails, then the next. Default `127.0.0.1:2379`.
+   * Member endpoints as an array or comma-separated string: `host:port`, `http(s)://host:port` or
+   * `unix(s)://path`. The client fails over in the given order. Default: `127.0.0.1:2379`.
    */
   readonly endpoints?: string | readonly string[] | undefined
   /**
-   * Turns TLS on for endpoints without a scheme; `http://` stays plain. A function is asked before each
-   * connection, for certificates that are renewed. Default: Node's CAs for `https://`.
+   * Enables TLS for endpoints without a scheme; `http://` remains plaintext. To rotate
+   * certificates, pass a function, which is called before each connection. By default, `https://`
+   * uses Node's CAs.
    */
   readonly tls?: ClientTls | (() => ClientTls) | undefined
-  /** The time for one endpoint to complete all handshakes, in milliseconds. Default 3,000. */
+  /** Connection timeout per endpoint, including handshakes, in milliseconds. Default: 3,000. */
   readonly connectTimeoutMs?: number | undefined
   /**
-   * A connection with open streams gets a PING after this much silence, in milliseconds. It must exceed
-   * the members' `--grpc-keepalive-min-time` of 5 s. Default 10,000.
+   * Idle time in milliseconds before a PING is sent on a connection with open streams. Must exceed
+   * the server's `--grpc-keepalive-min-time` (5 s). Default: 10,000.
    */
   readonly keepaliveIntervalMs?: number | undefined
-  /** A connection is given up after this much silence after a PING, in milliseconds. Default 3,000. */
+  /**
+   * How long to wait for a PING response before closing the connection, in milliseconds. Default:
+   * 3,000.
+   */
   readonly keepaliveTimeoutMs?: number | undefined
 }
 
@@ -72,7 +76,7 @@ function tlsSource(tls: NetworkOptions['tls']): () => ConnectionOptions {
 
 function parseTls(tls: ClientTls): ConnectionOptions {
   checkObject('tls', tls)
-  // Node takes a path for a list of no certificates, and then trusts nobody.
+  // Node would silently parse a file path as an empty certificate list.
   for (const name of ['ca', 'cert', 'key'] as const)
     if (typeof tls[name] === 'string' && !tls[name].includes('-----BEGIN'))
       throw new TypeError(`tls.${name} must be the content of a PEM file, not its path`)
@@ -80,9 +84,10 @@ function parseTls(tls: ClientTls): ConnectionOptions {
     throw new TypeError('tls.cert and tls.key must be given together')
   const { ca, allowPartialTrustChain = true } = tls
   const { checkServerIdentity = (host, certificate) => checkHostName(host, certificate, ca) } = tls
-  // Not for the default CAs: with that option, Node 20 forgets those of NODE_EXTRA_CA_CERTS.
+  // Allow partial chains only with a custom CA, because the option makes Node 20 ignore
+  // NODE_EXTRA_CA_CERTS.
   const context = ca ? { ...tls, ...trustAuthorities(ca), allowPartialTrustChain } : tls
-  // Who names a CA wants it checked, even if NODE_TLS_REJECT_UNAUTHORIZED=0 is set for another API.
+  // An explicit CA enables verification even if NODE_TLS_REJECT_UNAUTHORIZED=0 is set.
   const strict = ca ? { rejectUnauthorized: true } : {}
   return { ...strict, ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
 }

@@ -5,7 +5,7 @@ import { Code } from '@coracle/etcd-protocol'
 import * as errors from '@coracle/etcd-protocol/errors'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
-/** An error, null for success, or undefined if there is none yet. */
+/** An error, null on success, or undefined if no status has been received. */
 export type Status = EtcdError | null | undefined
 
 export function statusOfTrailers(trailers: IncomingHttpHeaders): Status {
@@ -17,14 +17,14 @@ export function statusOfTrailers(trailers: IncomingHttpHeaders): Status {
   return new EtcdError(stated === Code.UNKNOWN ? lookUpCode(text) : stated, text)
 }
 
-/** etcd's gRPC proxy passes the errors of members on with their texts, but without their codes. */
+/** Recovers the status code from the error message, because etcd's gRPC proxy drops the code. */
 function lookUpCode(text: string): number {
   for (const known of Object.values(errors))
     if (known instanceof EtcdError && known.message === text) return known.code
   return Code.UNKNOWN
 }
 
-/** For the answers of proxies. */
+/** Maps HTTP status codes returned by proxies to gRPC codes. */
 const CODES: ReadonlyMap<number | undefined, number> = new Map([
   [400, Code.INTERNAL],
   [401, Code.UNAUTHENTICATED],
@@ -37,7 +37,7 @@ const CODES: ReadonlyMap<number | undefined, number> = new Map([
   [504, Code.UNAVAILABLE],
 ])
 
-/** The first headers have a status if no message follows. */
+/** Reads the status from a trailers-only or non-gRPC response. */
 export function statusOfHeaders(
   headers: IncomingHttpHeaders & IncomingHttpStatusHeader,
   endpoint: string,

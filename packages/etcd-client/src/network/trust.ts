@@ -1,6 +1,6 @@
 /**
- * Which certificates are trusted. Below a root, what Node accepts counts, since running clusters rely on it.
- * Beyond that, a chain or a name is accepted only if Go accepts it, as in etcd and etcdctl.
+ * Certificate verification. Chains that end at a root CA follow Node's rules, for compatibility
+ * with existing clusters. Other chains and host names follow Go's rules, as in etcd and etcdctl.
  */
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -9,17 +9,20 @@ import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } 
 type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
 
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]*CERTIFICATE)-----[^-]*-----END \1-----/g
-/** Extensions in DER as hexadecimal (RFC 5280, 4.2.1). The last two capture their first byte of flags. */
+/**
+ * Patterns for hex-encoded DER extensions (RFC 5280, 4.2.1). The last two capture the first flags
+ * byte.
+ */
 const BASIC_CONSTRAINTS = /^(?:..)*?0603551d13/
 const KEY_USAGE = /^(?:..)*?0603551d0f(?:0101ff)?04..03....(..)/
 const NETSCAPE_TYPE = /^(?:..)*?06096086480186f8420101(?:0101ff)?04..03....(..)/
-/** The flag `keyCertSign` of the key usage, and `sslCA` of Netscape's type. */
+/** The `keyCertSign` bit in Key Usage, and the `sslCA` bit in Netscape Cert Type. */
 const MAY_SIGN = 0x04
 
 /**
- * The TLS options that trust these certificates. A chain may end at any of them: at a root, at an
- * intermediate CA, or at the other side's own certificate. OpenSSL by itself insists on a root.
- * `onIgnored` gets each one that is left out, because OpenSSL would take it for a CA and Go would not.
+ * Returns TLS options that use each certificate as a trust anchor, whether root, intermediate or
+ * leaf. By default, OpenSSL requires a root. Certificates that OpenSSL treats as CAs but Go does
+ * not are skipped and passed to `onIgnored`.
  *
  * @internal
  */
@@ -37,8 +40,8 @@ export function trustAuthorities(
 }
 
 /**
- * For `checkServerIdentity`, with the certificates that are trusted. Go looks only at subject alternative names
- * (RFC 9525). Node also falls back on the common name, which stands unless there is no root among them.
+ * Implements `checkServerIdentity`. Matches subject alternative names as Go does (RFC 9525). Node's
+ * common name fallback is allowed only if `ca` is omitted or includes a root CA.
  *
  * @internal
  */
@@ -67,7 +70,7 @@ function isRoot(certificate: X509Certificate): boolean {
   return certificate.subject === certificate.issuer && certificate.verify(certificate.publicKey)
 }
 
-/** Where basic constraints are missing, OpenSSL lets one of two other extensions make a CA. */
+/** Without Basic Constraints, OpenSSL infers CA status from Key Usage or Netscape Cert Type. */
 function signsWithoutBeingAuthority({ raw }: X509Certificate): boolean {
   const der = raw.toString('hex')
   if (BASIC_CONSTRAINTS.test(der)) return false

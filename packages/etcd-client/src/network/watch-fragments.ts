@@ -1,6 +1,6 @@
 /**
- * Cuts a long watch response into fragments while it arrives. etcd sends a backlog of up to 1,000
- * revisions as one message. It can fragment that itself, but at a cost that is quadratic in the events.
+ * Splits large watch responses into fragments as they arrive. etcd sends up to 1,000 revisions per
+ * message, and its server-side fragmentation takes quadratic time in the number of events.
  */
 import { codecOf, fieldNumber } from '@coracle/etcd-protocol'
 import type { Split } from './framing.ts'
@@ -10,7 +10,9 @@ const LENGTH_DELIMITED = 2
 const EVENT_TAG = fieldNumber('etcdserverpb.WatchResponse', 'events') * 8 + LENGTH_DELIMITED
 const FRAGMENT = codecOf('etcdserverpb.WatchResponse').encode({ fragment: true })
 
-/** Cuts before the last event that has begun. Both parts get the other fields. */
+/**
+ * Splits before the last, possibly incomplete, event. Non-event fields are copied to both parts.
+ */
 export const splitWatchResponse: Split = (beginning) => {
   const fields = [...fieldsIn(beginning)]
   const cut = fields.findLast(({ tag }) => tag === EVENT_TAG)?.from ?? 0
@@ -26,7 +28,7 @@ export const splitWatchResponse: Split = (beginning) => {
   }
 }
 
-/** The fields that begin in the bytes, up to the first of another wire type. The last may be cut short. */
+/** Yields field offsets, stopping at an unsupported wire type. The last field may be truncated. */
 function* fieldsIn(bytes: Uint8Array): Generator<Record<'tag' | 'from' | 'to', number>> {
   let at = 0
   const varint = (): number => {

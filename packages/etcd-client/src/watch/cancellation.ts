@@ -1,4 +1,4 @@
-/** Why a member canceled a watch. It says so in a response, and not with a status. */
+/** Converts a watch response's cancel reason to an error. */
 import { Code, toSafeInteger } from '@coracle/etcd-protocol'
 import * as errors from '@coracle/etcd-protocol/errors'
 import type { WatchResponse } from '@coracle/etcd-protocol/wire'
@@ -15,7 +15,9 @@ const KNOWN = [
   errors.canceled,
 ]
 
-/** How etcd's gRPC proxy says that it could not ask a member for the watch's permission. */
+/**
+ * The cancel reason from etcd's gRPC proxy when it cannot reach a member to authorize the watch.
+ */
 const UNREACHABLE = /^rpc error: code = (?:Unavailable|Canceled) /
 
 export function cancellationOf(response: WatchResponse, endpoint: string): ClientError {

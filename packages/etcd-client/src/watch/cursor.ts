@@ -1,41 +1,45 @@
-/** The position of a watch in the history: where it resumes, so that no event is lost or repeated. */
+/** Tracks a watch's resume revision, so that no event is lost or duplicated. */
 import { Event_EventType, type Event, type WatchResponse } from '@coracle/etcd-protocol/wire'
 import { revisionOf } from '../kv/answers.ts'
 import { type Pair, pairOf } from '../kv/pair.ts'
 
 export interface WatchedEvent {
   readonly type: 'put' | 'delete'
-  /** The current pair; after a deletion only the key and the revision. */
+  /** The new key-value pair. For a delete event, only the key and revision are set. */
   readonly pair: Pair
-  /** The previous pair, if requested and if there was one. */
+  /** The previous key-value pair, if requested and the key existed. */
   readonly previous: Pair | null
 }
 
 export interface WatchBatch {
-  /** Whole revisions, in order. */
+  /** Events in revision order. A revision is never split across batches. */
   readonly events: readonly WatchedEvent[]
-  /** All events up to this revision have been delivered. Another watch continues at the next one. */
+  /** All events up to this revision have been delivered. To resume, watch from `revision + 1`. */
   readonly revision: number
 }
 
 export class Cursor {
-  /** The first revision that was not delivered; 0 until a watch "from now" exists. It never decreases. */
+  /**
+   * The next revision to deliver. Never decreases. Without a start revision, it is 0 until the
+   * watch is created.
+   */
   next: number
   #hasBegun = false
-  /** The events of the last revision of a fragment, which the next fragment may continue. */
+  /** Buffered events from a revision that may continue in the next fragment. */
   #held: WatchedEvent[] = []
 
   constructor(startRevision: number) {
     this.next = startRevision
   }
 
-  /** What the response lets the watch deliver, if anything. */
+  /** Processes a response and returns the batch to deliver, if any. */
   advance(response: WatchResponse): WatchBatch | null {
     if (response.created) return this.#created(revisionOf(response))
     if (response.events.length === 0) return this.#progress(revisionOf(response))
     const events = this.#held
     for (const event of response.events) events.push(eventOf(event))
-    // A backlog comes as one response of up to 1,000 revisions. Joining all of it could take gigabytes.
+    // Deliver complete revisions early, because reassembling a 1,000-revision response could use
+    // gigabytes.
     const last = events.at(-1)?.pair.modRevision
     const whole = response.fragment
       ? events.findIndex(({ pair }) => pair.modRevision === last)
@@ -47,7 +51,10 @@ export class Cursor {
     return { events, revision }
   }
 
-  /** A resumed watch is created at the member's revision, before the events that it missed are sent. */
+  /**
+   * Does not advance the cursor on resume, because the missed events arrive after the create
+   * response.
+   */
   #created(revision: number): WatchBatch | null {
     this.#held = []
     if (this.#hasBegun) return null
@@ -56,7 +63,7 @@ export class Cursor {
     return { events: [], revision: this.next - 1 }
   }
 
-  /** A member that lags reports a revision that the watch has passed. */
+  /** Ignores stale progress notifications from a lagging member. */
   #progress(revision: number): WatchBatch | null {
     if (revision < this.next || this.#held.length > 0) return null
     this.next = revision + 1

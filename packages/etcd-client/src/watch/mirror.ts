@@ -1,4 +1,6 @@
-/** A Map that follows a range of keys: list, watch from there, and list again if the watch cannot resume. */
+/**
+ * Keeps a Map in sync with a key range using list and watch. Relists if the watch cannot resume.
+ */
 import { isUtf8 } from 'node:buffer'
 import { Code } from '@coracle/etcd-protocol'
 import { callback, integer } from '../arguments.ts'
@@ -12,25 +14,36 @@ import { type Pair, pairOf } from '../kv/pair.ts'
 import type { WatchBatch, WatchedEvent } from './cursor.ts'
 import { watchBatches } from './watch.ts'
 
-/** The timeout applies to each page of the first list. The signal ends the mirror. */
+/**
+ * Options for `mirror`. The timeout applies to each page of the initial load. Aborting the signal
+ * closes the mirror.
+ */
 export interface MirrorOptions extends CallOptions, Pick<PageOptions, 'pageSize'> {
   /**
-   * Called after each change of the Map but the first list. Events have their `previous`; after a new
-   * list they are the difference. If it throws, the mirror ends with that error.
+   * Called after each update, excluding the initial load. Events include `previous`. After a
+   * resync, they describe the difference from the old contents. If the callback throws, the mirror
+   * stops with that error.
    */
   readonly onChange?: ((batch: WatchBatch) => void) | undefined
 }
 
 export interface Mirror extends AsyncDisposable {
   /**
-   * The pairs at `revision`, by the text of their keys. In a key that is no UTF-8, each byte above 0x7f
-   * stands as the code unit 0xdc00 + byte. While no member can be reached, the Map is stale.
+   * The key-value pairs at `revision`, indexed by key string. In keys that are not valid UTF-8,
+   * each byte above 0x7f maps to the code unit 0xdc00 + byte. The Map is stale while the cluster is
+   * unreachable.
    */
   readonly pairs: ReadonlyMap<string, Pair>
   readonly revision: number
-  /** Aborts when the Map no longer follows, with the reason: it was closed, or lost its permission. */
+  /**
+   * Aborts when the mirror stops syncing, for example because it was closed or permission was
+   * revoked.
+   */
   readonly ended: AbortSignal
-  /** Resolves when the Map includes the revision of a write to its keys. */
+  /**
+   * Waits until the mirror reaches `revision`, which should come from a write to the mirrored
+   * range.
+   */
   reached(revision: number, options?: Pick<CallOptions, 'signal' | 'timeoutMs'>): Promise<void>
   close(): Promise<void>
 }
@@ -132,7 +145,7 @@ class RangeMirror implements Mirror {
     }
   }
 
-  /** The difference between the Map and the latest revision. */
+  /** Lists the range at the latest revision and diffs it against the Map. */
   async #list(options: PageOptions): Promise<WatchBatch> {
     const gone = new Map(this.pairs)
     const events: WatchedEvent[] = []
@@ -155,7 +168,7 @@ class RangeMirror implements Mirror {
     return { events, revision }
   }
 
-  /** Returns the events with what they replaced. */
+  /** Applies the events and returns them with `previous` populated. */
   #apply({ events, revision }: WatchBatch): readonly WatchedEvent[] {
     const applied = events.map(({ type, pair }) => {
       const name = nameOf(pair)
@@ -177,7 +190,7 @@ function isHistoryGone(error: unknown): boolean {
   )
 }
 
-/** After a restore, the same revision may hold another value. */
+/** Also compares contents, because revision numbers can be reused after a restore. */
 function isSame(pair: Pair, known: Pair | undefined): boolean {
   return (
     pair.modRevision === known?.modRevision &&
@@ -186,7 +199,7 @@ function isSame(pair: Pair, known: Pair | undefined): boolean {
   )
 }
 
-/** Unlike `keyText`, different for different keys. */
+/** Converts a key to a string losslessly, unlike `keyText`. */
 function nameOf({ key }: Pair): string {
   if (isUtf8(key)) return Buffer.from(key).toString()
   return Array.from(key, (byte) => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)).join('')

@@ -1,4 +1,7 @@
-/** Asks for the progress of idle watches, so that they can resume after a compaction of other keys. */
+/**
+ * Sends progress requests for idle watches, so that their resume revision does not fall behind
+ * compaction.
+ */
 import { permissionDenied } from '@coracle/etcd-protocol/errors'
 import type { StatusResponse } from '@coracle/etcd-protocol/wire'
 import { detached } from '../call/async-context.ts'
@@ -11,16 +14,16 @@ import { methodOf } from '../call/methods.ts'
 export type WatchStream = OpenStream<'etcdserverpb.Watch/Watch'>
 
 const INTERVAL_MS = 5_000
-/** The most watches of a client that ask within one interval, unless they have an interval of their own. */
+/** Maximum progress requests per client per interval. Watches with a custom interval are exempt. */
 const MAX_REQUESTS = 50
 
 /**
- * The watches of a client that wait for a response. They take turns to ask under one timer, so that
- * thousands of idle watches cost no more than a few.
+ * Schedules progress requests round-robin on a single timer, so that the cost does not grow with
+ * the number of idle watches.
  */
 export class IdleWatches {
   readonly #environment: Environment
-  /** When each is due, the earliest first. */
+  /** The time of each stream's next progress request, in ascending order. */
   readonly #dueAt = new Map<WatchStream, number>()
   #stopTimer = (): void => {}
 
@@ -28,7 +31,7 @@ export class IdleWatches {
     this.#environment = environment
   }
 
-  /** Asks for the stream's progress from time to time, until the returned function is called. */
+  /** Requests progress periodically. Returns a cancel function. */
   add(stream: WatchStream, intervalMs: number | undefined): () => void {
     if (intervalMs !== undefined) return this.#askEvery(intervalMs, stream)
     if (this.#dueAt.size === 0) detached(() => this.#askAfter(INTERVAL_MS))
@@ -66,7 +69,9 @@ export class IdleWatches {
   }
 }
 
-/** Whether the member behind a connection may be asked; false also while that is being found out. */
+/**
+ * Whether progress requests are safe on each connection. False while the version check is pending.
+ */
 const trusted = new WeakMap<Connection, boolean>()
 
 function requestProgress(stream: WatchStream): void {
@@ -79,7 +84,7 @@ function requestProgress(stream: WatchStream): void {
       trusted.set(connection, answer)
       return requestProgress(stream)
     },
-    // The next request tries again. If the connection has failed, the watch learns that by itself.
+    // Retry the check on the next request. The watch detects connection failures separately.
     () => trusted.delete(connection),
   )
 }
@@ -93,13 +98,16 @@ async function isTrustworthy({ connection, metadata }: WatchStream): Promise<boo
     )
     return ordersProgress(((await response) as StatusResponse).version)
   } catch (error) {
-    // The versions in question tell everybody their status.
+    // The affected etcd versions never deny a Status request.
     if (is(error, permissionDenied)) return true
     throw error
   }
 }
 
-/** Before 3.4.31 and 3.5.13, etcd's answer can overtake events, which a resumed watch would then skip. */
+/**
+ * Before etcd 3.4.31 and 3.5.13, a progress response could arrive ahead of events, causing a
+ * resumed watch to skip them.
+ */
 function ordersProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => Number.parseInt(part))
   if (major !== 3) return major > 3

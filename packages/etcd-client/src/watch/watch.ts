@@ -1,4 +1,7 @@
-/** Watches that resume. Each has a stream of its own, and with it its own backpressure and token. */
+/**
+ * Resumable watches. Each watch uses a separate stream, with independent backpressure and
+ * authentication.
+ */
 import { Code, type Init, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import { EtcdError, invalidAuthToken, permissionDenied } from '@coracle/etcd-protocol/errors'
 import {
@@ -18,22 +21,25 @@ import { cancellationOf } from './cancellation.ts'
 import { Cursor, type WatchBatch, type WatchedEvent } from './cursor.ts'
 import { IdleWatches, type WatchStream } from './progress.ts'
 
-/** The timeout applies until the watch exists. From then on it reconnects for as long as it takes. */
+/**
+ * Watch options. The timeout applies only to creating the watch, which then reconnects
+ * indefinitely.
+ */
 export interface WatchOptions extends CallOptions {
-  /** The first revision to receive. Default: the next one after the member has created the watch. */
+  /** The first revision to receive. Default: the first revision after the watch is created. */
   readonly startRevision?: number | undefined
   /** Whether events include the previous pair. Default: false. */
   readonly previous?: boolean | undefined
   /** Receive events of this type only. Default: both. */
   readonly only?: 'put' | 'delete' | undefined
   /**
-   * Ask the member to fragment long responses, for a proxy that limits the size of messages. With many
-   * small events, this costs etcd much CPU. Default: false.
+   * Enable server-side fragmentation of large responses, for proxies that limit message size. This
+   * is CPU-intensive for etcd when there are many small events. Default: false.
    */
   readonly fragment?: boolean | undefined
   /**
-   * An idle watch asks for the member's revision this often, in milliseconds. Default: 5,000, but where
-   * a client has more than 50 such watches, they take turns at ten requests a second.
+   * Interval between progress requests on an idle watch, in milliseconds. Default: 5,000,
+   * rate-limited to ten requests per second if the client has more than 50 idle watches.
    */
   readonly progressIntervalMs?: number | undefined
 }
@@ -87,7 +93,7 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
   }
 }
 
-/** Shared by the watches of a client. */
+/** One progress scheduler per client. */
 const idleWatches = new WeakMap<Caller, IdleWatches>()
 
 type Headed = Pick<WatchResponse, 'header'>
@@ -165,17 +171,17 @@ class Watch {
     const wasDenied = this.#wasDenied
     this.#wasDenied = is(error, permissionDenied)
     if (error === null) return response
-    // etcd 3.4 denies permission when the token has expired, so one more login must tell.
+    // etcd 3.4 reports an expired token as permission denied, so re-authenticate and retry once.
     throw this.#wasDenied && !wasDenied && this.#caller.login !== null ? invalidAuthToken : error
   }
 
-  /** In another history, the cursor's revision means something else, and the watch would skip events. */
+  /** Detects a replaced or restored cluster, where resuming from the cursor would skip events. */
   async #checkHistory(created: WatchResponse, attempts: Attempts): Promise<void> {
-    // When etcd's gRPC proxy joins a watch to another, it makes up a header: no id, and the revision
-    // that was asked for.
+    // When etcd's gRPC proxy coalesces watches, it synthesizes a header with the requested revision
+    // and no cluster id.
     const isMadeUp = toUnsigned(created.header?.cluster_id) === 0n
     if (!isMadeUp) this.#checkCluster(created)
-    // A member that is behind may only lag. A linearizable read tells.
+    // Use a linearizable read to distinguish a lagging member from a restored cluster.
     const needsRead = isMadeUp || revisionOf(created) < this.#seen
     const latest = needsRead ? await this.#read(attempts) : created
     if (isMadeUp) this.#checkCluster(latest)
