@@ -1,12 +1,15 @@
-/** What continuous backup keeps in the cluster. Runners write it; members and `coracle status` read it. */
+/**
+ * Continuous backup state stored in the cluster. Written by backup agents, and read by members and
+ * `coracle status`.
+ */
 
 /** @internal */
 export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
-  /** With the prefix of a database after it: a put-back may have closed that. */
+  /** Followed by a database prefix. Marks a database that an in-place restore may have closed. */
   putBack: '.coracle/backup/put-back/',
-  /** The name of the election, after the prefix. */
+  /** The election name, relative to `prefix`. */
   election: 'runners',
 } as const
 
@@ -18,38 +21,46 @@ export const BACKUP_KEYS = {
 export const CLOSED_CATALOG = '{"format":"put-back"}'
 
 /**
- * The value of the status key, as JSON.
+ * The JSON value stored under the status key.
  *
  * @internal
  */
 export interface BackupStatus {
-  /** Random, and inherited by every cluster that is restored from this one. Null until an archive has taken it. */
+  /**
+   * A random id inherited by all clusters restored from this cluster. Null until it is recorded in
+   * an archive.
+   */
   readonly lineage: string | null
-  /** Null in a cluster that was restored from the archive, until a runner begins its timeline. */
+  /** The timeline id. Null after a restore, until a backup agent starts a new timeline. */
   readonly timeline: string | null
-  /** Where the timeline has branched off. */
+  /** The timeline and revision from which this timeline branched. */
   readonly parent: { readonly timeline: string; readonly revision: number } | null
-  /** The address of the archive; null after a restore. */
+  /** The archive location, or null after a restore. */
   readonly to: string | null
-  /** The last revision that can be restored, and that of the newest full backup; 0 if there is none. */
+  /**
+   * The latest restorable revision. `fullRevision` is the latest full backup's revision. Each is 0
+   * if there is none.
+   */
   readonly revision: number
   readonly fullRevision: number
-  /** The archive has every write from before this time, in milliseconds since 1970. */
+  /** All writes before this time are archived. Unix time in milliseconds. */
   readonly time: number
-  /** When a full backup last had to bridge a gap in the history; 0 if never. */
+  /** The last time that a history gap forced a full backup, or 0 if never. */
   readonly gapTime: number
-  /** What the runner currently fails at. */
+  /** The backup agent's current error, if any. */
   readonly problem: string | null
-  /** The election token of the active agent, while `problem` is one that a standby might not have. */
+  /**
+   * The active agent's election token. Set if failing over to a standby might resolve `problem`.
+   */
   readonly failingAgent?: number | undefined
   /** Problems that do not affect a restore of the latest state, such as failed deletions. */
   readonly warnings?: readonly string[] | undefined
-  /** The size of the newest full backup, by which the next agent detects truncation. */
+  /** The size of the latest full backup. The next agent uses it to detect truncation. */
   readonly fullBytes?: number | undefined
 }
 
 /**
- * Null for anything else, since any client may write to the key.
+ * Parses the status value. Returns null if it is malformed, since any client can write to the key.
  *
  * @internal
  */
@@ -68,8 +79,9 @@ export function parseBackupStatus(text: string): BackupStatus | null {
 }
 
 /**
- * For how long writes may have gone without a backup, in milliseconds. A runner leaves an idle cluster alone,
- * so the age is 0 while its status is the last write. A runner that ends makes one more: its key is deleted.
+ * Returns the backup lag in milliseconds. Agents do not update the status of an idle cluster, so
+ * the lag is 0 while the status is the latest write. A stopped agent is still detected, because
+ * deleting its election key is a newer write.
  *
  * @internal
  */
@@ -77,6 +89,6 @@ export function measureBackupAge(
   { revision, time, problem }: BackupStatus,
   { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
 ): number {
-  // Only a healthy backup has the age 0, even if the agent's clock is ahead.
+  // Reserve 0 for healthy backups, even if the agent's clock is ahead.
   return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster id in the responses of an embedded member that has not learnt that of its cluster. Members
- * of release 0.3 never do, so it says nothing about which cluster answers.
+ * Placeholder returned by an embedded member whose cluster id is not yet known. Release 0.3 always
+ * returns it, so it must not be used to identify a cluster.
  *
  * @internal
  */

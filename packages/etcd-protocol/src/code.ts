@@ -1,4 +1,4 @@
-/** The status codes of gRPC. */
+/** gRPC status codes. */
 export const Code = {
   OK: 0,
   CANCELLED: 1,

@@ -1,9 +1,9 @@
 /**
- * Makes `instanceof` hold for the instances of every copy of a class. One program can load a package
- * several times: inside two libraries, in two bundles, or in two module formats.
+ * Makes `instanceof` work across duplicate copies of a class, which occur when a package is loaded
+ * through several dependencies, bundles or module formats.
  *
- * All copies mark their instances with the same global symbol, so `name` must never change. A subclass
- * inherits the mark, but recognizes only its own instances unless it calls this function too.
+ * Instances are branded with a global symbol, so `name` must never change. Subclasses inherit the
+ * brand, but keep the default `instanceof` behaviour unless they also call this function.
  *
  * @internal
  */

@@ -1,12 +1,12 @@
 /**
- * All errors that clients can get, with etcd's status codes and texts.
+ * Client-facing errors, with etcd's status codes and messages.
  *
- * Clients compare the texts, so they are part of the protocol.
+ * Clients match on the messages, so they are part of the protocol.
  */
 import { Code } from './code.ts'
 import { recognizeCopies } from './copies.ts'
 
-/** An error response: a gRPC status code with etcd's text. */
+/** An error with a gRPC status code and an etcd error message. */
 export class EtcdError extends Error {
   static {
     recognizeCopies(this, 'EtcdError')
@@ -22,7 +22,10 @@ export class EtcdError extends Error {
   }
 }
 
-/** A constant error without a stack trace, since creating one costs more than the rest of the call. */
+/**
+ * Creates an immutable error without a stack trace, which would cost more to capture than handling
+ * the request.
+ */
 export function refusal(code: number, message: string): EtcdError {
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = 0
@@ -61,8 +64,8 @@ export const noSpace: EtcdError = refusal(
   'etcdserver: mvcc: database space exceeded',
 )
 /**
- * The client read a long response so slowly that its data was compacted or replaced. The call can be
- * retried.
+ * The data was compacted or replaced while a slow client was reading a large response. Safe to
+ * retry.
  */
 export const responseExpired: EtcdError = refusal(
   UNAVAILABLE,
@@ -167,8 +170,8 @@ export const invalidMigration: EtcdError = refusal(
   'etcdserver: invalid phase, lease or order of revisions in a migration request',
 )
 /**
- * Ends a watch whose permission may have changed. The client reopens it, and is authenticated and
- * authorized anew.
+ * Closes a watch after a possible permission change, forcing the client to reconnect and be
+ * authorized again.
  */
 export const accessChanged: EtcdError = refusal(
   UNAVAILABLE,
@@ -235,7 +238,7 @@ export const rootUserNotFound: EtcdError = refusal(
 )
 export const userExists: EtcdError = refusal(PRECONDITION, 'etcdserver: user name already exists')
 export const userNotFound: EtcdError = refusal(PRECONDITION, 'etcdserver: user name not found')
-/** These have no status code in etcd. */
+/** etcd returns the following errors without a status code. */
 export const noPasswordUser: EtcdError = refusal(
   Code.UNKNOWN,
   'auth: authentication failed, password was given for no password user',
@@ -249,11 +252,11 @@ export const verifyOnly: EtcdError = refusal(
   'auth: token signing attempted with verify-only key',
 )
 
-/** Reasons for failed watch creations, sent in the response and not as a status. */
+/** Watch creation errors, which are sent in `cancel_reason` instead of a gRPC status. */
 export const emptyWatcherRange = 'mvcc: watcher range is empty'
 export const duplicateWatchId = 'mvcc: duplicate watch ID provided on the WatchStream'
 
-/** Formats an error for a response, as Go prints a gRPC status. */
+/** Formats an error like a gRPC status in Go, for use in a response field. */
 export function asReason({ code, message }: EtcdError): string {
   return `rpc error: code = ${GO_NAMES.get(code) ?? `Code(${code})`} desc = ${message}`
 }

@@ -1,24 +1,28 @@
 /**
- * A migration freezes its source with a CORRUPT alarm. The member id of an alarm may be any number, so it
- * tells such an alarm from real corruption, and who raised it.
+ * A migration freezes the source cluster by raising a CORRUPT alarm. The alarm's member id can be
+ * any number, so it is used to identify the migration and distinguish the alarm from real
+ * corruption.
  */
 
 /**
- * The origin of an alarm that stops the writes at the source of a migration.
+ * Identifies the migration that blocked writes on a source cluster.
  *
  * @internal
  */
 export interface Freeze {
   /** The lower 32 bits of the target's cluster id. */
   readonly target: number
-  /** Tells attempts to switch apart, from 1 to 65535. 0 if the target cannot hold leases. */
+  /**
+   * The cutover attempt number, from 1 to 65535, or 0 if the target does not support holding
+   * leases.
+   */
   readonly attempt: number
 }
 
 const MARK = 0xc0acn
 
 /**
- * The member id for the alarm.
+ * Encodes a freeze as an alarm member id.
  *
  * @internal
  */
@@ -27,7 +31,7 @@ export function freezeId({ target, attempt }: Freeze): bigint {
 }
 
 /**
- * Null if no migration has raised the alarm with this unsigned member id.
+ * Decodes an alarm's unsigned member id. Returns null if the alarm was not raised by a migration.
  *
  * @internal
  */

@@ -1,6 +1,6 @@
 /**
- * The schema of etcd's v3 API, for clients and servers of any kind. The types of the messages are in
- * `@coracle/etcd-protocol/wire`, and etcd's errors in `@coracle/etcd-protocol/errors`.
+ * The etcd v3 API schema, shared by clients and servers. Message types are in
+ * `@coracle/etcd-protocol/wire`, and errors are in `@coracle/etcd-protocol/errors`.
  *
  * @packageDocumentation
  */

@@ -1,11 +1,12 @@
 /**
- * Converts between 64-bit integers of the protocol and JavaScript numbers.
+ * Converts between protobuf 64-bit integers and JavaScript numbers.
  *
- * The codec decodes 64-bit fields into two halves, which is exact and fast, and encodes both numbers
- * and halves. Revisions and counts become safe integers; ids, which use all bits, become bigints.
+ * The codec decodes 64-bit fields as two 32-bit halves, which is fast and lossless, and encodes
+ * either numbers or halves. Revisions and counts are converted to safe integers. Ids need all 64
+ * bits and are converted to bigints.
  */
 
-/** A 64-bit integer of the codec. */
+/** The codec's representation of a 64-bit integer. */
 export type Int64 = number | Halves
 
 export interface Halves {
@@ -28,7 +29,7 @@ export function toSafeInteger(value: Field): number {
   return number < Number.MIN_SAFE_INTEGER ? Number.MIN_SAFE_INTEGER : number
 }
 
-/** All 64 bits, signed. */
+/** Converts to a signed 64-bit bigint. */
 export function toBigInt(value: Field): bigint {
   if (typeof value === 'number') return BigInt(value)
   if (value === null || value === undefined) return 0n
@@ -36,7 +37,7 @@ export function toBigInt(value: Field): bigint {
   return (BigInt(value.high | 0) << 32n) | BigInt(value.low >>> 0)
 }
 
-/** All 64 bits, unsigned. */
+/** Converts to an unsigned 64-bit bigint. */
 export function toUnsigned(value: Field): bigint {
   return BigInt.asUintN(64, toBigInt(value))
 }

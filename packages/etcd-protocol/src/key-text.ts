@@ -1,14 +1,17 @@
-/** Arbitrary bytes as text. */
+/** Escapes binary data for display. */
 
-/** In Latin-1: what may be one character of UTF-8, or any byte that may need an escape. */
+/**
+ * Matches, in a Latin-1 string, a multi-byte UTF-8 sequence or a single byte that may need
+ * escaping.
+ */
 const UNIT =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|["\\]/g
 
 const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, '0')}`)
 
 /**
- * Text from which every byte of the key can be told. A backslash is doubled, and what is invisible or
- * not UTF-8 becomes `\xNN`.
+ * Formats a key losslessly. Backslashes are doubled, and non-printable characters and invalid UTF-8
+ * are escaped as `\xNN`.
  *
  * @internal
  */
@@ -20,7 +23,8 @@ export function formatKey(key: Uint8Array | string): string {
 }
 
 /**
- * `escape` sees quotes, backslashes and all but printable ASCII. What is not UTF-8 becomes `\xNN`.
+ * Applies `escape` to quotes, backslashes and characters outside printable ASCII. Invalid UTF-8 is
+ * escaped as `\xNN`.
  *
  * @internal
  */
@@ -36,7 +40,7 @@ export function escaped(bytes: Uint8Array | string, escape: (character: string) 
 }
 
 /**
- * Every byte as `\xNN`.
+ * Escapes every byte as `\xNN`.
  *
  * @internal
  */
@@ -49,7 +53,7 @@ function isAscii(character: string): boolean {
   return character < '\x80'
 }
 
-/** Binary keys consist mostly of single bytes, for which a buffer would cost far more than the escape. */
+/** Uses a lookup table to avoid allocating a buffer for each byte of a binary key. */
 function escapeByte(latin1: string): string {
   return HEX[latin1.charCodeAt(0)] as string
 }

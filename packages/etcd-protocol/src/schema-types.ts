@@ -2,7 +2,7 @@
 
 /** A method in a .proto file. */
 export interface MethodSchema {
-  /** With its package: `etcdserverpb.KV`. */
+  /** The fully qualified service name, for example `etcdserverpb.KV`. */
   readonly service: string
   readonly method: string
   readonly requestType: string
@@ -14,10 +14,10 @@ export interface MethodSchema {
 export interface FieldSchema {
   readonly name: string
   readonly number: number
-  /** A scalar type of protobuf, or the full name of a message or an enum. */
+  /** A protobuf scalar type, or a fully qualified message or enum name. */
   readonly type: string
   readonly repeated?: true
-  /** The oneof of the field. */
+  /** The name of the oneof that contains this field. */
   readonly oneof?: string
 }
 
@@ -29,7 +29,7 @@ export interface FileSchema {
   readonly name: string
   /** The imported files. */
   readonly dependencies: readonly string[]
-  /** The full names of its messages, enums, services and methods. */
+  /** Fully qualified names of the file's messages, enums, services and methods. */
   readonly symbols: readonly string[]
   /** An encoded FileDescriptorProto. */
   readonly base64: string

@@ -1,8 +1,7 @@
 /**
- * The schema at runtime: the codecs of the messages, and reflection.
+ * Message codecs and runtime reflection.
  *
- * Field names are those of the .proto files, which the JSON gateway and etcd's documentation use,
- * too.
+ * Field names match the .proto files, the JSON gateway and etcd's documentation.
  */
 import { codecs, type MessageClass } from './generated/codecs.js'
 import type { Init } from './init.ts'
@@ -17,22 +16,22 @@ export interface Codec<Message> {
 }
 
 /**
- * The codec of the message with this full name (`etcdserverpb.PutRequest`). Unknown fields, as of
- * newer clients, are ignored.
+ * Returns the codec for a fully qualified message name, such as `etcdserverpb.PutRequest`. Unknown
+ * fields are ignored.
  *
- * Fields that are absent from the bytes are no own properties of the decoded object but have their
- * zero value through its prototype; absent members of a oneof are null.
+ * Decoded messages inherit default values for absent fields from their prototype. Unset oneof
+ * fields are null.
  */
 export function codecOf<Name extends keyof Messages>(name: Name): Codec<Messages[Name]> {
   return codecIn<Messages[Name]>(codecs[name])
 }
 
-/** The same for a name that is only known at runtime. */
+/** Like `codecOf`, for a name that is only known at runtime. */
 export function codecNamed(name: string): Codec<object> {
   return codecIn(classNamed(name))
 }
 
-/** The codecs of a method's requests and responses. */
+/** A method's request and response codecs. */
 export interface MethodCodecs<Path extends keyof Methods> {
   readonly requests: Codec<Methods[Path]['request']>
   readonly responses: Codec<Methods[Path]['response']>
@@ -40,7 +39,7 @@ export interface MethodCodecs<Path extends keyof Methods> {
 
 const methods = new Map(METHODS.map((each) => [`${each.service}/${each.method}`, each]))
 
-/** The codecs of the method with this path (`etcdserverpb.KV/Put`). */
+/** Returns the codecs for a method path, such as `etcdserverpb.KV/Put`. */
 export function codecsOf<Path extends keyof Methods>(path: Path): MethodCodecs<Path> {
   const found = methods.get(path)
   if (found === undefined) throw new TypeError(`unknown method ${path}`)
@@ -50,7 +49,7 @@ export function codecsOf<Path extends keyof Methods>(path: Path): MethodCodecs<P
   }
 }
 
-/** The message with zero values for missing fields, as after encoding and decoding. */
+/** Fills in default values by round-tripping the message through the codec. */
 export function complete<Message>(codec: Codec<Message>, message: Init<Message>): Message {
   return codec.decode(codec.encode(message))
 }
@@ -62,7 +61,7 @@ function codecIn<Message>(type: MessageClass<Message>): Codec<Message> {
   }
 }
 
-/** A plain Uint8Array, so that decoded keys and values are no Buffers either. */
+/** Converts to a plain Uint8Array, so that decoded keys and values are not Buffers. */
 function plain(bytes: Uint8Array): Uint8Array {
   if (bytes.constructor === Uint8Array) return bytes
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -73,7 +72,7 @@ function classNamed(name: string): MessageClass<object> {
   return codecs[name as keyof Messages]
 }
 
-/** A message without any fields, as decoded from no bytes. */
+/** Creates a message with no fields set. */
 export function emptyMessage(name: string): object {
   return new (classNamed(name))()
 }
@@ -84,12 +83,12 @@ export function fieldsOf(message: string): readonly FieldSchema[] {
   return fields
 }
 
-/** The enum with this full name, or null if the name is not an enum's. */
+/** Looks up an enum by its fully qualified name. Returns null if it is not found. */
 export function enumOf(name: string): EnumSchema | null {
   return ENUMS[name] ?? null
 }
 
-/** The number of a message's field. */
+/** Returns a protobuf field number. */
 export function fieldNumber<Name extends keyof Messages>(
   message: Name,
   field: keyof Messages[Name] & string,
