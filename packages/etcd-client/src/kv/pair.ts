@@ -72,7 +72,9 @@ class StoredPair implements Pair {
     try {
       return JSON.parse(this.text)
     } catch (cause) {
-      throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is no JSON`, { cause })
+      throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is not valid JSON`, {
+        cause,
+      })
     }
   }
 
