@@ -8,11 +8,11 @@ test.each([
   [Uint8Array.of(0xff, 0xc3, 0x41), String.raw`\xff\xc3A`],
   // An overlong encoding and a lone surrogate.
   [Uint8Array.of(0xe0, 0x80, 0x80, 0xed, 0xa0, 0x80), String.raw`\xe0\x80\x80\xed\xa0\x80`],
-])('the key %j is the text %s', (key, text) => {
+])('formats key %j as %s', (key, text) => {
   expect(formatKey(key)).toBe(text)
 })
 
-test('a binary key costs no buffer for each byte, since the audit log formats every key', () => {
+test('formats a binary key without allocating a buffer per byte', () => {
   const from = vi.spyOn(Buffer, 'from')
   onTestFinished(() => from.mockRestore())
   formatKey(Uint8Array.from({ length: 256 }, (_, byte) => byte))
