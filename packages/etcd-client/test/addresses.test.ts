@@ -1,4 +1,7 @@
-/** A name with several addresses: a mocked lookup, and members at one port of several loopback addresses. */
+/**
+ * Failover between a host name's addresses, using mocked DNS and servers on several loopback
+ * addresses.
+ */
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer as createHttp2Server } from 'node:http2'
@@ -12,7 +15,9 @@ type Kind = 'serves' | 'hangs' | 'has no leader' | 'is down' | 'hangs up'
 const GRPC = { ':status': 200, 'content-type': 'application/grpc' }
 const NO_LEADER = { ...GRPC, 'grpc-status': '14', 'grpc-message': 'etcdserver: no leader' }
 
-/** Member `i` is at 127.0.1.`i + 1`, and behaves as `kinds[i]` says at that moment. */
+/**
+ * Member `i` listens on 127.0.1.`i + 1`. The current value of `kinds[i]` controls its behaviour.
+ */
 async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}) {
   const addresses = kinds.map((_, i) => ({ address: `127.0.1.${i + 1}`, family: 4 }))
   const asked: number[] = []

@@ -1,4 +1,4 @@
-/** What plain JavaScript gets wrong is refused before anything is sent. */
+/** Invalid arguments from untyped callers are rejected before any request is sent. */
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { type EtcdClient, etcdClient, intervalOf } from '../src/index.ts'

@@ -1,4 +1,4 @@
-/** What the calls of a client share has the `AsyncLocalStorage` context of none of them. */
+/** Shared client resources must not inherit a caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { complete } from '@coracle/etcd-protocol'
 import { noLeader } from '@coracle/etcd-protocol/errors'
@@ -10,7 +10,9 @@ import { scripted } from './scripted.ts'
 
 const user = new AsyncLocalStorage<string>()
 
-/** A client whose member answers at once, with the context of each call by its name. */
+/**
+ * Creates a client whose server responds immediately, and records the async context of each call.
+ */
 function answered(options: CarriedClientOptions = {}) {
   const calls: Record<string, unknown> = {}
   const connection: Connection = {

@@ -1,4 +1,4 @@
-/** All that the client offers, against a single member of each target. */
+/** Tests the full client API against a single-member cluster of each server type. */
 import { setTimeout } from 'node:timers/promises'
 import {
   type Cluster,
@@ -170,7 +170,7 @@ function callTests(target: Target): void {
 
   test('reports the status, takes a snapshot and changes members', async () => {
     const { memberId, leader, clusterId } = await etcd.status()
-    // The gRPC proxy lists itself in place of the members, and does not promote.
+    // The gRPC proxy lists itself instead of the members, and does not support promotion.
     expect(await etcd.members.list()).toMatchObject(
       isGrpcProxy
         ? { members: [{ id: 0n }] }
@@ -204,7 +204,8 @@ function callTests(target: Target): void {
     expect(await next).toBeNull()
   })
 
-  // What a server does with 100 MB is seen once for each. Elsewhere, twice the reader's bound is enough.
+  // Test 100 MB once per server implementation. For other targets, twice the reader's buffer limit
+  // is enough.
   const megabytes = PRODUCTS.some(({ name }) => name === target.name) ? 100 : 24
 
   test(`delivers a backlog of ${megabytes} MB in values of 1.5 MB at the pace of its reader`, async () => {
@@ -230,7 +231,7 @@ function callTests(target: Target): void {
     })
     expect(results[0]?.map(({ value }) => value.length)).toEqual([size, size, size, size])
     await expect(etcd.put('big', Buffer.alloc(1_600_000))).rejects.toMatchObject({
-      // The proxy's words for a request that is too long are also those for a response.
+      // The proxy returns the same error for oversized requests and oversized responses.
       outcome: isGrpcProxy ? expect.any(String) : 'not-applied',
     })
   })
@@ -313,7 +314,7 @@ function callTests(target: Target): void {
 
     refused.clear()
     await until('both tokens have expired', async () => {
-      // A token lives for a second after its last use; etcd looks at it once a second.
+      // Tokens expire one second after their last use, and etcd checks for expiry once per second.
       await setTimeout(target.name === 'etcd' ? 2_100 : 1_200)
       const { revision } = await writer.put('app/1', '')
       expect(await take(watcher.watch('app/1', { startRevision: revision }), 1)).toHaveLength(1)

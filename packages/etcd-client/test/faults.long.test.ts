@@ -1,4 +1,4 @@
-/** The client under load, while members and the network fail. */
+/** Tests the client under load with injected member and network faults. */
 import {
   checkLinearizability,
   keyValue,
@@ -13,7 +13,7 @@ import { ClientError, type EtcdClient, type Pair } from '../src/index.ts'
 const KEYS = { prefix: 'register/' }
 const WORKERS = 4
 
-/** Workers that read and write registers, each time with a new value. */
+/** Workers that read registers and write unique values to them. */
 class Load {
   readonly history: Operation<KeyValueInput, string | null>[] = []
   readonly outcomes = new Map<string, 'applied' | 'not-applied' | 'unknown'>()
@@ -65,7 +65,7 @@ class Load {
     kind: number,
     { key, value }: Record<'key' | 'value', string>,
   ): Promise<Pair | null | undefined> {
-    // etcd lets a request that it forwarded to a dead leader wait for six seconds.
+    // etcd takes six seconds to time out a request forwarded to a dead leader.
     const options = { timeoutMs: 1_500 }
     if (kind === 0) return etcd.get(key, options)
     if (kind === 1) return (await etcd.put(key, value, { ...options, previous: true })).previous
@@ -126,7 +126,8 @@ test.for(TARGETS)(
       ([value, outcome]) => outcome === (written.has(value) ? 'not-applied' : 'applied'),
     )
     expect(untrue).toEqual([])
-    // The watch has shown which writes of unknown outcome never happened; that spares the search.
+    // Drop indeterminate writes that the watch never observed, to speed up the linearizability
+    // check.
     const history = load.history.filter(
       ({ input }) => input.type !== 'put' || written.has(input.value),
     )

@@ -1,4 +1,4 @@
-/** What is particular to `etcd grpc-proxy`. The suite of all calls runs through it too. */
+/** Behaviour specific to `etcd grpc-proxy`. The main API suite also runs through the proxy. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -49,7 +49,8 @@ describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
     await proxy.restart()
     await etcd.get('k')
     const batch = joined.next()
-    // These are created behind it. A write before it has resumed would hide a wrong revision.
+    // Wait for the watch to resume by creating more watches after it. Writing earlier would mask a
+    // wrong revision.
     const others = create('a')
       .then(() => create('b'))
       .then(() => create('c'))

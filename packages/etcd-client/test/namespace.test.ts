@@ -1,4 +1,4 @@
-/** A client with a namespace, seen from inside and by a client of all keys. */
+/** Compares a namespaced client's view with that of an unrestricted client. */
 import { coordination } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { fromBigInt } from '@coracle/etcd-protocol'
@@ -6,7 +6,7 @@ import { database, table } from '@coracle/tables'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { etcdClient, type EtcdClient, type Keys } from '../src/index.ts'
 
-/** The closest keys on both sides, and those that a missing translation would hit. */
+/** Keys adjacent to the namespace, and keys that an unprefixed request would match. */
 const OUTSIDE = ['\0', 'a', 'app', 'app/', 'app0', 'b', 'z']
 
 let server: EmbeddedServer

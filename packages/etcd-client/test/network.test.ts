@@ -1,4 +1,4 @@
-/** The network carrier against an HTTP/2 server that misbehaves on request. */
+/** Tests the network transport against an HTTP/2 server with injected faults. */
 import { once } from 'node:events'
 import { constants, createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo, Socket } from 'node:net'
@@ -25,7 +25,7 @@ const only =
   (stream) =>
     stream.respond({ ...headers }, { endStream: true })
 
-/** The server answers every request but the second well. The client has made the first. */
+/** Starts a server that applies `second` to the second request, and sends the first request. */
 async function clientOf(second: Behavior) {
   const seen = { requests: 0 }
   const server = createServer().on('stream', (stream: ServerHttp2Stream) => {
@@ -41,7 +41,7 @@ async function clientOf(second: Behavior) {
   const etcd = etcdClient({ endpoints: `127.0.0.1:${(server.address() as AddressInfo).port}` })
   onTestFinished(async () => {
     await etcd.close()
-    // After its GOAWAY, Node's server reads no more, and so misses that the client has closed.
+    // Node's server stops reading after GOAWAY, so it does not detect the client's disconnect.
     for (const socket of sockets) socket.destroy()
     await new Promise((closed) => server.close(closed))
   })

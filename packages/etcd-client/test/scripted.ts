@@ -1,25 +1,25 @@
-/** A client whose members are played by the test, on fake timers. */
+/** A client with a scripted transport and fake timers. */
 import { complete } from '@coracle/etcd-protocol'
 import { onTestFinished, vi } from 'vitest'
 import { clientOver, type Connection, type Metadata, type Method } from '../src/carrier.ts'
 import type { ClientOptions, EtcdClient } from '../src/index.ts'
 
 export interface SeenCall {
-  /** Without its service: `Put`. */
+  /** The method name without the service, for example `Put`. */
   readonly name: string
-  /** Counts up whenever the client abandons a connection. */
+  /** Incremented on each failover. */
   readonly endpoint: number
   readonly metadata: Metadata
   readonly requests: object[]
   isCanceled: boolean
-  /** Sends a response or fails the call, and lets the client react. */
+  /** Sends a response or error, then waits for the client to process it. */
   answer(response: object): Promise<void>
 }
 
 export interface Script {
   readonly etcd: EtcdClient
   readonly calls: readonly SeenCall[]
-  /** The next call that the client makes; time passes until then. */
+  /** Advances fake timers until the client makes a call, and returns that call. */
   next(): Promise<SeenCall>
 }
 
@@ -97,7 +97,7 @@ function scriptedCall(method: Method, route: Pick<SeenCall, 'endpoint' | 'metada
   return { call, stream }
 }
 
-/** The value or the error, so that a rejection may come before the test looks. */
+/** Resolves with the value or the error, to avoid unhandled rejections. */
 export function settled(promise: Promise<unknown>): Promise<unknown> {
   return promise.catch((error: unknown) => error)
 }

@@ -1,4 +1,4 @@
-/** The client with certificates on both sides. */
+/** Mutual TLS tests. */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createSecureServer } from 'node:http2'
@@ -40,7 +40,8 @@ test.for(PRODUCTS)(
       keepaliveTimeoutMs: 30_000,
     }
 
-    // The first connection has no certificate; a renewed one is picked up by the next.
+    // The first connection has no client certificate. The next connection uses the rotated
+    // certificate.
     const renewals: ClientTls[] = [{ ca }]
     await using etcd = etcdClient({ ...patient, tls: () => renewals.pop() ?? { ca, cert, key } })
     await etcd.put('k', Buffer.alloc(1_500_000))

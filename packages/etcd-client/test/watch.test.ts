@@ -16,7 +16,7 @@ const events = (...revisions: number[]) => ({
 const startOf = ({ requests }: SeenCall): number =>
   toSafeInteger((requests[0] as WatchRequest).create_request?.start_revision)
 
-/** A watch "from now" that was created at revision 10. */
+/** Creates a watch without a start revision while the store is at revision 10. */
 async function watching() {
   const script = scripted()
   const seen: number[] = []
