@@ -1,6 +1,6 @@
 /**
- * Names of earlier releases. The types of the client are no aliases: those of `@coracle/etcd-client` have
- * more members, which a program's own implementation of these would lack.
+ * Deprecated exports. The client types are not aliases, because the extra members in
+ * `@coracle/etcd-client` would break existing implementations of these interfaces.
  */
 import type * as current from '@coracle/etcd-client'
 import type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
@@ -9,7 +9,7 @@ import { earlierSnapshotPieces } from './database/earlier-snapshot.ts'
 /** @deprecated etcd cannot read this format: use `etcdSnapshotPieces`. */
 export const snapshotPieces: typeof earlierSnapshotPieces = earlierSnapshotPieces
 
-/** @deprecated Use `CallOptions` of `@coracle/etcd-client`. */
+/** @deprecated Use `CallOptions` from `@coracle/etcd-client`. */
 export interface InProcessOptions {
   readonly signal?: AbortSignal
   readonly metadata?: Readonly<Record<string, string>>

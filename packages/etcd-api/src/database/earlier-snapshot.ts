@@ -1,6 +1,6 @@
 /**
- * The snapshot files of earlier releases: a header of 512 bytes, the state machine's snapshot, zero
- * padding to the next multiple of 512, and the SHA-256 checksum of all of it.
+ * The legacy snapshot format: a 512-byte header, the state machine snapshot, zero padding to a
+ * multiple of 512 bytes, and a SHA-256 checksum of the preceding bytes.
  */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { checkBytes, checkFunction, checkMethods } from '@coracle/raft-core/checks'
@@ -13,17 +13,17 @@ export const SNAPSHOT_BLOCK_BYTES = 512
 const MAGIC = 'coracle snapshot\n'
 const FORMAT = 1
 
-/** The header of a snapshot file of an earlier release. */
+/** The header of a legacy snapshot file. */
 export interface SnapshotInfo {
   /** The size of the state machine's snapshot, which starts after the first 512 bytes. */
   readonly payloadBytes: number
   readonly revision: number
   readonly keyCount: number
-  /** The corresponding storage version of etcd. */
+  /** The equivalent etcd storage version. */
   readonly version: string
 }
 
-/** Decodes the first 512 bytes. Throws a CodecError if they are not such a header. */
+/** Decodes a 512-byte legacy snapshot header. Throws a CodecError if it is invalid. */
 export function decodeSnapshotInfo(block: Uint8Array): SnapshotInfo {
   checkBytes('block', block)
   const magic = new TextEncoder().encode(MAGIC)
@@ -55,8 +55,8 @@ function encodeSnapshotInfo({
 }
 
 /**
- * The current state as a file that {@link decodeSnapshotInfo} describes. `turn` is awaited regularly
- * while it is measured.
+ * Streams the current state in the legacy format (see {@link decodeSnapshotInfo}). Awaits `turn`
+ * periodically while computing the size.
  */
 export async function* earlierSnapshotPieces(
   stateMachine: KvStateMachine,

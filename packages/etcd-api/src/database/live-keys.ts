@@ -1,12 +1,12 @@
 import type { KvChange } from '@coracle/kv-state-machine'
 
-/** One character per byte: different keys stay different. */
+/** Latin-1 decodes binary keys without collisions. */
 const latin1 = new TextDecoder('latin1')
 
 /**
- * Counts the keys that are not deleted, from the changes in order, without remembering them: up to
- * a compaction, each key has one change at most; after it, the version tells whether a key existed
- * before. Only an unfinished compaction leaves keys with several changes, which are remembered.
+ * Counts live keys from an ordered change stream, normally in constant memory. Each key has at most
+ * one change up to the compaction revision, and after that, version 1 marks a new key. Keys are
+ * tracked individually only if a compaction was interrupted.
  *
  * @internal
  */

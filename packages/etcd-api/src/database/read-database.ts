@@ -1,4 +1,4 @@
-/** Reads the database of etcd, of a member or from a snapshot. */
+/** Reads an etcd database from a data directory or a snapshot. */
 import { type BoltBucket, type BoltSource, checkBolt, openBolt } from '@coracle/bolt-file'
 import { crc32c, type KvChange, type KvContents } from '@coracle/kv-state-machine'
 import { checkObject } from '@coracle/raft-core/checks'
@@ -6,29 +6,29 @@ import { LiveKeys } from './live-keys.ts'
 import { decodeAlarm, decodeChange, decodeLease, decodeRole, decodeUser } from './records.ts'
 import { type BucketName, decodeChangeKey, decodeNumber } from './schema.ts'
 
-/** The parts of a file that are needed; a Node `FileHandle` has them. */
+/** A readable database file. A Node `FileHandle` can be used as the source. */
 export interface EtcdDatabaseFile {
   readonly source: BoltSource
-  /** The size of the database, without the checksum after it in a snapshot. */
+  /** The database size, excluding a snapshot's trailing checksum. */
   readonly sizeBytes: number
 }
 
-/** What `etcdutl snapshot status` prints. */
+/** The fields reported by `etcdutl snapshot status`. */
 export interface EtcdDatabaseStatus {
   /** A CRC-32C of all buckets with their keys and values. */
   readonly hash: number
   readonly revision: number
-  /** The number of keys that are not deleted, as etcd counts since 3.6. */
+  /** The number of live keys, as reported by etcd 3.6 and later. */
   readonly totalKeys: number
-  /** The size of the part in use. */
+  /** The number of bytes in use. */
   readonly sizeBytes: number
   /** The storage version; empty before 3.6. */
   readonly version: string
 }
 
 /**
- * Reads everything except the leases and the history, which are read from the file when they are
- * requested. Rejects with a BoltFileError or a RangeError if the file is damaged or not etcd's.
+ * Reads an etcd database. Leases and key history are loaded lazily. Rejects with a BoltFileError or
+ * RangeError if the file is corrupt or is not an etcd database.
  */
 export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvContents> {
   const { buckets } = await openDatabase(file)
@@ -47,20 +47,20 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       users: await all(readEntries(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
     },
     alarms: (await all(readEntries(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
-    // A backup of this server names no members.
+    // Coracle snapshots have an empty members bucket.
     isFromEtcd: (await smallBucket(buckets, 'members')).size > 0,
     async leases() {
       const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),
       )
-      // Keys are unsigned, and ids are not.
+      // The bucket is in unsigned order, but lease ids are signed.
       return leases.sort((a, b) => (a.id < b.id ? -1 : 1))
     },
     changes: () => changesIn(keys),
   }
 }
 
-/** The index of the last entry of etcd's log whose change is in the database. */
+/** Returns the index of the last log entry applied to the database. */
 export async function appliedIndexOf(file: EtcdDatabaseFile): Promise<number> {
   const meta = await smallBucket((await openDatabase(file)).buckets, 'meta')
   const index = meta.get('consistent_index')
@@ -116,7 +116,7 @@ function requireBucket(buckets: Buckets, name: BucketName): BoltBucket {
   return bucket
 }
 
-/** Empty if the bucket is missing: some came with later versions of etcd. */
+/** Yields nothing for a missing bucket, because older etcd versions lack some buckets. */
 async function* readEntries(buckets: Buckets, name: string): AsyncGenerator<Entry> {
   const bucket = buckets.get(name)
   if (bucket === undefined) return
@@ -134,8 +134,8 @@ async function smallBucket(
 }
 
 /**
- * The finished compaction, and the one that was begun last; -1 without one. If they differ, etcd was
- * stopped between them, and finishes the second one at its next start.
+ * Returns the finished and scheduled compaction revisions, or -1 if unset. They differ if etcd
+ * stopped during a compaction, which it resumes on restart.
  */
 function readCompactions(meta: ReadonlyMap<string, Uint8Array>): readonly [number, number] {
   const revisionAt = (key: string): number => {

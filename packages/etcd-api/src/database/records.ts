@@ -1,4 +1,4 @@
-/** Converts between the values in etcd's database and the records of the state machine. */
+/** Converts between etcd database values and state machine records. */
 import { codecOf, fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type {
@@ -41,7 +41,7 @@ export function changeBytes(change: KvChange): number {
   return pairBytes(storedPair(change))
 }
 
-/** Of a deletion, etcd stores the key alone. */
+/** etcd stores only the key in a tombstone. */
 function storedPair({ kv, isDeletion }: KvChange): KeyValue {
   return isDeletion ? { ...DELETED, key: kv.key } : kv
 }
@@ -54,7 +54,7 @@ const DELETED = {
   lease: 0n,
 }
 
-/** etcd does not count renewals: `renewal` is any unique number. */
+/** etcd has no renewal counter, so the caller supplies any unique number as `renewal`. */
 export function decodeLease(value: Uint8Array, renewal: number): Lease {
   const { ID, TTL, RemainingTTL } = codecOf('leasepb.Lease').decode(value)
   const ttl = Math.max(toSafeInteger(TTL), 1)
@@ -101,13 +101,13 @@ export function encodeAlarm(alarm: Alarm): Uint8Array {
   return codecOf('etcdserverpb.AlarmMember').encode(alarmTo(alarm))
 }
 
-/** Empty if its type is unknown. */
+/** Returns an empty array for an unknown alarm type. */
 export function decodeAlarm(key: Uint8Array): readonly Alarm[] {
   const alarm = alarmFrom(codecOf('etcdserverpb.AlarmMember').decode(key))
   return alarm === null ? [] : [alarm]
 }
 
-/** Until 3.5, `--prefix ''` granted an interval from the empty key, which no key has. */
+/** Normalizes the empty start key that `--prefix ''` produced up to etcd 3.5. */
 function withKey(permission: wire.Permission): wire.Permission {
   return permission.key.length > 0 ? permission : { ...permission, key: Uint8Array.of(0) }
 }

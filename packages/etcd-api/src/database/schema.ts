@@ -1,4 +1,4 @@
-/** The layout of etcd's database: its buckets, and their keys. */
+/** Bucket names and key encodings in etcd's database. */
 export type BucketName =
   | 'alarm'
   | 'auth'
@@ -11,7 +11,7 @@ export type BucketName =
   | 'members_removed'
   | 'meta'
 
-/** The key of a change: its revision in 17 bytes, and a `t` after it for a deletion. */
+/** A revision key: 17 bytes, followed by `t` for a tombstone. */
 export interface ChangeKey {
   readonly main: number
   readonly sub: number
@@ -53,7 +53,7 @@ export function encodeNumber(value: number): Uint8Array {
   return bytes
 }
 
-/** Into zeros. A DataView for each of millions of keys would cost more than the loop. */
+/** Requires a zero-filled buffer. Faster than allocating a DataView per key. */
 function writeNumber(bytes: Uint8Array, start: number, value: number): void {
   for (let at = start + 7, rest = value; rest > 0; at--, rest = Math.floor(rest / 256))
     bytes[at] = rest

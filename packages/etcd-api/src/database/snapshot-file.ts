@@ -1,6 +1,6 @@
 /**
- * The file that `etcdctl snapshot save` writes: a database of etcd, followed by its SHA-256 checksum.
- * etcdctl recognizes a complete file by its size, 32 bytes more than a multiple of 512.
+ * The `etcdctl snapshot save` format: an etcd database followed by its SHA-256 checksum. etcdctl
+ * considers a file complete if its size modulo 512 is 32.
  */
 import { createHash } from 'node:crypto'
 import type { KvContents } from '@coracle/kv-state-machine'
@@ -11,21 +11,21 @@ export const SNAPSHOT_DIGEST_BYTES = 32
 
 const CHUNK_BYTES = 32 * 1024
 
-/** A piece of the file and the number of bytes after it. */
+/** A snapshot chunk and the number of bytes remaining. */
 export interface SnapshotPiece {
   readonly bytes: Uint8Array
   readonly remainingBytes: number
 }
 
-/** A state machine has it. */
+/** Provides the data for a snapshot. Implemented by the state machine. */
 export interface SnapshotSource {
   contents(): KvContents
 }
 
 /**
- * A snapshot of the current state in pieces of 32 KiB; the last piece is the checksum. Each piece
- * tells the remaining bytes, so the file is measured before it is sent. Both passes read the same
- * point in time (copy on write). `turn` is awaited regularly, to yield to the event loop.
+ * Streams a snapshot in 32 KiB chunks, followed by its checksum. Each chunk reports the remaining
+ * bytes, so a first pass computes the size. Both passes read the same copy-on-write view. Awaits
+ * `turn` periodically to yield to the event loop.
  */
 export async function* etcdSnapshotPieces(
   source: SnapshotSource,
@@ -42,7 +42,7 @@ export async function* etcdSnapshotPieces(
   }
 }
 
-/** Chunks of `sizeBytes` in total as pieces of 32 KiB, then their checksum. */
+/** Splits a stream of `sizeBytes` bytes into 32 KiB chunks and appends its checksum. */
 export async function* piecesWithDigest(
   chunks: AsyncIterable<Uint8Array>,
   sizeBytes: number,
@@ -57,7 +57,7 @@ export async function* piecesWithDigest(
   yield { bytes: new Uint8Array(digest.digest()), remainingBytes: 0 }
 }
 
-/** Regroups chunks into pieces of equal size; the last may be smaller. */
+/** Repacks a stream into fixed-size chunks. The last chunk may be smaller. */
 async function* pieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let piece = new Uint8Array(CHUNK_BYTES)
   let filled = 0

@@ -1,4 +1,4 @@
-/** Writes the state as a database of etcd: the content of a snapshot. */
+/** Serializes the state as an etcd database for a snapshot. */
 import { boltMeter, type BoltSize, boltWriter } from '@coracle/bolt-file'
 import type { KvChange, KvContents, Lease } from '@coracle/kv-state-machine'
 import { ETCD_STORAGE_VERSION } from '../protocol/version.ts'
@@ -14,13 +14,13 @@ import { type BucketName, changeKeyBytes, encodeChangeKey, encodeNumber } from '
 
 export interface EtcdDatabase {
   readonly sizeBytes: number
-  /** The file from its first byte to its last, in whole pages. */
+  /** Streams the file sequentially in page-aligned chunks. */
   pages(): AsyncGenerator<Uint8Array, void, undefined>
 }
 
 /**
- * Measures the file, because its first page describes the last one. `turn` is awaited after each batch
- * of records, to yield to the event loop.
+ * Computes the file size up front, because the first page refers to the last page. Awaits `turn`
+ * after each batch to yield to the event loop.
  */
 export async function etcdDatabase(
   contents: KvContents,
@@ -40,7 +40,7 @@ export async function etcdDatabase(
 
 interface Source {
   readonly contents: KvContents
-  /** In the order of the file. */
+  /** Sorted in on-disk order. */
   readonly leases: readonly Lease[]
 }
 
@@ -76,7 +76,7 @@ type Entry = readonly [key: Uint8Array, value: Uint8Array]
 
 const LEASES_PER_BATCH = 1_000
 
-/** Adds all buckets in the order of their names. Yields after each batch. */
+/** Adds all buckets in name order, yielding after each batch. */
 async function* fill(
   target: Target,
   { contents, leases }: Source,
@@ -112,8 +112,8 @@ const BUCKETS: readonly BucketName[] = [
 ]
 
 /**
- * Restoring a snapshot creates the members anew. The version of the cluster is left out, too: etcd
- * sets it at the start, and an older one would refuse to start with it.
+ * Omits the members, which a restore recreates. Also omits the cluster version, which etcd sets at
+ * startup and which would prevent an older etcd from starting.
  */
 function smallBuckets(
   contents: KvContents,
@@ -144,7 +144,7 @@ function smallBuckets(
   }
 }
 
-/** The position in etcd's log, which begins anew when a snapshot is restored. */
+/** Placeholder log position. etcd starts a new log on restore. */
 const FIRST_INDEX = 1
 const FIRST_TERM = 1
 
@@ -159,7 +159,7 @@ function sorted(entries: readonly Entry[]): readonly Entry[] {
   return entries.toSorted(([a], [b]) => Buffer.compare(a, b))
 }
 
-/** In the file ids are unsigned, and so negative ones come last. */
+/** Ids sort as unsigned on disk, so negative ids come last. */
 function inFileOrder(leases: readonly Lease[]): readonly Lease[] {
   const firstPositive = leases.findIndex(({ id }) => id >= 0n)
   return firstPositive <= 0

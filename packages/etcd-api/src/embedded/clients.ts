@@ -1,4 +1,7 @@
-/** The clients of embedded members. They fail over, outlive restarts, and share a clock that a test moves. */
+/**
+ * In-process clients for embedded members. They support failover, survive restarts and share a
+ * test-controlled clock.
+ */
 import type { ClientOptions } from '@coracle/etcd-client'
 import { type Carrier, type Connection, NotSentError } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
@@ -7,10 +10,10 @@ import { type InProcessClient, inProcessClient } from '../server/in-process/clie
 import type { Member } from './member.ts'
 import { MovableClock } from './movable-clock.ts'
 
-/** Holds whichever run of a member is current, so that its clients outlive a restart. */
+/** A stable reference to a member across restarts. */
 export interface MemberSlot {
   readonly name: string
-  /** Null while it is stopped. */
+  /** Null while the member is stopped. */
   readonly member: Member | null
 }
 
@@ -27,7 +30,7 @@ export class Clients {
     return inProcessClient(this.#carrier(slots), { ...options, environment: this.#clock })
   }
 
-  /** Resolves when the keep-alives that fell due have been answered, and their leases know it. */
+  /** Advances the clock and waits for any triggered keep-alives to complete. */
   async advance(ms: number): Promise<void> {
     this.#clock.advance(ms)
     await Promise.allSettled(this.#keepAlives)

@@ -1,4 +1,7 @@
-/** A server in each replica of a service. The cluster is handed in, so this package needs no sockets for peers. */
+/**
+ * Embeds a server in each replica of a service. The cluster is injected, so this package does not
+ * depend on a peer transport.
+ */
 import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
 import {
@@ -21,22 +24,26 @@ import { type EmbeddedOptions, type Member, publish } from './member.ts'
 
 const REPUBLISH_MS = 100
 
-/** What a server needs of the result of `startMember` in `@coracle/cluster`. */
+/** The subset of a `@coracle/cluster` member that the server uses. */
 export interface StartedMember extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
   /**
-   * Begins the disposal, which waits for it, while the node serves on. Never rejects.
+   * Starts graceful shutdown while the node keeps serving. Disposal waits for this step. Never
+   * rejects.
    *
    * @internal
    */
   retire?(): Promise<void>
-  /** The id of the cluster is null until the member has learnt it. */
+  /** Returns the member's health. `clusterId` is null until it is known. */
   health?(): { readonly clusterId: ClusterId | null }
 }
 
 export interface ClusteredServerOptions<Started extends StartedMember>
   extends EmbeddedOptions, Pick<EtcdServerOptions, 'autoCompaction'> {
-  /** Starts the member with these parts: `(parts) => startMember({ ...parts, address, … })`. */
+  /**
+   * Starts the member with the given components:
+   * `(parts) => startMember({ ...parts, address, … })`.
+   */
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
   ) => Promise<Started>
@@ -49,17 +56,22 @@ export interface ClusteredServerOptions<Started extends StartedMember>
     EtcdServerOptions,
     'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
   > & {
-    /** In the member list. Default: the id. */
+    /** The name shown in the member list. Default: the member id. */
     readonly name: string | undefined
-    /** If false, the server starts before its name is in that list. */
+    /** If false, startup does not wait for the name to be published. */
     readonly waitForMajority: boolean
   }
 }
 
-/** Without `reset` and `advanceTime`, which would end the locks of other processes. */
+/**
+ * A server in a multi-process cluster. Omits `reset` and `advanceTime`, which would release other
+ * processes' locks.
+ */
 export interface ClusteredServer<Started extends StartedMember>
   extends RunningEtcdServer, Pick<Controls, 'client' | 'connect'> {
-  /** The result of `cluster`, for `leave` and `stopped`. The server closes it. */
+  /**
+   * The member returned by `cluster`, which provides `leave` and `stopped`. Closed with the server.
+   */
   readonly member: Started
 }
 
@@ -124,20 +136,23 @@ export async function startClusteredServer<Started extends StartedMember>(
   }
 }
 
-/** Publishing is idempotent, and a change of the leader must not fail a start. */
+/** Retries so that a leader change does not fail startup. Publishing is idempotent. */
 async function publishUntilKnown(member: Member, name: string): Promise<void> {
   try {
     await publish(member, name)
   } catch (error) {
     const code = error instanceof RaftError ? error.code : null
     if (code !== 'OUTCOME_UNKNOWN' && code !== 'PROPOSAL_DROPPED') throw error
-    // Rejects if the majority is gone.
+    // Rejects if quorum is lost.
     await member.node.read()
     await publishUntilKnown(member, name)
   }
 }
 
-/** Through outages of any length, until the node stops. Its `stopped` tells of a failure that lasts. */
+/**
+ * Retries until publishing succeeds or the node stops. Fatal errors are reported through
+ * `node.stopped`.
+ */
 async function publishEventually(
   member: Member,
   name: string,

@@ -1,4 +1,4 @@
-/** What a test does to an embedded server or cluster. All of it goes through the log, so members agree. */
+/** Test controls for an embedded server or cluster. All changes are replicated through the log. */
 import type { ClientOptions } from '@coracle/etcd-client'
 import {
   attributeCommand,
@@ -15,17 +15,19 @@ import type { Member } from './member.ts'
 export interface Controls {
   /** A client in the same process. */
   readonly client: InProcessClient
-  /** Another one, for example with a user, or to be closed as if its process had died. */
+  /**
+   * Creates an additional client, for example to authenticate as a user or simulate a client crash.
+   */
   connect(options?: ClientOptions): InProcessClient
   /**
-   * Deletes all keys, leases, users, roles and alarms, and turns authentication off. Clients stay
-   * connected, watches see the deletions, and the revision goes on counting.
+   * Deletes all keys, leases, users, roles and alarms, and disables authentication. Clients stay
+   * connected, watches receive delete events, and the revision is not reset.
    */
   reset(): Promise<void>
   /**
-   * Lets this many milliseconds pass at once, for leases and for the clients in this process, as if
-   * those had been paused. When it resolves, a lease is gone with its keys if the steps since its last
-   * renewal add up to its TTL. One that such a client keeps alive survives steps of up to half its TTL.
+   * Advances the clock for leases and in-process clients by `ms` milliseconds, simulating a client
+   * pause. Before resolving, it expires each lease whose total skipped time since renewal reaches
+   * its TTL. Leases kept alive by an in-process client survive steps of up to half their TTL.
    */
   advanceTime(ms: number): Promise<void>
 }
@@ -77,11 +79,11 @@ async function reset(member: Member): Promise<void> {
   ])
 }
 
-/** The time that was skipped since the last renewal of each lease. */
+/** Tracks the simulated time since each lease's last renewal. */
 class LeaseAges {
   #ages = new Map<bigint, { readonly renewal: number; readonly ageMs: number }>()
 
-  /** Revocations for the leases that expire, and checkpoints that shorten the others. */
+  /** Returns commands that revoke expired leases and reduce the remaining TTL of the rest. */
   advance(leases: readonly Lease[], ms: number): KvCommand[] {
     const known = this.#ages
     this.#ages = new Map()
@@ -104,7 +106,7 @@ type Command = Parameters<typeof encodeCommand>[0]
 
 const COMMANDS_AT_ONCE = 500
 
-/** Applies the commands in the name of root. */
+/** Applies the commands as the root user. */
 async function execute(
   { node, stateMachine }: Member,
   commands: readonly Command[],
@@ -115,7 +117,7 @@ async function execute(
     const { result } = await node.propose(
       enabled ? attributeCommand(bytes, { user: 'root', revision }) : bytes,
     )
-    // A lease may have expired by itself meanwhile.
+    // The lease may have expired concurrently.
     if (result.type === 'failure' && result.code !== 'LEASE_NOT_FOUND') throw kvError(result.code)
   }
   for (let at = 0; at < commands.length; at += COMMANDS_AT_ONCE)

@@ -1,4 +1,4 @@
-/** The members of an embedded cluster with their disks and their network. */
+/** Manages an embedded cluster's members, disks and network. */
 import { bootstrapMembership, type Environment } from '@coracle/raft-core'
 import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
@@ -14,13 +14,13 @@ import {
   startMember,
 } from './member.ts'
 
-/** What a member keeps across restarts. */
+/** Member state that persists across restarts. */
 export interface GroupSlot {
   readonly id: EtcdId
   readonly name: string
   readonly peerUrl: string
   readonly disk: MemoryDisk
-  /** Where it listens: from its first start on, with the actual ports. */
+  /** The listen addresses. Updated with the bound ports on first start. */
   clientUrls: readonly string[]
   member: Member | null
   parts: readonly AsyncDisposable[]
@@ -28,11 +28,14 @@ export interface GroupSlot {
 
 type GroupOptions = EmbeddedOptions & { readonly environment: Environment }
 
-/** An election takes 0.2 to 0.4 s. Members of one process pause together, so a pause causes none. */
+/**
+ * Gives an election timeout of 0.2 to 0.4 s. Process pauses affect all members equally, so they do
+ * not trigger elections.
+ */
 const TICK_MS = 20
 const SETTLE_TICKS = 100 * ELECTION_TICKS
 
-/** Changes are made one after the other, and each resolves when the members have settled. */
+/** Operations are serialized, and each resolves once leadership is stable. */
 export class MemberGroup {
   readonly slots: readonly GroupSlot[]
   readonly #options: GroupOptions
@@ -76,7 +79,7 @@ export class MemberGroup {
     return this.#change(() => this.#cut(cutOff))
   }
 
-  /** Makes all members run and reach each other. */
+  /** Heals any partition and starts all stopped members. */
   restore(): Promise<void> {
     return this.#change(async () => {
       this.#cut([])

@@ -18,14 +18,14 @@ export interface Member {
   readonly node: RaftNode<KvResult>
   readonly stateMachine: KvStateMachine
   readonly server: RunningEtcdServer
-  /** Stops the server and the node. Storage and transport are the caller's. */
+  /** Stops the server and the node. The caller must close the storage and transport. */
   close(): Promise<void>
 }
 
 type NodeParts = Pick<StartOptions<KvResult>, 'membership' | 'storage' | 'transport' | 'tickMs'>
 type ServerParts = Omit<EtcdServerOptions, 'node' | 'stateMachine' | 'metrics'>
 
-/** What users may say of the server of an embedded member. */
+/** Server options for an embedded member. */
 export interface EmbeddedOptions extends Pick<
   EtcdServerOptions,
   | 'environment'
@@ -37,7 +37,10 @@ export interface EmbeddedOptions extends Pick<
   | 'jsonGateway'
   | keyof RequestLogOptions
 > {
-  /** Addresses for other clients: `127.0.0.1:0` for any free port. Default: none. */
+  /**
+   * Addresses to listen on for network clients. Use `127.0.0.1:0` for an ephemeral port. Default:
+   * none.
+   */
   readonly listen?: readonly string[]
 }
 

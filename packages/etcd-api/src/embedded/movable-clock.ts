@@ -7,7 +7,7 @@ interface Timer {
   stop: () => void
 }
 
-/** Time that passes by itself, and jumps on request. */
+/** A running clock that can also be advanced manually. */
 export class MovableClock implements Environment {
   readonly #base: Environment
   readonly #timers = new Set<Timer>()
@@ -39,7 +39,7 @@ export class MovableClock implements Environment {
     }
   }
 
-  /** Each timer that falls due fires once, as after a pause of the process. */
+  /** Advances the clock. Each overdue timer fires once, as it would after a process pause. */
   advance(ms: number): void {
     this.#aheadMs += ms
     for (const timer of [...this.#timers].sort((a, b) => a.dueAt - b.dueAt)) {

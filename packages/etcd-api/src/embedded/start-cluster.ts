@@ -1,4 +1,4 @@
-/** Several members in the process, which a test stops, restarts and cuts off. */
+/** An in-process test cluster whose members can be stopped, restarted and partitioned. */
 import { systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkInteger } from '@coracle/raft-core/checks'
 import type { EtcdId } from '../protocol/ids.ts'
@@ -11,41 +11,47 @@ import { type GroupSlot, MemberGroup } from './member-group.ts'
 export interface StartClusterOptions extends EmbeddedOptions {
   /** The number of members, from 1 to 9. Default 3. */
   readonly members?: number
-  /** Where each member listens for other clients, so with port 0: `['127.0.0.1:0']`. Default: nowhere. */
+  /**
+   * Listen addresses for every member. Use port 0 to avoid conflicts: `['127.0.0.1:0']`. Default:
+   * none.
+   */
   readonly listen?: readonly string[]
 }
 
 export interface ClusterMember {
   readonly id: EtcdId
-  /** `infra1`, `infra2`, … */
+  /** The member name: `infra1`, `infra2`, and so on. */
   readonly name: string
-  /** The client URLs of `listen`. They are the same after a restart. */
+  /** The member's client URLs, which are stable across restarts. */
   readonly endpoints: readonly string[]
-  /** A client of this member alone. */
+  /** A client pinned to this member. */
   readonly client: InProcessClient
   readonly isRunning: boolean
-  /** Stops the member without a hand-over of leadership. It keeps its data. */
+  /** Stops the member without transferring leadership. Its data is preserved. */
   stop(): Promise<void>
-  /** Starts the member with its data, after a stop if it runs. */
+  /** Starts the member with its existing data, stopping it first if necessary. */
   restart(): Promise<void>
 }
 
 /**
- * `stop`, `restart`, `partition` and `heal` resolve when the cluster has settled: a majority has a
- * leader, and all other members know that they have none. `client` fails over between the members.
+ * An in-process cluster. `stop`, `restart`, `partition` and `heal` resolve once any majority has
+ * elected a leader and all minority members report no leader. `client` fails over between members.
  */
 export interface EmbeddedCluster extends Controls, AsyncDisposable {
   readonly members: readonly ClusterMember[]
   /** The client URLs of all members. */
   readonly endpoints: readonly string[]
-  /** Rejects if no majority is running and connected. */
+  /** Returns the current leader. Rejects if there is no quorum. */
   leader(): Promise<ClusterMember>
-  /** Cuts these members off from the others, in place of an earlier partition. Clients still reach them. */
+  /**
+   * Partitions these members from the rest, replacing any existing partition. Clients can still
+   * reach them.
+   */
   partition(members: readonly ClusterMember[]): Promise<void>
   heal(): Promise<void>
-  /** Also heals the network and starts the members that are stopped. */
+  /** Heals the network, starts stopped members and deletes all data. */
   reset(): Promise<void>
-  /** Stops all members and ends the clients in this process. Idempotent. */
+  /** Stops all members and closes in-process clients. Idempotent. */
   close(): Promise<void>
 }
 

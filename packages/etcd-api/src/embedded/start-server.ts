@@ -1,4 +1,4 @@
-/** A server in the process: alone, for tests and tools, or as a member of a cluster. */
+/** Starts an in-process server, either standalone for tests and tools or as a cluster member. */
 import { bootstrapMembership, type Storage, systemEnvironment } from '@coracle/raft-core'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { memoryStorage } from '@coracle/storage-memory'
@@ -24,25 +24,25 @@ import { releasedClient } from '../server/in-process/released-client.ts'
 
 export interface StartServerOptions extends EmbeddedOptions {
   /**
-   * The storage for the data. The caller disposes it after the server. Default: in memory, lost with
-   * the server.
+   * The storage backend. The caller must dispose it after the server. Default: non-persistent
+   * in-memory storage.
    */
   readonly storage?: Storage
 }
 
-/** What {@link startServer} returns. */
+/** The server returned by {@link startServer}. */
 export interface EmbeddedServer extends RunningEtcdServer, Controls {}
 
-/** Constant, so that the ids are the same when the storage is opened again. */
+/** A fixed URL keeps the member and cluster ids stable across restarts. */
 const PEER_URL = 'http://localhost:2380'
-/** A single voter needs no patience: it becomes the leader after 0.1 to 0.2 s. */
+/** A short tick is safe with a single voter, which elects itself in 0.1 to 0.2 s. */
 const TICK_MS = 10
 
 /**
- * Starts one member of a cluster among a service's own replicas, and resolves when it has caught up.
- * The keys are in memory; the member's storage has the log and the snapshots.
+ * Starts a cluster member inside a service replica, and resolves once it has caught up. Keys are
+ * held in memory; the log and snapshots go to the member's storage.
  *
- * @deprecated Use `startEmbedded` of `@coracle/embedded`, which keeps its keys on disk.
+ * @deprecated Use `startEmbedded` from `@coracle/embedded`, which stores keys on disk.
  */
 export function startServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
@@ -102,7 +102,10 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
   }
 }
 
-/** Ignoring one of these would lose the data with the process, or listen nowhere. */
+/**
+ * Common option mistakes. Silently ignoring them would leave the server without persistence or a
+ * listener.
+ */
 const MISTAKEN = {
   dataDir: 'storage, or startEmbedded of @coracle/embedded',
   location: 'storage, or startEmbedded of @coracle/embedded',

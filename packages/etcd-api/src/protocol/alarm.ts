@@ -5,7 +5,7 @@ import type { Alarm, AlarmType } from '@coracle/kv-state-machine'
 /** Indexed by the wire value; 0 means none, or any. */
 const TYPES: readonly (AlarmType | null)[] = [null, 'no-space', 'corrupt']
 
-/** Null for none and for unknown types. */
+/** Returns null for NONE and for unknown alarm types. */
 export function alarmTypeFrom(type: number): AlarmType | null {
   return TYPES[type] ?? null
 }
@@ -14,7 +14,7 @@ export function alarmTo({ memberId, type }: Alarm): AlarmMember {
   return { memberID: fromBigInt(BigInt(`0x${memberId}`)), alarm: TYPES.indexOf(type) }
 }
 
-/** Null if its type is unknown. */
+/** Returns null for an unknown alarm type. */
 export function alarmFrom({ memberID, alarm }: AlarmMember): Alarm | null {
   const type = alarmTypeFrom(alarm)
   return type === null ? null : { memberId: toUnsigned(memberID).toString(16), type }

@@ -1,4 +1,4 @@
-/** Messages that were encoded in advance. */
+/** Pre-encoded messages. */
 
 /** The bytes of a message, or the parts to concatenate. Parts can be shared between messages. */
 export type Encoded = Uint8Array | readonly Uint8Array[]

@@ -1,4 +1,4 @@
-/** Turns failures of the node and the state machine into etcd's errors. */
+/** Maps Raft and state machine failures to etcd errors. */
 import { Code } from '@coracle/etcd-protocol'
 import * as etcd from '@coracle/etcd-protocol/errors'
 import { EtcdError, refusal } from '@coracle/etcd-protocol/errors'
@@ -7,12 +7,12 @@ import { RaftError } from '@coracle/raft-core'
 
 export * from '@coracle/etcd-protocol/errors'
 
-/** For methods that are not implemented, with gRPC's text. */
+/** Creates gRPC's standard error for an unimplemented method. */
 export function unimplemented(service: string, method: string): EtcdError {
   return refusal(Code.UNIMPLEMENTED, `unknown method ${method} for service ${service}`)
 }
 
-/** For malformed requests. */
+/** Creates the error for a request that cannot be decoded. */
 export function malformed(reason: unknown): EtcdError {
   // The codec throws a RangeError for truncated bytes.
   const detail = reason instanceof RangeError ? 'unexpected EOF' : describeError(reason)
@@ -45,7 +45,7 @@ const KV_ERRORS: Record<KvErrorCode, EtcdError> = {
   UNKNOWN_COMMAND: refusal(Code.UNKNOWN, 'etcdserver: unknown command'),
 }
 
-/** The error for a failure of the state machine. */
+/** Maps a state machine error code to an etcd error. */
 export function kvError(code: KvErrorCode): EtcdError {
   return KV_ERRORS[code]
 }
@@ -58,22 +58,22 @@ const CHECK_ERRORS: Record<KvCheckCode, EtcdError> = {
   DUPLICATE_KEY: etcd.duplicateKey,
 }
 
-/** Throws the error for the result of a check, unless it is null. */
+/** Throws the matching etcd error if validation failed. */
 export function throwIf(code: KvCheckCode | null): void {
   if (code !== null) throw CHECK_ERRORS[code]
 }
 
 /** The state of the cluster when a request failed. */
 export interface FailureContext {
-  /** Whether this member knows a leader now. */
+  /** Whether this member currently has a leader. */
   readonly hasLeader: boolean
   /** Whether the leader or its term changed since the request started. */
   readonly leaderChanged: boolean
 }
 
 /**
- * The error for a failed proposal. If the outcome is unknown, the text says "timed out", which tells
- * every etcd client that the write may have been applied.
+ * Maps a proposal failure to an etcd error. Unknown outcomes are reported as timeouts, which etcd
+ * clients treat as possibly applied.
  */
 export function proposalError(error: unknown, context: FailureContext): EtcdError {
   if (error instanceof EtcdError) return error
@@ -83,8 +83,8 @@ export function proposalError(error: unknown, context: FailureContext): EtcdErro
   if (code === 'OUTCOME_UNKNOWN' || code === 'UNAVAILABLE') return timeoutError(context)
   if (code === 'STOPPED') return etcd.stopped
   if (code !== 'PROPOSAL_DROPPED' && code !== 'NOT_LEADER') return unexpected(error)
-  // Not applied: there was no leader, a new leader replaced the entry, or the leader is overloaded.
-  // etcd keeps "leader changed" for reads, so its clients do not expect that text of a write.
+  // The write was not applied: there was no leader, the entry was overwritten, or the leader is
+  // overloaded. Avoid "leader changed", which etcd clients expect only for reads.
   return context.hasLeader && !context.leaderChanged ? etcd.tooManyRequests : timeoutError(context)
 }
 
@@ -111,18 +111,15 @@ export function isTemporary({ code }: EtcdError): boolean {
   return code === Code.UNAVAILABLE || code === Code.RESOURCE_EXHAUSTED || code === Code.CANCELLED
 }
 
-/**
- * An error after which clients reopen a stream: they retry only after Unavailable and treat any other
- * code as final.
- */
+/** Converts an error to UNAVAILABLE, the only status on which clients reopen a stream. */
 export function retryable(error: unknown): EtcdError {
   const known = unexpected(error)
   return known.code === Code.UNAVAILABLE ? known : refusal(Code.UNAVAILABLE, known.message)
 }
 
 /**
- * For unexpected errors: status Unknown, as gRPC does for errors without a status, and never with a
- * stack trace.
+ * Converts any error to an EtcdError without a stack trace. Unrecognized errors become UNKNOWN, as
+ * in gRPC.
  */
 export function unexpected(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error

@@ -8,10 +8,7 @@ export type EtcdId = bigint
 
 const MAX = (1n << 64n) - 1n
 
-/**
- * The id of an initial member. It depends only on the peer URLs and the initial cluster token, so
- * every machine computes the same.
- */
+/** Derives an initial member's id deterministically from its peer URLs and the cluster token. */
 export function memberId(peerUrls: readonly string[], clusterToken: string): EtcdId {
   checkArray('peerUrls', peerUrls)
   checkString('clusterToken', clusterToken)
@@ -35,7 +32,7 @@ export function nodeIdOf(id: EtcdId): NodeId {
   return id.toString(16)
 }
 
-/** The member id for a node id. Throws a RangeError if it is not the id of a member. */
+/** Converts a node id to a member id. Throws a RangeError if the format is invalid. */
 export function memberIdOf(node: NodeId): EtcdId {
   checkString('a node id', node)
   if (!/^[1-9a-f][0-9a-f]{0,15}$/.test(node))
@@ -43,7 +40,7 @@ export function memberIdOf(node: NodeId): EtcdId {
   return BigInt(`0x${node}`)
 }
 
-/** A number would have lost the last digits of most ids. */
+/** Requires a bigint, because numbers cannot represent most ids exactly. */
 export function checkId(name: string, id: EtcdId): void {
   if (typeof id !== 'bigint') throw wrongType(name, 'a bigint', id)
 }

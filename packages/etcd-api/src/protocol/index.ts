@@ -1,5 +1,5 @@
 /**
- * The former home of `@coracle/etcd-protocol`, which new programs import instead.
+ * Compatibility re-exports. New code should import `@coracle/etcd-protocol`.
  *
  * @packageDocumentation
  */

@@ -29,9 +29,8 @@ export function pairBytes({
   )
 }
 
-/** A single pair. */
 export function encodePair(pair: KeyValue): Uint8Array {
-  // From Node's pool. Every byte is written.
+  // allocUnsafe is safe here, because every byte is overwritten.
   const bytes = Buffer.allocUnsafe(pairBytes(pair))
   new PairWriter(bytes).pair(pair)
   return bytes
@@ -43,7 +42,7 @@ const TYPE = 0x08
 const KV = 0x12
 const PREV_KV = 0x1a
 
-/** A `WatchResponse` that has only these events. */
+/** Encodes a `WatchResponse` containing only the `events` field. */
 export function encodeEvents(events: readonly WatchEvent[]): Uint8Array {
   const sizes = events.map(eventBytes)
   const bytes = Buffer.allocUnsafe(
@@ -67,11 +66,11 @@ function eventBytes({ type, kv, prevKv }: WatchEvent): number {
   )
 }
 
-/** Small pairs are combined into pieces of this size; a large value is a piece of its own. */
+/** Small pairs are batched into chunks of this size. Each large value is a separate chunk. */
 const PIECE_BYTES = 32 * 1024
 const LARGE_VALUE_BYTES = 4 * 1024
 
-/** Encodes the elements of a repeated field with this tag, in pieces of about 32 KiB. */
+/** Encodes a repeated field in chunks of about 32 KiB. */
 export function* elementPieces(pairs: Pairs, tag: number): Generator<Uint8Array> {
   let writer = new PairWriter(PIECE_BYTES)
   for (const pair of pairs) {
@@ -97,7 +96,7 @@ export function* elementPieces(pairs: Pairs, tag: number): Generator<Uint8Array>
   if (writer.at > 0) yield writer.written
 }
 
-/** An upper bound for the tags, lengths and numbers of a pair. */
+/** Maximum encoding overhead per key-value pair. */
 const OVERHEAD_BYTES = 80
 
 class PairWriter {
@@ -124,7 +123,7 @@ class PairWriter {
     this.end(pair)
   }
 
-  /** The fields before the value. */
+  /** Writes the fields that precede the value. */
   start({ key, createRevision, modRevision, version }: KeyValue): void {
     this.blob(0x0a, key)
     this.number(0x10, createRevision)
@@ -132,7 +131,7 @@ class PairWriter {
     this.number(0x20, version)
   }
 
-  /** The field after the value. */
+  /** Writes the lease field, which follows the value. */
   end({ lease }: KeyValue): void {
     if (lease !== 0n) this.lease(0x30, lease)
   }

@@ -2,7 +2,7 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 
-/** Converts a pair of the state machine to the wire format. */
+/** Converts a stored key-value pair to the wire format. */
 export function keyValue(pair: kv.KeyValue): wire.KeyValue {
   return {
     key: pair.key,

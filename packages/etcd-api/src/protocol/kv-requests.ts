@@ -13,7 +13,7 @@ import * as errors from './errors.ts'
 const LONG_TXN_OPS = 2_000
 const NO_BYTES = new Uint8Array(0)
 
-/** The shared empty array for absent bytes. */
+/** Normalizes null or empty bytes to a shared empty array. */
 export function bytes(value: Uint8Array | null): Uint8Array {
   return value === null || value.length === 0 ? NO_BYTES : value
 }
@@ -66,8 +66,9 @@ export function deleteRangeRequest(request: wire.DeleteRangeRequest): kv.DeleteR
 }
 
 /**
- * Throws the error of the first invalid operation; `duplicateKey` is checked last. Each list may have
- * `maxOps` operations; a nested transaction may have as many as the longest list around it leaves.
+ * Validates and converts a transaction, checking for duplicate keys last. Each list is limited to
+ * `maxOps` entries. For a nested transaction, the limit is reduced by the length of the parent's
+ * longest list.
  */
 export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
   const converted = toTxn(request, maxOps)
@@ -75,7 +76,7 @@ export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequ
   return converted
 }
 
-/** The same with a pause after each step, for a transaction of many thousand operations. */
+/** Like `txnRequest`, but yields between steps. Used for very large transactions. */
 export function* longTxnRequest(request: wire.TxnRequest, maxOps: number): kv.Task<kv.TxnRequest> {
   yield
   const converted = toTxn(request, maxOps)
@@ -130,7 +131,10 @@ function toCompares(compare: wire.Compare): kv.Compare[] {
   return operator === 'equal' ? [] : [{ ...interval, operator: 'less', target: noVersion }]
 }
 
-/** The union member for the target; 0 or empty if a different member is set. */
+/**
+ * Reads the oneof field that matches the comparison target. Defaults to zero or empty if another
+ * field is set.
+ */
 function toCompareTarget(compare: wire.Compare): kv.CompareTarget | null {
   const { VERSION, CREATE, MOD, VALUE, LEASE } = wire.Compare_CompareTarget
   switch (compare.target) {
@@ -155,7 +159,7 @@ export function isReadOnly(request: kv.TxnRequest): boolean {
   return request.success.every(isRange) && request.failure.every(isRange)
 }
 
-/** Whether every range is serializable. For read-only transactions. */
+/** Whether all reads in a read-only transaction are serializable. */
 export function isSerializable(request: wire.TxnRequest): boolean {
   const accepts = (operation: wire.RequestOp): boolean =>
     operation.request_range?.serializable === true

@@ -1,14 +1,13 @@
 /**
- * Responses that are too long to encode at once without blocking the event loop: a list may have a
- * million pairs, or hundreds of megabytes. Transports that know this class encode it while sending
- * and read the pairs then; for any other code, it is an ordinary response.
+ * Responses too large to encode without blocking the event loop. Transports read and encode the
+ * pairs incrementally while sending. Other code can treat them as ordinary responses.
  */
 import { fieldNumber, type Init } from '@coracle/etcd-protocol'
 import type { Messages, ResponseOp } from '@coracle/etcd-protocol/wire'
 import { isPlanned, type KeyValue, type Pairs } from '@coracle/kv-state-machine'
 import { keyValue } from './key-value.ts'
 
-/** Responses up to these numbers of pairs and bytes are encoded at once. */
+/** Responses within these limits are encoded synchronously. */
 const MAX_SHORT_PAIRS = 1_000
 const MAX_SHORT_BYTES = 128 * 1024
 /** Pairs to process before yielding to the event loop. */
@@ -21,15 +20,15 @@ export function isShort(pairs: Pairs): pairs is readonly KeyValue[] {
   return bytes <= MAX_SHORT_BYTES
 }
 
-/** The long list of a response, with its field name and number. */
+/** A response's large repeated field, with its name and field number. */
 export type LongList = { readonly name: string; readonly number: number } & ListItems
 
 type ListItems =
   | { readonly pairs: Pairs }
-  /** Of a transaction: some of them contain long responses. */
+  /** Transaction results, which may contain nested large responses. */
   | { readonly responses: readonly Init<ResponseOp>[] }
 
-/** Creates a response of this type with a long list and its other fields. */
+/** Creates a lazily encoded response from a large repeated field and the remaining fields. */
 export function longResponse<Name extends keyof Messages>(
   type: Name,
   rest: Init<Messages[Name]>,
@@ -42,7 +41,7 @@ export function longResponse<Name extends keyof Messages>(
 export class LongResponse {
   /** The full name of the message. */
   readonly #type: string
-  /** All fields but the long list. */
+  /** All fields except the large repeated field. */
   readonly #rest: object
   readonly #list: LongList
   #items: readonly object[] | undefined
@@ -63,7 +62,9 @@ export class LongResponse {
   }
 }
 
-/** The pairs in groups. A promise between them is a read of the disk: await it before the next. */
+/**
+ * Yields batches of pairs. A yielded promise is a pending disk read, which the caller must await.
+ */
 export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Promise<void>> {
   if (!isPlanned(pairs)) return yield pairs
   for (const batch of pairs.batches()) {
@@ -73,7 +74,7 @@ export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Prom
   }
 }
 
-/** The long response inside a transaction's response, with its field name. */
+/** Returns the `LongResponse` in a transaction result and its field name, or null. */
 export function findLongPart(
   response: Init<ResponseOp>,
 ): [name: keyof ResponseOp, part: LongResponse] | null {

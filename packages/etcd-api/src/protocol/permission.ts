@@ -3,7 +3,7 @@ import type { Permission, PermissionType } from '@coracle/kv-state-machine'
 
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 
-/** Null if its type is unknown. */
+/** Returns null for an unknown permission type. */
 export function permissionFrom({ permType, key, range_end }: wire.Permission): Permission | null {
   const type = TYPES[permType]
   return type === undefined ? null : { type, key, rangeEnd: range_end }

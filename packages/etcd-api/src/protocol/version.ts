@@ -1,4 +1,4 @@
-/** The compatible release of etcd. Clients parse it as a semantic version. */
+/** The etcd version reported to clients, which parse it as a semantic version. */
 export const ETCD_VERSION = '3.6.14'
 
 /** The storage version of etcd that corresponds to {@link ETCD_VERSION}. */

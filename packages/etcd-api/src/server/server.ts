@@ -1,4 +1,4 @@
-/** A server of the etcd v3 API: gRPC, and JSON over HTTP/1.1 and HTTP/2, on the same port. */
+/** An etcd v3 server that serves gRPC and JSON (HTTP/1.1 and HTTP/2) on the same port. */
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
@@ -32,10 +32,10 @@ import { type EtcdServices, type MemberServices, memberServices } from '../servi
 
 export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   /**
-   * The addresses to listen on: `host:port`, with port 0 for any free one, or a Unix socket,
-   * `unix://path`, which must not exist yet and is removed at the end. With `tls`, `host:port`,
-   * `https://host:port` and `unixs://path` use TLS, and `http://host:port` does not. `http://` and
-   * `https://` can share a port: the first bytes of a connection tell which it is.
+   * Listen addresses: `host:port` (port 0 picks a free port) or `unix://path`. A socket file must
+   * not already exist, and is removed on shutdown. If `tls` is set, it applies to `host:port`,
+   * `https://` and `unixs://`, but not `http://`. `http://` and `https://` can share a port,
+   * because TLS is detected per connection.
    */
   readonly listen: readonly string[]
   /**
@@ -63,73 +63,66 @@ export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   /** Whether to serve the JSON gateway under `/v3/`. Default true. */
   readonly jsonGateway?: boolean
   /**
-   * Serves further paths: called for each HTTP request to an allowed host, and returns whether it
-   * responds. `corsOrigins` does not apply: the handler must check the origin, and its response gets no
-   * CORS headers. Default: none.
+   * Custom HTTP handler, called for each request to an allowed host. Return true if the request was
+   * handled. `corsOrigins` does not apply and no CORS headers are added, so the handler must check
+   * the origin. Default: none.
    */
   readonly onHttp?: (request: HttpRequest, response: HttpResponse) => boolean
   /** The maximum number of concurrent streams per connection. Default: HTTP/2's own limit. */
   readonly maxConcurrentStreams?: number
-  /**
-   * The keepalive interval: an idle connection gets a PING after this time, in milliseconds. Default
-   * 2 hours, as in etcd.
-   */
+  /** Idle time before a keepalive PING is sent, in milliseconds. Default: 2 hours, as in etcd. */
   readonly keepaliveIntervalMs?: number
   /**
-   * The keepalive timeout: a connection is closed if a PING has no response for this time, in
-   * milliseconds. Default 20 s, as in etcd.
+   * How long to wait for a PING response before closing the connection, in milliseconds. Default:
+   * 20 s, as in etcd.
    */
   readonly keepaliveTimeoutMs?: number
   /**
-   * The minimum interval between PINGs of a client, in milliseconds; more frequent ones lead to
-   * GOAWAY. 0 for no limit. Default 5 s. As in etcd, it applies to connections without TLS only,
-   * unless HTTP has addresses of its own.
+   * Minimum interval between client PINGs, in milliseconds, or 0 for no limit. Clients that ping
+   * more often receive GOAWAY. As in etcd, TLS connections are exempt unless `listenHttp` is set.
+   * Default: 5 s.
    */
   readonly keepaliveMinTimeMs?: number
-  /**
-   * Graceful shutdown: the time for calls in progress after disposal began, in milliseconds. Then
-   * they are aborted. Default 5 s.
-   */
+  /** Grace period before in-flight calls are aborted on shutdown, in milliseconds. Default: 5 s. */
   readonly shutdownTimeoutMs?: number
 }
 
 export interface EtcdServer
   extends AsyncDisposable, Pick<EtcdServices, 'answerForwarded' | 'raiseAlarm'> {
-  /** The addresses of `listen`, with the actual ports; Unix sockets as given. */
+  /** The bound addresses for `listen`. Unix socket paths are unchanged. */
   readonly addresses: readonly string[]
   /** A client in the same process. */
   readonly client: EtcdClient
-  /** The addresses of `listenHttp`. */
+  /** The bound addresses for `listenHttp`. */
   readonly httpAddresses: readonly string[]
-  /** The addresses of `listenMetrics`. */
+  /** The bound addresses for `listenMetrics`. */
   readonly metricsAddresses: readonly string[]
   /** Renews the certificates for new connections. Throws a TypeError without TLS. */
   setSecureContext(tls: TlsOptions): void
 }
 
-/** What {@link etcdServer} returns. */
+/** The server returned by {@link etcdServer}. */
 export interface RunningEtcdServer extends EtcdServer {
   readonly client: InProcessClient
   /**
-   * For further clients in this process: `clientOver(server.carrier, { user })`.
+   * Transport for additional in-process clients: `clientOver(server.carrier, { user })`.
    *
    * @internal
    */
   readonly carrier: Carrier
   /**
-   * Says that this member has applied a proposal of its own, and so has caught up.
+   * Marks the initial sync as complete. Call after this member applies one of its own proposals.
    *
    * @internal
    */
   endInitialSync(): void
   /**
-   * Waits for the calls of clients in this process as disposal does, but only holds new ones back
-   * until the result is disposed.
+   * Drains in-process calls, and blocks new calls until the returned handle is disposed.
    *
    * @internal
    */
   drain?(): Promise<Disposable>
-  /** The same as disposal. */
+  /** Shuts down gracefully. Equivalent to disposing the server. */
   close(): Promise<void>
 }
 
@@ -140,10 +133,10 @@ const SHUTDOWN_TIMEOUT_MS = 5_000
 const GRPC_OVERHEAD_BYTES = 512 * 1024
 
 /**
- * Serves until disposal. Rejects if it cannot listen on an address, and then listens on none.
- * Disposal is idempotent and a graceful shutdown: new calls are rejected, calls in progress may
- * complete, and the rest is aborted after `shutdownTimeoutMs`. The caller disposes the node and the
- * state machine.
+ * Starts the server. If any address cannot be bound, closes all listeners and rejects.
+ *
+ * Disposal is idempotent and graceful: new calls are rejected, and in-flight calls are aborted
+ * after `shutdownTimeoutMs`. The caller must dispose the node and the state machine.
  */
 export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtcdServer> {
   checkArray('listen', options?.listen)
@@ -151,7 +144,7 @@ export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtc
   return serveEtcd(options)
 }
 
-/** The same, but `listen` may be empty for in-process clients only. */
+/** Like `etcdServer`, but allows an empty `listen` for in-process use. */
 export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcdServer> {
   for (const name of ['listenHttp', 'listenMetrics'] as const) checkArray(name, options[name] ?? [])
   checkAccessOptions(options)

@@ -29,13 +29,13 @@ export function jsonDecoder<Message extends object>(name: string): JsonDecoder<M
   return (json) => decodeMessage(plan, json, 0) as Message
 }
 
-/** `depth` is that of the enclosing message. `json` is never null. */
+/** `depth` is the enclosing message's nesting depth. `json` is never null. */
 type DecodeValue = (json: unknown, depth: number) => unknown
 
 interface FieldPlan {
   readonly name: string
   readonly isRepeated: boolean
-  /** The oneof of the field. */
+  /** The name of the containing oneof, if any. */
   readonly oneof: string | null
   readonly decode: DecodeValue
 }
@@ -43,11 +43,11 @@ interface FieldPlan {
 interface Plan {
   /** The full name of the message. */
   readonly type: string
-  /** Each field under both of its names. */
+  /** Keyed by both the proto name and the camelCase name. */
   readonly fields: ReadonlyMap<string, FieldPlan>
 }
 
-/** By the full names of the messages. */
+/** Cache keyed by fully qualified message name. */
 const plans = new Map<string, Plan>()
 
 /** Created on first use, because message types can be recursive. */
@@ -96,7 +96,7 @@ function decodeField({ name, isRepeated, decode }: FieldPlan, json: unknown, dep
     if (!Array.isArray(json)) throw new JsonError(`must be an array, not ${describe(json)}`)
     return json.map((each: unknown) => decode(each, depth))
   } catch (error) {
-    // For nested messages, the innermost name is enough.
+    // Report only the innermost field name.
     if (!(error instanceof JsonError) || error.message.includes(':')) throw error
     throw new JsonError(`${name}: ${error.message}`)
   }

@@ -1,7 +1,7 @@
 /**
- * Encodes messages as JSON by reflection on the schema: with the schema's names, without zero values
- * except for the selected member of a oneof, with 64-bit integers as strings, bytes as base64 and
- * enum names, and without white space.
+ * A reflection-based JSON encoder. Produces compact output with proto field names, 64-bit integers
+ * as strings, bytes as base64 and enums as names. Default values are omitted unless they are set in
+ * a oneof.
  */
 import {
   enumOf,
@@ -21,21 +21,21 @@ export function jsonEncoder<Message extends object>(name: string): JsonEncoder<M
   return (message) => encodeMessage(name, message)
 }
 
-/** The JSON of a value, or null for a zero value. */
+/** Returns the value as JSON, or null for a default value. */
 type EncodeValue = (value: never) => string | null
 
 interface FieldPlan {
   readonly name: string
-  /** `"name":` */
+  /** The precomputed `"name":` prefix. */
   readonly label: string
   readonly isRepeated: boolean
   readonly isOneofMember: boolean
   readonly encode: EncodeValue
-  /** The JSON of a zero value where it cannot be omitted. */
+  /** The default value as JSON, for use in lists and oneofs. */
   readonly zero: string
 }
 
-/** By the full names of the messages. */
+/** Cache keyed by fully qualified message name. */
 const plans = new Map<string, readonly FieldPlan[]>()
 
 /** Created on first use, because message types can be recursive. */
@@ -57,7 +57,7 @@ function encodeMessage(type: string, message: object): string {
   const values = message as Readonly<Record<string, unknown>>
   let json = ''
   for (const field of planFields(type)) {
-    // Other members of the oneof still have a zero value through the prototype.
+    // Skip unset oneof fields, which inherit a default value from the prototype.
     if (field.isOneofMember && !Object.hasOwn(values, field.name)) continue
     const value = values[field.name]
     if (value === undefined || value === null) continue

@@ -1,6 +1,6 @@
 /**
- * Splits text into JSON values, and refuses those that would be costly to parse. It looks at each
- * character once, however the text is cut into chunks.
+ * Splits a stream into JSON values in a single pass, rejecting values that would be too expensive
+ * to parse.
  */
 
 /** For malformed JSON, or JSON that does not match the schema. The message is sent to the client. */
@@ -9,14 +9,18 @@ export class JsonError extends Error {
 }
 
 /**
- * Parsing costs by the value, not by the byte: a megabyte of `{},` takes far longer than one of base64.
+ * Limits on JSON complexity. Parse time depends more on the number of values than on the input
+ * size.
  *
  * @internal
  */
 export interface JsonLimits {
-  /** Of objects and arrays within each other. */
+  /** Maximum nesting depth of objects and arrays. */
   readonly maxDepth: number
-  /** In one value, and in one chunk: objects, arrays, and further members of either. */
+  /**
+   * Maximum number of containers and comma-separated elements, both per top-level value and per
+   * chunk.
+   */
   readonly maxValues: number
 }
 
@@ -31,7 +35,7 @@ const OPEN_ARRAY = code('[')
 const CLOSE_ARRAY = code(']')
 
 /**
- * Throws an error that names the limit if the text exceeds one. Whether it is JSON is left to the parser.
+ * Throws if the input exceeds a limit. Does not validate JSON syntax.
  *
  * @internal
  */
@@ -44,9 +48,9 @@ export function checkJsonLimits(text: string, limits: JsonLimits): void {
  * is included up to the next brace, so that the parser rejects it.
  */
 export class JsonSplitter {
-  /** The incomplete rest. */
+  /** Buffered input that does not yet form a complete value. */
   rest = ''
-  /** The rest has text outside of any object or array. */
+  /** Whether the buffer contains characters outside any object or array. */
   hasStrayText = false
   readonly #limits: JsonLimits
   #depth = 0
@@ -58,12 +62,15 @@ export class JsonSplitter {
     this.#limits = limits
   }
 
-  /** The rest is the beginning of an object or array. */
+  /** Whether the buffer contains an unterminated object or array. */
   get isCutOff(): boolean {
     return this.#depth > 0 && !this.hasStrayText
   }
 
-  /** Adds text and returns the values that are complete. Throws a {@link JsonError} beyond a limit. */
+  /**
+   * Appends input and returns the completed values. Throws a {@link JsonError} if a limit is
+   * exceeded.
+   */
   push(text: string): readonly string[] {
     const complete: string[] = []
     let from = 0

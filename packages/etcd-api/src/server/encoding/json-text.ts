@@ -7,7 +7,7 @@
  */
 import { JsonError, type JsonLimits, JsonSplitter } from './json-splitter.ts'
 
-/** Marks a string as the digits of a number. Strings from clients do not start with it. */
+/** Sentinel prefix for a large integer that was converted to a string. */
 const MARK = '\u0000'
 const LONG_NUMBER = /\d{16}/
 const WHOLE_NUMBER = /^-?[1-9]\d{15,}$/
@@ -33,7 +33,7 @@ export function toDigits(value: unknown): string | null {
   return String(value)
 }
 
-/** Whether the value is a string in the client's text, and not a marked number. */
+/** Whether the value was a string in the original JSON, as opposed to a converted integer. */
 export function isString(value: unknown): value is string {
   if (typeof value !== 'string') return false
   return !value.startsWith(MARK) || !WHOLE_NUMBER.test(value.slice(1))
@@ -53,7 +53,7 @@ function markLongNumbers(text: string): string {
   return marked + text.slice(from)
 }
 
-/** A regular expression would need a stack as deep as the string has escapes. */
+/** Uses a loop, because a regular expression could overflow the stack on many escapes. */
 function endOfString(text: string, start: number): number {
   let at = start + 1
   while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1

@@ -1,4 +1,4 @@
-/** Encodes long responses as protobuf or JSON, piece by piece. */
+/** Incrementally encodes large responses as protobuf or JSON. */
 import { codecNamed, codecOf, fieldNumber, type Init } from '@coracle/etcd-protocol'
 import type { ResponseOp } from '@coracle/etcd-protocol/wire'
 import type { LongMessage } from '@coracle/grpc-server'
@@ -18,7 +18,7 @@ const RESPONSE_OP = 'etcdserverpb.ResponseOp'
 /** Protobuf's wire type for length-delimited fields. */
 const DELIMITED = 2
 
-/** Pieces of a message. A promise between them is a read of the disk: await it before the next. */
+/** Yields message chunks. A yielded promise is a pending disk read, which the caller must await. */
 export type Pieces<Piece> = Generator<Piece | Promise<void>>
 
 interface LongPart {
@@ -44,14 +44,15 @@ export function* encodeProtobuf(response: LongResponse): Task<LongMessage> {
   const next = (): IteratorResult<Uint8Array> => {
     const step = peeked
     if (step === null) {
-      // For a caller that does not wait, the read is repeated at once, and throws any error then.
+      // If the caller did not await `ready`, the read is retried synchronously and throws any
+      // error.
       ready()?.catch(() => {})
       return next()
     }
     peeked = null
     return step
   }
-  // Any other call may have changed the store.
+  // Only ranges are safe to retry, because other calls may have modified the store.
   const isRepeatable = response.parts.type === 'etcdserverpb.RangeResponse'
   return { byteLength: message.byteLength, isRepeatable, ready, pieces: () => ({ next }) }
 }
@@ -92,7 +93,7 @@ function* encodeElements(pairs: Pairs, tag: number): Task<LongPart> {
   return { byteLength, pieces: () => elementPieces(pairs, tag) }
 }
 
-/** The store has its pairs encoded already. */
+/** Reuses the store's existing protobuf encoding. */
 function* storedElements(pairs: PlannedPairs, field: number): Pieces<Uint8Array> {
   for (const batch of pairs.batches()) {
     const fetching = batch.fetch()
@@ -117,7 +118,7 @@ function joined(parts: readonly Part[]): LongPart {
   }
 }
 
-/** The maximum number of pairs in a piece of text. */
+/** The maximum number of pairs per JSON chunk. */
 const PAIRS_PER_PIECE = 200
 
 /** Encodes JSON with the long list as the last field. */

@@ -26,9 +26,9 @@ export interface GatewayOptions extends JsonCodecOptions {
 }
 
 export interface Gateway {
-  /** Serves a request for a path of the gateway. Returns false for other paths. */
+  /** Handles a request to a gateway path. Returns false for other paths. */
   serve(path: string, exchange: Exchange): boolean
-  /** The same methods at the same paths over WebSockets, for duplex streams in browsers. */
+  /** Serves the gateway over WebSockets, so that browsers can use bidirectional streams. */
   readonly webSockets: WebSockets
 }
 
@@ -91,7 +91,7 @@ async function sendPieces(
   response.end()
 }
 
-/** Backpressure: the next message is requested when the client has room for it. */
+/** Streams messages to the client with backpressure. */
 async function sendAll(
   messages: AsyncIterable<object>,
   call: HttpCall,
@@ -105,7 +105,7 @@ async function sendAll(
   exchange.response.end()
 }
 
-/** Resolves when the written data has been sent or the client has gone. */
+/** Resolves when the write buffer drains or the client disconnects. */
 function drained({ exchange: { response } }: HttpCall): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -128,7 +128,7 @@ function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<Bu
         chunks.push(chunk)
         return
       }
-      // The rest of the body would be parsed as the next request.
+      // Close the connection, or the unread body would be parsed as the next request.
       response.setHeader('Connection', 'close')
       request.pause()
       reject(codec.tooLarge(bytes))
@@ -158,7 +158,7 @@ function startDeadline(call: HttpCall, environment: Environment): () => void {
   return stop
 }
 
-/** At least 1. Throws an EtcdError for an invalid value. */
+/** Parses a gRPC timeout, clamped to at least 1 ms. Throws an EtcdError if it is invalid. */
 function parseTimeoutMs(given: string): number {
   const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(given) ?? []
   if (amount === undefined) throw invalidTimeout(given)

@@ -1,4 +1,4 @@
-/** The JSON transport of calls over HTTP/1.1 and HTTP/2. */
+/** JSON transport over HTTP/1.1 and HTTP/2. */
 import { StringDecoder } from 'node:string_decoder'
 import { type HttpRequest, type HttpResponse, identifyCaller } from '@coracle/grpc-server'
 import type { Call, Receiver } from '../../services/call/call.ts'
@@ -24,7 +24,7 @@ export function sendMessage({ response }: Exchange, json: string): void {
   send(response, 200, json)
 }
 
-/** Responds with an error; after the first message of a stream, as its last line. */
+/** Sends an error response, or a final error line if streaming has started. */
 export function sendError({ response }: Exchange, error: EtcdError): void {
   if (response.headersSent) response.end(`${errorLine(error)}\n`)
   else {
@@ -38,7 +38,7 @@ function send(response: HttpResponse, status: number, json: string): void {
   response.writeHead(status, { ...HEADERS, 'Content-Length': Buffer.byteLength(json) }).end(json)
 }
 
-/** Sends a message of a stream. Returns whether there is room for more. */
+/** Sends a stream message. Returns false if the write buffer is full. */
 export function sendLine({ response }: Exchange, json: string, taken?: () => void): boolean {
   if (!response.headersSent) response.writeHead(200, HEADERS)
   return response.write(`{"result":${json}}\n`, () => taken?.())
@@ -48,14 +48,17 @@ function visible(text: string): string {
   return text.replaceAll(/[^\x20-\x7e]/g, '?')
 }
 
-/** `authorization` is a header of its own; other metadata has grpc-gateway's prefix. */
+/**
+ * Reads gRPC metadata from HTTP headers. All keys except `authorization` use the `grpc-metadata-`
+ * prefix.
+ */
 export function readMetadata({ headers }: HttpRequest, name: string): string | undefined {
   const value = headers[name === 'authorization' ? name : `grpc-metadata-${name}`]
   return Array.isArray(value) ? value[0] : value
 }
 
 /**
- * The metadata with which the calls that a console makes for this request are logged under its sender.
+ * Returns metadata that attributes the console's calls to the original HTTP client in request logs.
  *
  * @internal
  */
@@ -67,7 +70,10 @@ export function toConsoleMetadata(request: HttpRequest): Record<string, string> 
   }
 }
 
-/** The call as the services see it. As in etcd, client certificates do not authenticate gateway calls. */
+/**
+ * Adapts an HTTP request to `Call`. As in etcd, client certificates do not authenticate gateway
+ * calls.
+ */
 export class HttpCall implements Call {
   readonly commonName = undefined
   readonly exchange: Exchange
@@ -109,8 +115,8 @@ export class HttpCall implements Call {
   }
 
   /**
-   * Cancels the call with an error. After a part of a message it breaks the connection instead, since a
-   * regular end would pass that part off as the whole response.
+   * Fails the call. If a message is partially sent, destroys the connection so that the client
+   * detects the truncation.
    */
   fail(error: EtcdError): void {
     const { response } = this.exchange
@@ -144,7 +150,7 @@ export class HttpDuplexCall extends HttpCall implements TextCall {
     const requests = new JsonRequests(this, this.#codec, receiver)
     request.on('data', (chunk: Uint8Array) => requests.push(text.write(Buffer.from(chunk))))
     request.once('end', () => requests.finish())
-    // If the body is cut off, the connection closes, which ends the call.
+    // Safe to ignore: a truncated body closes the connection, which ends the call.
     request.on('error', () => {})
   }
 

@@ -18,7 +18,7 @@ export function errorBody({ code, message }: EtcdError): string {
   return JSON.stringify({ error: message, code, message })
 }
 
-/** The last line of a stream that failed, also for both generations of clients. */
+/** Formats a stream's final error line for both old and new etcd clients. */
 export function errorLine(error: EtcdError): string {
   const { code, message } = error
   const http = toHttpStatus(error)
@@ -29,10 +29,7 @@ export function errorLine(error: EtcdError): string {
 export const notFound: EtcdError = new EtcdError(Code.NOT_FOUND, 'Not Found')
 export const notPost: EtcdError = new EtcdError(Code.UNIMPLEMENTED, 'Method Not Allowed')
 
-/**
- * The error that etcd's gateway gets from gRPC. If reading stopped at the limit, `bytes` is what was
- * read.
- */
+/** Creates gRPC's message size error. If reading stopped early, `bytes` is the size read so far. */
 export function messageTooLarge(bytes: number, maxBytes: number): EtcdError {
   return new EtcdError(
     Code.RESOURCE_EXHAUSTED,

@@ -17,52 +17,61 @@ export interface JsonCodecOptions {
   readonly traffic: Traffic
   /** The largest request as protobuf, in bytes: etcd's gateway forwards requests over gRPC. */
   readonly maxMessageBytes: number
-  /** The limit of a transaction's lists, which are the only long ones in any request. */
+  /** Maximum operations per transaction. Used to derive the JSON value limit. */
   readonly maxTxnOps: number
-  /** Null while users are not enabled. Otherwise it rejects with an EtcdError unless the caller is one. */
+  /**
+   * Rejects with an EtcdError if the caller is unauthenticated. Returns null if authentication is
+   * disabled.
+   */
   readonly checkCaller: (call: Call, schema: MethodSchema) => Promise<void> | null
 }
 
 export interface JsonCodec {
   readonly limits: JsonLimits
-  /** In bytes. A longer text always exceeds the size limit of messages. */
+  /** Maximum JSON size in bytes, derived from the protobuf message size limit. */
   readonly maxTextBytes: number
-  /** The error for a text of at least this size. */
+  /** Creates the error for an oversized request. */
   tooLarge(bytes: number): EtcdError
   /**
-   * Null if so much text may be decoded at once. Otherwise it may be when the promise resolves, which
-   * rejects with an EtcdError for a caller who is not signed in.
+   * Requires authentication before a large request is decoded. Returns null if no check is needed,
+   * or a promise that rejects with an EtcdError for an unauthenticated caller.
    */
   admit(length: number, call: Call): Promise<void> | null
   /** Throws a JsonError for a malformed request and an EtcdError for one that is too large. */
   decode(text: string): object
-  /** Accepts a message or an encoded one. */
+  /** Accepts a message object or pre-encoded bytes. */
   encode(message: object): string
-  /** Encodes a long response lazily, in pieces. */
+  /** Encodes a large response incrementally. */
   encodeLong(message: LongResponse): AsyncIterable<string>
 }
 
-/** Base64 adds a third; the rest allows for names and white space. */
+/** Allows for base64 expansion (33%), field names and whitespace. */
 const JSON_OVERHEAD = 2
 
-/** The maximum text size of a message with this protobuf size. */
+/** Converts a protobuf size limit to a JSON size limit. */
 export function textBytesFor(maxMessageBytes: number): number {
   return JSON_OVERHEAD * maxMessageBytes
 }
 
-/** A text below this fraction of the size limit never exceeds it as protobuf: `-1,` takes ten bytes there. */
+/**
+ * JSON below this fraction of the limit always fits as protobuf. In the worst case, `-1,` expands
+ * to ten bytes.
+ */
 const JSON_UNDERHEAD = 1 / 4
 
 /**
- * So much is decoded for anybody: enough to sign in, and for a request that is both invalid and anonymous
- * to get the error that etcd gives.
+ * Maximum request size decoded without authentication. Large enough for logins, and for returning
+ * etcd's validation errors to anonymous callers.
  */
 const ANONYMOUS_LENGTH = 16 * 1024
 
-/** Above what the limit of nested messages allows, each of which may be an object in an array. */
+/**
+ * More than twice the message nesting limit, because each level can add both an array and an
+ * object.
+ */
 const MAX_DEPTH = 256
 const MIN_VALUES = 100_000
-/** A comparison and two operations with all of their fields. */
+/** Enough for one comparison and two operations with every field set. */
 const VALUES_PER_TXN_OP = 50
 
 /** An empty text is an empty request. */

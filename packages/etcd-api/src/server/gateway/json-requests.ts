@@ -1,4 +1,4 @@
-/** Turns the text of a stream into the requests of its method. */
+/** Parses a JSON stream into requests. */
 import type { DuplexCall, Receiver } from '../../services/call/call.ts'
 import { unexpected } from '../../protocol/errors.ts'
 import { malformedJson } from './http-errors.ts'
@@ -7,25 +7,25 @@ import { JsonSplitter } from '../encoding/json-splitter.ts'
 
 /** A call whose requests arrive as text. */
 export interface TextCall extends DuplexCall<object, object> {
-  /** It takes no more requests. */
+  /** Whether the call has stopped accepting requests. */
   readonly hasEnded: boolean
 }
 
-/** What has arrived while the caller is being checked. */
+/** Input buffered while authentication is pending. */
 interface Held {
   readonly texts: string[]
   length: number
   isFinished: boolean
 }
 
-/** A request that is malformed, too large or not admitted ends the call. */
+/** Fails the call on a malformed, oversized or unauthenticated request. */
 export class JsonRequests {
   readonly #call: TextCall
   readonly #codec: JsonCodec
   readonly #receiver: Receiver<object>
   readonly #splitter: JsonSplitter
   #isCallerKnown = false
-  /** Null unless the caller is being checked. */
+  /** Non-null while authentication is pending. */
   #held: Held | null = null
 
   constructor(call: TextCall, codec: JsonCodec, receiver: Receiver<object>) {
@@ -42,13 +42,13 @@ export class JsonRequests {
       if (this.#held === null) return this.#deliver(text)
       this.#held.texts.push(text)
       this.#held.length += text.length
-      // One request of the largest size, and the next one.
+      // Buffer at most two maximum-size requests.
       if (this.#held.length > 2 * this.#codec.maxTextBytes)
         throw this.#codec.tooLarge(this.#held.length)
     })
   }
 
-  /** The end of the text. */
+  /** Signals the end of input. */
   finish(): void {
     if (this.#held !== null) this.#held.isFinished = true
     else
@@ -83,7 +83,7 @@ export class JsonRequests {
     }
     const { rest, hasStrayText } = this.#splitter
     if (rest.length > this.#codec.maxTextBytes) throw this.#codec.tooLarge(rest.length)
-    // The rest can never become a request, so it is rejected immediately.
+    // Fail early, because the buffered input can never become a valid request.
     if (hasStrayText) this.#codec.decode(rest)
   }
 

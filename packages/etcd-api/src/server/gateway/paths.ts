@@ -1,6 +1,6 @@
 /** The HTTP path of each method. */
 
-/** etcd's paths after `/v3`, by gRPC path. The first one is documented by etcd. */
+/** Maps gRPC methods to HTTP paths under `/v3`. The documented path is listed first. */
 const PATHS: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.KV/Range': ['/kv/range'],
   // An extension: etcd has no path for this method.
@@ -45,7 +45,7 @@ const PATHS: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.Auth/RoleDelete': ['/auth/role/delete'],
   '/etcdserverpb.Auth/RoleGrantPermission': ['/auth/role/grant'],
   '/etcdserverpb.Auth/RoleRevokePermission': ['/auth/role/revoke'],
-  // Extensions, like their services.
+  // Coracle extensions.
   '/coracle.Cluster/MemberAddWithPromotion': ['/cluster/member/add-with-promotion'],
   '/coracle.Migration/Follow': ['/migration/follow'],
   '/coracle.Migration/State': ['/migration/state'],
@@ -60,7 +60,7 @@ const PATHS: Readonly<Record<string, readonly string[]>> = {
   '/v3electionpb.Election/Resign': ['/election/resign'],
 }
 
-/** All paths of the gateway with their gRPC paths. */
+/** Returns a map from HTTP path to gRPC path. */
 export function gatewayPaths(): ReadonlyMap<string, string> {
   const byPath = new Map<string, string>()
   for (const [rpc, paths] of Object.entries(PATHS))

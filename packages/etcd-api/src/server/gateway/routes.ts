@@ -1,4 +1,4 @@
-/** Finds the method of a gateway path. */
+/** Routes gateway paths to methods. */
 import type { Rpc } from '../../services/context/method.ts'
 import { type JsonCodec, jsonCodec, type JsonCodecOptions } from './json-codec.ts'
 import { gatewayPaths, withoutBeta } from './paths.ts'
@@ -23,7 +23,7 @@ export function gatewayRoutes(
   return (path) => routes.get(withoutBeta(path)) ?? null
 }
 
-/** Whether the gateway serves this path, if only with an error. */
+/** Whether the path is under the gateway prefix, even if it matches no route. */
 export function isGatewayPath(path: string): boolean {
   return withoutBeta(path).startsWith('/v3/')
 }

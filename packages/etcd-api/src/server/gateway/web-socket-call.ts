@@ -1,4 +1,4 @@
-/** The JSON transport of calls over WebSockets: each request and each response is a message. */
+/** JSON transport over WebSockets. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { identifyCaller } from '@coracle/grpc-server'
@@ -24,9 +24,8 @@ export const NORMAL_CLOSURE = 1_000
 const GOING_AWAY = 1_001
 
 /**
- * One call per WebSocket. As in etcd, the client's messages form one text: a request may span several
- * messages, and a message may contain several requests. There is no half-close: the client closes the
- * WebSocket, which ends the call.
+ * One call per WebSocket. As in etcd, incoming messages are concatenated, so requests need not
+ * align with message boundaries. Half-close is not supported: closing the WebSocket ends the call.
  */
 export class WebSocketCall implements TextCall {
   readonly commonName = undefined
@@ -34,7 +33,7 @@ export class WebSocketCall implements TextCall {
   readonly #codec: JsonCodec
   readonly #listeners: (() => void)[] = []
   #hasResponded = false
-  /** A long message is being sent in pieces. */
+  /** Whether a fragmented message is being sent. */
   #isFragmented = false
   #isOver = false
 
@@ -101,7 +100,7 @@ export class WebSocketCall implements TextCall {
     this.#close(NORMAL_CLOSURE)
   }
 
-  /** The same for a long response, to be sent with {@link writePiece} and {@link endPieces}. */
+  /** Encodes a large response in chunks for {@link writePiece} and {@link endPieces}. */
   encodePieces(message: LongResponse): AsyncIterable<string> {
     return this.#codec.encodeLong(message)
   }
@@ -128,7 +127,7 @@ export class WebSocketCall implements TextCall {
     this.#close(NORMAL_CLOSURE)
   }
 
-  /** Closes an idle WebSocket because the server stops. */
+  /** Closes an idle WebSocket during server shutdown. */
   goAway(): void {
     this.#close(GOING_AWAY)
   }
@@ -141,7 +140,7 @@ export class WebSocketCall implements TextCall {
     return !socket.writableNeedDrain
   }
 
-  /** The client may confirm the close later. Its messages are ignored from now on. */
+  /** Ends the call without waiting for the close handshake. Later messages are ignored. */
   #close(code: number): void {
     if (this.#isOver) return
     this.#open.webSocket.resume()

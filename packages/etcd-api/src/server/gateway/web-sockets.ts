@@ -1,6 +1,6 @@
 /**
- * The gateway for browsers, whose HTTP requests have only one response: a WebSocket at a gateway path
- * is a call of its method, as with etcd's grpc-websocket-proxy.
+ * WebSocket support for the gateway, compatible with etcd's grpc-websocket-proxy. Lets browsers use
+ * streaming methods, with one call per WebSocket.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -43,7 +43,7 @@ export function webSockets({
     // No compression: it would allow decompression bombs.
     perMessageDeflate: false,
     maxPayload: maxTextBytes,
-    // Confirms the subprotocol of a client that sends a token, without repeating the token.
+    // Select the `Bearer` subprotocol without echoing the token.
     handleProtocols: (protocols) => protocols.has('Bearer') && 'Bearer',
   })
   const serve = (path: string, open: OpenWebSocket): void => {
@@ -101,7 +101,7 @@ function serveFirst(
   })
 }
 
-/** Backpressure: the next message is requested when the client has room for it. */
+/** Streams messages to the client with backpressure. */
 async function sendAll(messages: AsyncIterable<object>, call: WebSocketCall): Promise<void> {
   const untilDrained = createDrainWait(call)
   for await (const message of messages) {
@@ -126,7 +126,7 @@ async function sendPieces(
   call.endPieces()
 }
 
-/** Resolves when enough of the written data has been sent or the client has gone. */
+/** Returns a function that waits until the write buffer drains or the client disconnects. */
 function createDrainWait(call: WebSocketCall): () => Promise<void> {
   let wake = (): void => {}
   call.onRoom(() => wake())

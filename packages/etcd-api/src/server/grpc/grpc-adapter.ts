@@ -1,4 +1,4 @@
-/** The gRPC transport of calls: encodes and decodes messages. */
+/** Adapts the services to the gRPC server by encoding and decoding messages. */
 import { codecNamed } from '@coracle/etcd-protocol'
 import type {
   DuplexCall as GrpcCall,
@@ -16,14 +16,14 @@ import { EtcdError, malformed, unexpected } from '../../protocol/errors.ts'
 import { encodeProtobuf } from '../encoding/long-encoding.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
 
-/** The codec of a method. It also counts the bytes of its messages. */
+/** A method codec that also records traffic metrics. */
 interface MethodCodec {
   /** Returns an EtcdError for malformed bytes; the method's interceptors reject it. */
   decode(bytes: Uint8Array): object
   encode(message: object): Uint8Array
   /** Encodes a long response while it is being sent. */
   encodeLong(message: LongResponse): Promise<LongMessage>
-  /** Accepts a message or an encoded one. */
+  /** Accepts a message object or pre-encoded bytes. */
   outgoing(message: object): Encoded
 }
 
@@ -54,7 +54,7 @@ function methodCodec({ schema }: Rpc, { traffic, scheduler }: AdapterOptions): M
 }
 
 interface AdapterOptions {
-  /** Counts the bytes of messages. */
+  /** Counters for bytes sent and received. */
   readonly traffic: Traffic
   /** Encodes long responses in steps, so that the event loop is not blocked. */
   readonly scheduler: TaskScheduler
@@ -104,7 +104,7 @@ async function writeAll(
   call.end()
 }
 
-/** A gRPC call with messages instead of bytes. */
+/** Wraps a raw gRPC stream with message encoding and decoding. */
 class GrpcDuplexCall implements DuplexCall<object, object> {
   readonly #call: GrpcCall
   readonly #codec: MethodCodec

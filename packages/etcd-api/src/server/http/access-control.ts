@@ -6,10 +6,10 @@ import { isBrowserRequest, isWebSocketHandshake } from './browser-request.ts'
 
 export interface AccessOptions {
   /**
-   * Origins that may send cross-origin requests, such as `https://admin.example`, or `*` for any. Other
-   * origins get status 403. The entry `self` allows no other origin, but admits WebSockets of same-origin
-   * pages and of non-browser clients. Embedded servers always have that entry, and by default no other.
-   * The default of `etcdServer` is `*`.
+   * Allowed CORS origins, such as `https://admin.example`, or `*` for any. Other origins receive
+   * status 403. The special value `self` allows WebSockets from same-origin pages and non-browser
+   * clients, and is always included for embedded servers. Default: `self` for embedded servers, `*`
+   * for `etcdServer`.
    */
   readonly corsOrigins?: readonly string[]
   /**
@@ -39,7 +39,7 @@ export interface AccessControl {
    * rejected.
    */
   handled(request: HttpRequest, response: HttpResponse): boolean
-  /** Whether the request may be served, or its WebSocket opened. If not, it must be rejected. */
+  /** Whether the request or WebSocket upgrade passes the host and origin checks. */
   allows(request: HttpRequest): boolean
   /** Checks only the host name, for handlers that check the origin themselves. */
   allowsHost(request: HttpRequest): boolean
@@ -94,9 +94,9 @@ export function accessControl(options: AccessOptions): AccessControl {
 }
 
 /**
- * DNS rebinding: a web page can let its own host name resolve to this server, and then counts as
- * same-origin. Only the `Host` header reveals this, or with TLS the certificate, which is not valid
- * for that name.
+ * Prevents DNS rebinding, in which a page points its own host name at this server to appear
+ * same-origin. Plaintext requests need a `Host` check. With TLS, certificate validation blocks the
+ * attack.
  */
 function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): Rule {
   const whitelist = setOrAny(hostWhitelist)
@@ -132,7 +132,7 @@ function originRule(origins: ReadonlySet<string> | null): Rule {
 
 function isCrossOrigin({ method, headers, socket }: HttpRequest): boolean {
   const { origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination } = headers
-  // Following a link changes nothing, and reveals nothing to the linking page.
+  // Allow navigation, which has no side effects and exposes nothing to the linking page.
   if (method === 'GET' && destination === 'document') return false
   // Unlike `Host`, this header survives a proxy, but browsers send it only over HTTPS and to loopback.
   if (site !== undefined) return site !== 'same-origin'
@@ -145,7 +145,7 @@ function bypassesDns(host: string): boolean {
   return host === 'localhost' || isIP(host.replace(/^\[(.*)\]$/, '$1')) !== 0
 }
 
-/** Null if the list allows any name. As in etcd, an empty list does. */
+/** Returns null if any name is allowed. As in etcd, an empty list allows any name. */
 function setOrAny(names: readonly string[] = []): ReadonlySet<string> | null {
   return names.length === 0 || names.includes(ANY) ? null : new Set(names)
 }

@@ -1,7 +1,7 @@
-/** Distinguishes requests of web browsers from those of other HTTP clients. */
+/** Distinguishes browsers from other HTTP clients. */
 import type { HttpRequest } from '@coracle/grpc-server'
 
-/** Not `Mozilla`, which PowerShell and uptime monitors also send. */
+/** Does not match `Mozilla`, which PowerShell and uptime monitors also send. */
 const BROWSER_ENGINE = /\b(?:AppleWebKit|Gecko)\//
 
 /**
@@ -13,11 +13,12 @@ export function isBrowserRequest(request: Pick<HttpRequest, 'method' | 'headers'
   // Node's fetch sends `Sec-Fetch-Mode` and `Accept-Language: *`, so neither identifies a browser.
   if ('sec-fetch-site' in headers || BROWSER_ENGINE.test(headers['user-agent'] ?? '')) return true
   if (headers.origin === undefined) return false
-  // WebSocket libraries also send `Origin`. The language reveals a browser with a custom user agent.
+  // WebSocket libraries also send `Origin`, so use `Accept-Language` to detect browsers with a
+  // custom user agent.
   return !isWebSocketHandshake(request) || (headers['accept-language'] ?? '*') !== '*'
 }
 
-/** Checks more than `Upgrade`, which some proxy configurations add to every request. */
+/** Does not rely on `Upgrade`, which some proxies add to every request. */
 export function isWebSocketHandshake({
   method,
   headers,

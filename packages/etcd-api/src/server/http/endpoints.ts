@@ -1,4 +1,4 @@
-/** Serves the endpoints besides the gateway, such as `/health`. */
+/** Serves non-gateway endpoints such as `/health`. */
 import { type Endpoint, type EndpointResponse, text } from '../../services/endpoints/endpoint.ts'
 import { HttpCall, type Exchange } from '../gateway/http-call.ts'
 

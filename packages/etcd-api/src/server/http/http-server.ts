@@ -1,7 +1,4 @@
-/**
- * Serves HTTP/1.1 on connections that the gRPC server has accepted, and HTTP/2 requests by the same
- * rules.
- */
+/** Handles HTTP/1.1 connections and HTTP/2 requests passed on by the gRPC server. */
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
@@ -12,7 +9,7 @@ import { serveEndpoint } from './endpoints.ts'
 import { upgradableRequest } from './upgradable-request.ts'
 
 export interface HttpServerOptions extends AccessOptions {
-  /** Serves the paths under `/v3/`. Null: none. */
+  /** Handles paths under `/v3/`. Null if the gateway is disabled. */
   readonly gateway: Gateway | null
   readonly onHttp?: (request: HttpRequest, response: HttpResponse) => boolean
   readonly endpoints: ReadonlyMap<string, Endpoint>
@@ -28,14 +25,14 @@ export interface HttpServer {
 }
 
 const LIMITS = {
-  /** Connections whose headers take longer are closed (slowloris). */
+  /** Protects against slowloris attacks. */
   headersTimeout: 10_000,
   connectionsCheckingInterval: 5_000,
-  /** No limit for bodies: a watch receives requests as long as it is open. */
+  /** Disabled, because a watch's request body stays open indefinitely. */
   requestTimeout: 0,
   /**
-   * As in etcd, there is no idle timeout: proxies pool connections, and could send a request on one
-   * that is being closed. TCP keepalive detects clients that are gone.
+   * As in etcd, there is no idle timeout, which would race with proxies reusing pooled connections.
+   * TCP keepalive detects dead clients.
    */
   keepAliveTimeout: 0,
 }
@@ -67,8 +64,8 @@ export function httpServer(options: HttpServerOptions): HttpServer {
     server.on('upgrade', (request, socket, head) =>
       gateway.webSockets.open(parseUrl(request).pathname, request, socket, head),
     )
-  // Node enforces `headersTimeout` from the `listening` event on, which this server never emits by
-  // itself.
+  // Node starts enforcing `headersTimeout` on `listening`. Emit it manually, because this server
+  // never calls `listen`.
   server.emit('listening')
   return {
     handle,

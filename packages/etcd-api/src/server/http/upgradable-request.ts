@@ -2,17 +2,17 @@
 import { IncomingMessage } from 'node:http'
 
 /**
- * If a server has a listener for upgrades, Node treats every request with an `Upgrade` header as one,
- * and its body as the new protocol. Java's client and `curl --http2` offer h2c with every request and
- * accept HTTP/1.1. Each request therefore decides itself whether it is an upgrade.
+ * Decides per request whether to upgrade. With an upgrade listener, Node otherwise upgrades every
+ * request that has an `Upgrade` header, which breaks the optional h2c offers from Java and
+ * `curl --http2`.
  */
 export function upgradableRequest(
   accepts: (request: IncomingMessage) => boolean,
 ): typeof IncomingMessage {
   return class UpgradableRequest extends IncomingMessage {
     /**
-     * Node's own finding. Only declared, because the base constructor sets it before fields of this
-     * class are initialized.
+     * The upgrade flag set by Node. Uses `declare` so that field initialization does not overwrite
+     * the base constructor's value.
      */
     declare isOffered: boolean
 

@@ -1,4 +1,4 @@
-/** Drains the calls of clients in this process, as GOAWAY does for a connection. */
+/** Tracks in-flight calls from in-process clients, so that they can be drained on shutdown. */
 import { NotSentError } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../../protocol/errors.ts'
@@ -19,12 +19,12 @@ export class CallsUnderWay {
     return this.#drains === 0
   }
 
-  /** Throws during a drain. The client knows that nothing was sent, and tries again until it ends. */
+  /** Throws a retryable NotSentError while draining. */
   checkOpen(): void {
     if (!this.isOpen) throw new NotSentError(stopped.message)
   }
 
-  /** Counts a call until the result is called for the first time. */
+  /** Registers a call. Returns an idempotent release function. */
   add(): () => void {
     let isCounted = true
     this.#count += 1
@@ -36,7 +36,10 @@ export class CallsUnderWay {
     }
   }
 
-  /** Refuses new calls until the result is disposed. Resolves when the others have ended, or at the timeout. */
+  /**
+   * Waits for in-flight calls to finish, up to the timeout. New calls are rejected until the
+   * returned handle is disposed.
+   */
   async drain(): Promise<Disposable> {
     this.#drains += 1
     if (this.#count > 0)

@@ -1,11 +1,11 @@
-/** The client of a server in the same process. */
+/** The in-process client. */
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { type CarriedClientOptions, type Carrier, clientOver } from '@coracle/etcd-client/carrier'
 import { codecsOf, complete, type Halves, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
 import type * as released from '../../deprecated.ts'
 
-/** The client of `@coracle/etcd-client`, without sockets. */
+/** An `@coracle/etcd-client` client that calls the server directly, without sockets. */
 export interface InProcessClient extends EtcdClient, Pick<released.EtcdClient, 'call'> {}
 
 export function inProcessClient(carrier: Carrier, options: CarriedClientOptions): InProcessClient {
@@ -23,7 +23,7 @@ export function inProcessClient(carrier: Carrier, options: CarriedClientOptions)
 /** The fields that use all 64 bits. */
 const ID_FIELD = /(?:ID|_id|^lease|^leader)$/
 
-/** A decoded message as plain data, with numbers for the 64-bit integers that are no ids. */
+/** Converts a decoded message to a plain object. 64-bit integers other than ids become numbers. */
 function withNumbers(value: unknown, field = ''): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
   if (Array.isArray(value)) return value.map((each) => withNumbers(each, field))
@@ -33,7 +33,7 @@ function withNumbers(value: unknown, field = ''): unknown {
     return number !== 0 && ID_FIELD.test(field) ? { low, high } : number
   }
   const message: Record<string, unknown> = {}
-  // Fields that are zero are inherited.
+  // Use for...in to include default values inherited from the prototype.
   for (const name in value) {
     const each: unknown = Reflect.get(value, name)
     if (each !== null && typeof each !== 'function') message[name] = withNumbers(each, name)

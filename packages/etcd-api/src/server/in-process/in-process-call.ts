@@ -1,4 +1,4 @@
-/** The in-process transport of calls, with the same checks as any other transport. */
+/** In-process calls, which go through the same checks as network calls. */
 import type { Metadata } from '@coracle/etcd-client/carrier'
 import type { Call, DuplexCall, Receiver } from '../../services/call/call.ts'
 import { canceled, type EtcdError, unexpected } from '../../protocol/errors.ts'
@@ -66,7 +66,7 @@ export class InProcessStream extends InProcessCall implements DuplexCall<object,
     this.#receiver = receiver
   }
 
-  /** Not needed: the clients of this stream send few requests and wait for each response. */
+  /** No-op, because in-process clients send few requests and wait for each response. */
   pause(): void {}
 
   resume(): void {}
@@ -88,7 +88,7 @@ export class InProcessStream extends InProcessCall implements DuplexCall<object,
     this.finish()
   }
 
-  /** Makes this a server stream: its request is answered with these messages. */
+  /** Runs a server-streaming handler on this stream. */
   serve(respond: (request: object) => AsyncIterable<object>): void {
     const writeAll = async (request: object): Promise<void> => {
       for await (const message of respond(request)) {

@@ -1,4 +1,4 @@
-/** Carries the calls of a client to the services in the same process. */
+/** A client transport that calls the services directly. */
 import {
   captureContext,
   type Carrier,
@@ -20,7 +20,10 @@ import type { CallsUnderWay } from './calls-under-way.ts'
 import { InProcessCall, InProcessStream } from './in-process-call.ts'
 import { copyOfLong } from './long-copy.ts'
 
-/** It is its own and only connection. Responses are copied, since their bytes are those of the store. */
+/**
+ * Acts as both transport and connection. Copies responses, because they reference the store's
+ * buffers.
+ */
 export class InProcessCarrier implements Carrier, Connection {
   readonly endpoint = 'in-process'
   readonly ended: AbortSignal
@@ -28,7 +31,7 @@ export class InProcessCarrier implements Carrier, Connection {
   readonly #member: LocalMember
   readonly #scheduler: IoScheduler
   readonly #underWay: CallsUnderWay
-  /** As over a socket, the async context of a caller does not reach the services. */
+  /** Isolates the services from the caller's async context. */
   readonly #inServer = captureContext()
 
   constructor(
@@ -67,7 +70,7 @@ export class InProcessCarrier implements Carrier, Connection {
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
     const cancel = (): void => call.finish()
     const response = this.#inServer(respond).catch(rethrow).finally(cancel)
-    // Not when the call is over: the end of the server could then overtake the response.
+    // Release only after the response settles, so that shutdown cannot race with its delivery.
     const release = this.#underWay.add()
     response.then(release, release)
     return {
@@ -83,7 +86,8 @@ export class InProcessCarrier implements Carrier, Connection {
     const rpc = this.#findRpc(method)
     this.#underWay.checkOpen()
     const stream = new InProcessStream(metadata)
-    // A client cancels a stream after its last message. A duplex one has no end to wait for.
+    // Server streams are released when the client cancels after the last message. Bidirectional
+    // streams never finish, so they are not drained.
     const release = rpc.kind === 'server-stream' ? this.#underWay.add() : null
     if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))

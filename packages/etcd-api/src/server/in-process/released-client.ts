@@ -1,4 +1,7 @@
-/** `server.client` as this package released it, where the defaults of `@coracle/etcd-client` differ. */
+/**
+ * Preserves the original `server.client` behaviour where it differs from `@coracle/etcd-client`
+ * defaults.
+ */
 import {
   type CallOptions,
   ClientError,
@@ -11,7 +14,7 @@ import { MISTAKEN_OPTIONS } from '@coracle/etcd-client/carrier'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { InProcessClient } from './client.ts'
 
-/** There is no other member to try, so a call waits for this one's answer, and the answer is final. */
+/** There is no member to fail over to, so timeouts and retries are disabled. */
 const ONE_MEMBER: ClientOptions = {
   timeoutMs: Infinity,
   retry: false,
@@ -40,14 +43,17 @@ export function releasedClient(
   }
 }
 
-/** A program may hand on an object of its own, as in `lease(session.ttl, session)`. */
+/**
+ * Strips option names that the client would reject, to support calls like
+ * `lease(session.ttl, session)`.
+ */
 function tolerated<Options extends CallOptions>(options?: Options): Options | undefined {
   const given = Object.entries(options ?? {})
   const kept = given.filter(([name]) => !MISTAKEN_OPTIONS.has(name))
   return kept.length === given.length ? options : (Object.fromEntries(kept) as Options)
 }
 
-/** The same for the keys of a read, as in `range(query, query)`. */
+/** Strips extra properties from a key range, to support calls like `range(query, query)`. */
 function toReadKeys(keys: Keys): Keys {
   if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
     return prefixFirst(keys)
@@ -65,12 +71,12 @@ function withWholeLimit(options?: RangeOptions): RangeOptions | undefined {
   return options?.limit === undefined ? options : { ...options, limit: truncated(options.limit) }
 }
 
-/** Leaves another type for the client to refuse. */
+/** Passes non-numbers through, so that the client's validation rejects them. */
 function truncated(value: number): number {
   return typeof value === 'number' ? Math.trunc(value) : value
 }
 
-/** No generator, whose `return` would wait for the next event. */
+/** Avoids a generator, because its `return()` would block until the next event. */
 function canceledIfRefused(watch: AsyncIterable<WatchedEvent>): AsyncIterable<WatchedEvent> {
   return {
     [Symbol.asyncIterator]() {

@@ -1,10 +1,9 @@
 /**
- * Authentication and authorization of every call, once authentication is enabled.
+ * Authenticates and authorizes calls when authentication is enabled.
  *
- * A member may lag behind the leader, so a permission that it does not find may have been granted
- * already. A refusal is therefore confirmed behind a read barrier. If there is no leader to confirm
- * it, a unary call is refused all the same, but a request of a stream never is: its client would take
- * the refusal as final.
+ * A lagging member may have stale permissions, so denials are rechecked after a read barrier.
+ * Without a leader, unary calls are still denied. Stream requests are not, because clients treat a
+ * denial as permanent.
  */
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
@@ -17,9 +16,9 @@ import type { Caller } from './stream-permissions.ts'
 import type { Tokens } from './tokens.ts'
 
 /**
- * Authorizes a request of a stream: null if permitted; otherwise a promise of the refusal, or of
- * null. The promise rejects if the permission cannot be determined now; the error then ends the
- * stream, and the client reopens it.
+ * Authorizes a stream request. Returns or resolves to null if it is allowed, and resolves to an
+ * error if it is denied. Rejects on a transient failure, which closes the stream so that the client
+ * reconnects.
  */
 export type Permit<Request> = (request: Request) => null | Promise<EtcdError | null>
 
@@ -33,13 +32,18 @@ export interface Authorizer {
     call: Call,
     execute: () => Answer | Promise<Answer>,
   ): Answer | Promise<Answer>
-  /** The authorization for the requests of a stream. */
+  /** Creates the per-request authorization check for a stream. */
   createPermit(rule: Rule, call: Call): Permit<never>
-  /** Null if authentication is disabled. Otherwise it rejects with an EtcdError unless the caller is a user. */
+  /**
+   * Rejects with an EtcdError if the caller is unauthenticated. Returns null if authentication is
+   * disabled.
+   */
   checkCaller(call: Call): Promise<void> | null
   /** The authenticated identity; null if authentication is disabled or the client sent no credentials. */
   findIdentity(call: Cancellable): Identity | null
-  /** The same with the credential's password hash, for streams, whose permission is checked again later. */
+  /**
+   * Like `findIdentity`, but includes the password hash so that streams can be revalidated later.
+   */
   findCaller(call: Cancellable): Caller | null
   /** Authenticates the call again. Returns whether its identity now has a newer auth revision. */
   reauthenticate(call: Cancellable): boolean
@@ -59,7 +63,7 @@ export function authorizer(context: AuthorizerContext): Authorizer {
 
 class CallAuthorizer implements Authorizer {
   readonly #context: AuthorizerContext
-  /** Kept here and not in the calls, so that transports need not know about authentication. */
+  /** Stored separately from the calls, to keep authentication out of the transports. */
   readonly #callers = new WeakMap<Cancellable, Caller & { readonly call: Call }>()
 
   constructor(context: AuthorizerContext) {
@@ -140,10 +144,7 @@ class CallAuthorizer implements Authorizer {
     return typeof confirmed === 'number' ? null : confirmed
   }
 
-  /**
-   * If users or roles changed during the read, the result is discarded, and the call is authorized
-   * and read anew.
-   */
+  /** Retries both authorization and the read if users or roles changed concurrently. */
   async #read<Answer>(
     { check, writes }: Extract<Rule, { when: 'reading' }>,
     request: object,
@@ -158,7 +159,7 @@ class CallAuthorizer implements Authorizer {
     }
   }
 
-  /** The auth revision at which the call was permitted. Rejects with the refusal. */
+  /** Returns the auth revision at which the call was authorized. Rejects if it is denied. */
   async #authorize(check: Check, request: object, call: Call): Promise<number> {
     const { leadership } = this.#context
     const refusal = await this.#decide(check, request, call)
@@ -171,8 +172,8 @@ class CallAuthorizer implements Authorizer {
   }
 
   /**
-   * The refusal, or the auth revision at which the call is permitted. Rejects if the caller cannot be
-   * authenticated now.
+   * Returns the auth revision if allowed, or the error if denied. Rejects on a transient
+   * authentication failure.
    */
   async #decide(check: Check, request: object, call: Call): Promise<EtcdError | number> {
     const { stateMachine, limits } = this.#context.options
@@ -207,7 +208,7 @@ class CallAuthorizer implements Authorizer {
     return this.#remember(call, identity)
   }
 
-  /** The certificate of etcd's gRPC gateway, which it presents for all its clients, identifies no user. */
+  /** Ignores the certificate of etcd's gRPC gateway, because all gateway clients share it. */
   #identityOfCertificate(call: Call): Identity | null {
     const { commonName: user = '' } = call
     if (!this.#context.options.auth.clientCertificates || user === '') return null

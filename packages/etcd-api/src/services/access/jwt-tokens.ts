@@ -1,7 +1,7 @@
 /**
- * JSON web tokens (RFC 7519): signed tokens with the user, the token expiry and the auth revision at
- * which they were issued. Every member accepts them, also after a restart. As in etcd, a change to
- * users or roles makes them too old for reads and writes.
+ * JSON Web Tokens (RFC 7519) containing the user, expiry time and auth revision. They are valid on
+ * all members and across restarts. As in etcd, any user or role change invalidates them for reads
+ * and writes.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
 import type { Identity, KvStateMachine } from '@coracle/kv-state-machine'
@@ -17,9 +17,9 @@ interface Keys {
 
 interface Claims {
   readonly identity: Identity
-  /** In seconds since 1970. */
+  /** Unix time in seconds. */
   readonly notBefore: number
-  /** In seconds since 1970. */
+  /** Unix time in seconds. */
   readonly expiresAt: number
 }
 
@@ -33,7 +33,7 @@ export interface JwtTokensOptions {
 }
 
 /**
- * Throws what a server would about these keys, before one is started.
+ * Validates JWT keys without starting a server. Throws if they are invalid.
  *
  * @internal
  */
@@ -41,7 +41,7 @@ export function checkJwtKeys(options: JwtOptions): void {
   parseKeys(options)
 }
 
-/** Throws a TypeError for keys that cannot be read or are not of the method's kind. */
+/** Throws a TypeError if a key is malformed or does not match the signing method. */
 export function jwtTokens(options: JwtTokensOptions): Tokens {
   const { ttlMs = 300_000 } = options.jwt
   if (!Number.isSafeInteger(ttlMs) || ttlMs < 1_000)
@@ -112,7 +112,7 @@ class JwtTokens implements Tokens {
   }
 }
 
-/** The claims that etcd signs, and the optional ones of other issuers (RFC 7519, section 4.1). */
+/** Parses etcd's claims and the optional standard time claims (RFC 7519, section 4.1). */
 function claimsIn(payload: unknown): Claims | null {
   if (typeof payload !== 'object' || payload === null) return null
   const { username, revision, nbf = 0, exp = Infinity } = payload as Record<string, unknown>

@@ -15,13 +15,15 @@ import {
   txnRequest,
 } from '../../protocol/kv-requests.ts'
 
-/** What a check may read besides the request. */
+/** State available to permission checks. */
 interface CheckContext {
   readonly limits: EtcdLimits
   readonly stateMachine: KvStateMachine
 }
 
-/** The error code of a request that is not permitted, or null. Throws an EtcdError for an invalid request. */
+/**
+ * Returns an error code if the request is denied, or null. Throws an EtcdError if it is invalid.
+ */
 export type Check = (access: Access, request: never, context: CheckContext) => AuthErrorCode | null
 
 /** When and how a method's permission is checked. */
@@ -29,17 +31,17 @@ export type Rule =
   /** No authentication required. */
   | { readonly when: 'never' }
   /**
-   * The command is replicated with the caller's identity and checked when it is applied. A caller without
-   * an identity is checked before, so that its request reaches neither the log nor the quota.
+   * Checked at apply time, using the identity replicated with the command. Anonymous requests are
+   * rejected up front, before the quota check and the proposal.
    */
   | { readonly when: 'applied'; readonly check: Check }
-  /** The method calls other methods on behalf of the same call, and each of those is authorized. */
+  /** The method delegates to other methods, which perform their own checks. */
   | { readonly when: 'delegated' }
   /** Checked before the method runs. */
   | { readonly when: 'before'; readonly check: Check }
   /**
-   * Checked before the read. If users or roles changed while it ran, it is checked and run again, unless
-   * the request `writes`: then it was checked when it was applied, and must not be applied twice.
+   * Checked before the read, and retried if users or roles changed concurrently. Writes are never
+   * retried, because they are checked at apply time.
    */
   | {
       readonly when: 'reading'
@@ -136,7 +138,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     ),
     Report: user,
     Limits: user,
-    // It names the keys and clients of all users.
+    // Requires root, because it exposes all users' keys and clients.
     Activity: root,
     MoveLeader: root,
   },
@@ -160,13 +162,15 @@ export function findRule({ service, method }: MethodSchema): Rule {
   return rule
 }
 
-/** A transaction that writes is checked when it is applied, and before only if it has no caller. */
+/**
+ * Write transactions are authorized at apply time, except that anonymous callers are rejected here.
+ */
 function readTxn(
   access: Access,
   request: wire.TxnRequest,
   { limits }: CheckContext,
 ): AuthErrorCode | null {
-  // A long one is validated later and in slices, since that takes too long for one turn.
+  // Large transactions are validated later in batches, to avoid blocking the event loop.
   if (isLongTxn(request) && access.user() === 'USER_EMPTY') return 'USER_EMPTY'
   if (isLongTxn(request) && txnWrites(request)) return null
   const asked = txnRequest(request, limits.maxTxnOps)
@@ -177,7 +181,7 @@ export function txnWrites({ success, failure }: wire.TxnRequest): boolean {
   return [success, failure].some((list) => list.some(({ request_range }) => !request_range))
 }
 
-/** The interval is passed on as the client sent it: `Access` interprets an end of one zero byte. */
+/** Passes `range_end` through unchanged, because `Access` handles unbounded ranges. */
 function watch(access: Access, { create_request }: wire.WatchRequest): AuthErrorCode | null {
   if (!create_request) return null
   const key = create_request.key.length === 0 ? ZERO : create_request.key
@@ -207,7 +211,7 @@ type CheckOf<Request> = (
   context: CheckContext,
 ) => AuthErrorCode | null
 
-/** `validate` throws for an invalid request: etcd reports that first. */
+/** Runs `validate` first, because etcd reports validation errors before authentication errors. */
 function applied(validate?: (request: never) => unknown): Rule {
   const check: Check = (access, request) => {
     validate?.(request)

@@ -1,12 +1,10 @@
 /**
- * Opaque tokens (etcd's `simple` tokens), which every member maps to their users.
+ * Opaque tokens (etcd's `simple` tokens) with sliding expiry.
  *
- * A token is issued through the log, so that all members learn of it. It contains the index of its
- * log entry, so that a member can tell whether it must know the token. Each use postpones the token's
- * expiry. Members periodically replicate the uses that they saw, as digests stored with the users, so
- * that a token stays valid on all members and after a restart. In etcd, a token expires on each
- * member that has not seen it for a while or was restarted, which locks out programs that
- * authenticate only once.
+ * Tokens are issued through the log and include their log index, so a member can distinguish an
+ * invalid token from one it has not applied yet. Members periodically replicate token digests and
+ * expiry times, which keeps tokens valid on all members and across restarts. etcd tracks expiry in
+ * memory per member, which locks out clients that authenticate only once.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -47,11 +45,10 @@ interface LocalToken {
 }
 
 /**
- * The fraction of a token's lifetime after which a use is replicated. Members agree on the token's
- * expiry to within this fraction.
+ * How often token expiry is replicated, as a fraction of the TTL. Also bounds the expiry skew
+ * between members.
  */
 const REPLICATION_FRACTION = 0.1
-/** For a single log entry. */
 const MAX_TOKENS_PER_ENTRY = 1_000
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
@@ -61,18 +58,20 @@ const FORM = /^[a-zA-Z]{16}\.(\d{1,16})$/
 class SimpleTokens implements Tokens, AuthObserver {
   readonly #options: SimpleTokensOptions
   /**
-   * Ordered by last use, so that the tokens that expire first come first. Password checks limit their
-   * number: only so many fit into a token's lifetime.
+   * In LRU order, which is also expiry order. The size is bounded by bcrypt throughput multiplied
+   * by the TTL.
    */
   readonly #localTokens = new Map<string, LocalToken>()
   /**
-   * The last log index when this member started. Earlier entries are replayed and do not show whether
-   * a token has expired since.
+   * The last log index at startup. Tokens in replayed entries are ignored, because they may have
+   * expired.
    */
   readonly #startIndex: number
   /** Whether this member has caught up with the leader once since it started. */
   #hasCaughtUp = false
-  /** Calls during a replication share the next one. */
+  /**
+   * The current replication round. Requests made during a round are coalesced into the next round.
+   */
   #replicating: Promise<void> = Promise.resolve()
   #nextRound: Promise<void> | null = null
   readonly #undo: readonly (() => void)[]
@@ -83,14 +82,14 @@ class SimpleTokens implements Tokens, AuthObserver {
     this.#startIndex = node.status().lastIndex
     node.read().then(
       () => this.#caughtUp(),
-      // The first call with an unknown token then waits for the read barrier.
+      // On failure, the first call with an unknown token retries the read barrier.
       () => {},
     )
     this.#undo = [
       stateMachine.followAuth(this),
       environment.every(Math.ceil(ttlMs * REPLICATION_FRACTION), () => {
         this.#removeExpired()
-        // The next interval retries.
+        // Failures are retried on the next interval.
         this.#replicateUses().catch(() => {})
       }),
     ]
@@ -100,7 +99,7 @@ class SimpleTokens implements Tokens, AuthObserver {
     const known = this.#find(token)
     if (known !== null || (this.#hasCaughtUp && !this.#isNotYetApplied(token))) return known
     const awaited = this.#findAfterBarrier(token, call)
-    // The caller may not await it.
+    // Prevent an unhandled rejection if the caller discards the promise.
     awaited.catch(() => {})
     return awaited
   }
@@ -154,14 +153,14 @@ class SimpleTokens implements Tokens, AuthObserver {
     return kept === null || kept.until <= authEnvironment.timeOfDay() ? null : kept
   }
 
-  /** Starts the token's lifetime again. */
+  /** Resets the token's TTL. */
   #remember(token: string, { user, digest }: Pick<LocalToken, 'user' | 'digest'>): void {
     const deadline = this.#options.environment.now() + this.#options.ttlMs
     this.#localTokens.delete(token)
     this.#localTokens.set(token, { user, digest, deadline })
   }
 
-  /** Replicates the uses on this member that the other members do not know of. */
+  /** Replicates locally extended token expiry times. */
   #replicateUses(): Promise<void> {
     this.#nextRound ??= this.#replicating
       .catch(() => {})
@@ -183,7 +182,7 @@ class SimpleTokens implements Tokens, AuthObserver {
         tokens: uses.slice(0, MAX_TOKENS_PER_ENTRY),
       } as const
       const result = await proposeOwn(encodeCommand({ type: 'auth', request }))
-      // If users changed meanwhile, some tokens may have been revoked: the rest is collected anew.
+      // A concurrent auth change may have revoked tokens, so rebuild the batch in that case.
       if (result.type === 'failure' && result.code !== 'AUTH_REVISION_OLD') return
     }
   }
@@ -225,12 +224,12 @@ class SimpleTokens implements Tokens, AuthObserver {
   }
 }
 
-/** The digest does not reveal the token: there are too many possible tokens to try. */
+/** A plain hash is sufficient, because tokens have too much entropy to brute-force. */
 function hashToken(token: string): string {
   return createHash('sha256').update(token).digest('base64url')
 }
 
-/** 91 bits. Rejection sampling: bytes that would favour some letters are skipped. */
+/** Generates 91 bits of entropy, using rejection sampling to avoid modulo bias. */
 function lettersFrom(randomBytes: (length: number) => Uint8Array): string {
   let letters = ''
   while (letters.length < SECRET_LETTERS) {

@@ -13,12 +13,12 @@ import type { ResolvedOptions } from '../options/options.ts'
 /** An authenticated caller. */
 export interface Caller {
   readonly identity: Identity
-  /** The user's password hash at that time; null if a certificate authenticated the caller. */
+  /** The password hash at authentication time, or null for certificate authentication. */
   readonly passwordHash: string | null
 }
 
 export interface StreamPermission {
-  /** Whether it is still granted, as of the entries that this member has applied. */
+  /** Whether the permission is still granted in this member's applied state. */
   readonly holds: boolean
 }
 
@@ -28,15 +28,15 @@ interface PermissionsContext {
 }
 
 export interface StreamPermissions extends Disposable {
-  /** The caller's permission to read an interval. */
+  /** Tracks the caller's read permission for a key range. */
   toRead(call: Call, interval: KeyInterval): StreamPermission
-  /** Calls `check` soon after users or roles changed, until the returned function is called. */
+  /** Calls `check` shortly after users or roles change. Returns an unsubscribe function. */
   onAuthChange(check: () => void): () => void
 }
 
-/** How often the auth revision is compared. */
+/** Polling interval for auth revision changes. */
 const CHECK_INTERVAL_MS = 500
-/** Checks per turn of the event loop, so that other work is not delayed. */
+/** Limits checks per event-loop iteration, to avoid delaying other work. */
 const MAX_CHECKS_PER_TURN = 500
 
 export function streamPermissions(context: PermissionsContext): StreamPermissions {

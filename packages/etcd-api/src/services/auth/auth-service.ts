@@ -17,7 +17,10 @@ export interface AuthService extends AsyncDisposable {
   readonly methods: Record<string, Method>
 }
 
-/** At about ten passwordHashes per second, clients further back in the queue have timed out. */
+/**
+ * Hashing runs at about ten passwords per second, so requests beyond this limit would time out
+ * anyway.
+ */
 const MAX_QUEUED_PASSWORDS = 1_000
 
 export function authService(context: ServiceContext): AuthService {
@@ -46,7 +49,8 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
         return { header, enabled, authRevision: revision }
       }),
     ),
-    // It waits for the initial sync with its own read barrier, so that `retryable` translates the errors.
+    // Skip the usual initial sync wait. The handler has its own read barrier, whose errors
+    // `retryable` translates.
     Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
       beforeInitialSync: true,
     }),
@@ -178,9 +182,9 @@ function read<Request, Response>(
 }
 
 /**
- * etcd's Go client authenticates again when a watch is interrupted. If that fails with an error text
- * that it knows, whatever the code, the client closes the watch permanently. Temporary errors
- * therefore get a text of their own.
+ * Replaces transient errors with a Coracle-specific message. etcd's Go client closes a watch
+ * permanently if re-authentication fails with any standard etcd message, regardless of the status
+ * code.
  */
 function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
   return async (request: Request, call: Call): Promise<Response> => {
@@ -216,7 +220,7 @@ function authenticate(context: ServiceContext, passwordHashes: Passwords) {
   }
 }
 
-/** The permissions of the root role, which need not be granted. */
+/** The root role's implicit permission. */
 const EVERYTHING: wire.Permission = permissionTo({
   type: 'readwrite',
   key: new Uint8Array(0),

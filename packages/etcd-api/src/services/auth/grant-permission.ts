@@ -1,10 +1,9 @@
 /**
- * Grants a permission so that it replaces the one that the role had for the same interval.
+ * Grants a permission, replacing the role's existing permission for the same key range.
  *
- * The command for a grant does not always do that. As in etcd, it compares only the role's first
- * permission with the same key, and otherwise adds one beside the old. Logs and members of earlier
- * releases fix what the command means. So the member that was asked revokes what is left over, with
- * commands that every release applies alike.
+ * As in etcd, the grant command checks only the first permission with the same start key, and can
+ * leave a duplicate. Its semantics cannot change without breaking log replay and mixed-version
+ * clusters, so duplicates are removed with separate revoke and grant commands.
  */
 import {
   type AuthRequest,
@@ -32,12 +31,12 @@ export async function grantPermission(
   for (let granted = await grant(); ;) {
     const { revision } = outcome(granted, 'auth')
     if (allowsExactly(context.options.stateMachine.auth.role(role), permission)) return revision
-    // Proposed together, they are neighbors in the log, and no write is refused between them.
+    // Propose both together so that they are adjacent in the log and no write is denied in between.
     granted = (await Promise.all([revoke(), grant()]))[1]
   }
 }
 
-/** Whether the permissions of the role for this interval allow what `wanted` does, and no more. */
+/** Whether the role's permissions for this key range are equivalent to `wanted`. */
 function allowsExactly(role: AuthRole | null, wanted: Permission): boolean {
   const types = (role?.permissions ?? [])
     .filter(({ key, rangeEnd }) => isEqual(key, wanted.key) && isEqual(rangeEnd, wanted.rangeEnd))

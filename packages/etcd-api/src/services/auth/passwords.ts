@@ -1,7 +1,6 @@
 /**
- * Hashes passwords with bcrypt in a worker thread: by design a hash takes as long as hundreds of
- * puts, and it must not block the event loop. Only a bundle that has no file for the thread to load
- * hashes on the event loop.
+ * Runs bcrypt in a worker thread to avoid blocking the event loop. Falls back to the main thread in
+ * bundles where the worker cannot load bcrypt.
  */
 import { createRequire } from 'node:module'
 import { isAbsolute } from 'node:path'
@@ -12,7 +11,7 @@ import * as errors from '../../protocol/errors.ts'
 export interface Passwords extends AsyncDisposable {
   /** The hash to store. Rejects if the password exceeds bcrypt's limit. */
   hash(password: string, call: Cancellable): Promise<string>
-  /** Whether the hash is of this password. A null hash never matches, but takes as long as any other. */
+  /** Verifies a password. A null hash never matches, but takes the same time to check. */
   matches(password: string, hash: string | null, call: Cancellable): Promise<boolean>
 }
 
@@ -26,7 +25,7 @@ export function passwords(options: PasswordsOptions): Passwords {
   return new BcryptThread(options)
 }
 
-/** bcrypt ignores all bytes after these. */
+/** bcrypt truncates longer passwords. */
 const MAX_PASSWORD_BYTES = 72
 
 /** Inline, because a separate file would have different paths in the sources and in the build. */
@@ -158,8 +157,8 @@ class BcryptThread implements Passwords {
 }
 
 /**
- * The file of bcryptjs, or null inside a bundle: that may have no `import.meta.url` and no
- * node_modules, and its bundler may have replaced the path by the id of a module.
+ * Resolves the path to bcryptjs. Returns null in bundles, which may lack `import.meta.url` or
+ * node_modules, or use module ids instead of paths.
  */
 function locateBcrypt(): string | null {
   try {
@@ -170,7 +169,7 @@ function locateBcrypt(): string | null {
   }
 }
 
-/** Answers as the thread does. bcryptjs lets other work run after every 100 ms. */
+/** Main-thread fallback. bcryptjs yields to the event loop every 100 ms. */
 async function answerOnEventLoop(
   work: Pick<Job, 'password' | 'hash'> & { readonly cost: number },
 ): Promise<string | boolean> {

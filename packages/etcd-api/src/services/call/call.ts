@@ -1,13 +1,13 @@
 /**
- * A call as the services see it, independent of the transport: gRPC, the JSON gateway, or a client in
- * the same process.
+ * The transport-independent call interface, shared by gRPC, the JSON gateway and in-process
+ * clients.
  */
 import type { Encoded } from '../../protocol/encoded.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 
-/** Tells whether the client has canceled the call. */
+/** Exposes a call's cancellation state. */
 export interface Cancellable {
-  /** The client no longer waits for the response. */
+  /** Whether the client has stopped waiting for the response. */
   readonly cancelled: boolean
 }
 
@@ -16,11 +16,16 @@ export interface Call extends Cancellable {
   readonly peer?: string | undefined
   /** The common name of the client's verified certificate, if there is one. */
   readonly commonName: string | undefined
-  /** The same for a call of the gateway, where it proves no user and is only logged. */
+  /**
+   * The certificate common name for a gateway call. Used for logging only, not for authentication.
+   */
   readonly loggedName?: string | undefined
-  /** The first value of a metadata key, which is in lower case. */
+  /** Returns the first value for a lower-case metadata key. */
   metadata(name: string): string | undefined
-  /** Called once when the call has ended on either side; soon, if it already has. */
+  /**
+   * Calls `listener` once when either side ends the call, or asynchronously if it has already
+   * ended.
+   */
   onceOver(listener: () => void): void
 }
 
@@ -39,13 +44,13 @@ export interface DuplexCall<Request, Response> extends Call {
   pause(): void
   resume(): void
   /**
-   * Sends a message, or an encoded one, whose bytes must not change any more. Returns whether there
-   * is room for more; `taken` is called when this message has been sent. Messages to a call that has
-   * ended are discarded.
+   * Sends a message object or pre-encoded bytes, which must not be modified afterwards. Returns
+   * false if the write buffer is full. `taken` is called once the message is flushed. No-op if the
+   * call has ended.
    */
   write(response: Response | Encoded, taken?: () => void): boolean
-  /** Called whenever there is room again after `write` returned false. */
+  /** Calls `listener` when the write buffer drains after `write` returned false. */
   onRoom(listener: () => void): void
-  /** Ends the call, with an error or successfully, after all written messages. Only the first call counts. */
+  /** Flushes pending messages and ends the call, optionally with an error. Idempotent. */
   end(error?: EtcdError): void
 }

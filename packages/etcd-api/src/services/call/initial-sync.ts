@@ -1,26 +1,25 @@
 /**
- * The initial sync of a member that starts with an empty data directory.
+ * Initial sync for a member that starts with an empty data directory.
  *
- * Until it has caught up with the leader, such a member has no keys and no leases, and knows only the
- * members that it was started with. Its responses would be older than any client can expect, and a
- * new watch would receive all of history. As in etcd, requests wait until then.
+ * As in etcd, requests block until the member catches up with the leader. Otherwise it would return
+ * empty or stale results, and new watches would receive the entire history.
  */
 import type { Cancellable } from './call.ts'
 import type { EtcdNode } from '../options/node.ts'
 
 export interface InitialSync {
-  /** This member has applied entries before, or has caught up since it started. */
+  /** Whether the member started with existing data or has since caught up. */
   readonly isDone: boolean
-  /** Resolves when it is done. Rejects with an EtcdError when the request times out. */
+  /** Waits for the initial sync. Rejects with an EtcdError on timeout. */
   wait(call: Cancellable): Promise<void>
   /**
-   * For a member that has applied a proposal of its own. Otherwise its first request asks the leader,
-   * and fails if the quorum is lost by then.
+   * Marks the sync as complete after the member applies its own proposal, so that the first request
+   * does not need a quorum.
    */
   end(): void
 }
 
-/** A member that restarts with its data has nothing to wait for: it may lag behind, as any member may. */
+/** A member that restarts with existing data skips the initial sync, like any lagging follower. */
 export function trackInitialSync(
   node: EtcdNode,
   readBarrier: (call: Cancellable) => Promise<unknown>,

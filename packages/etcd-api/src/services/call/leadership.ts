@@ -1,17 +1,17 @@
-/** The leader and the term as this member knows them, cached so that requests need not query the node. */
+/** Caches the current leader and term, so that requests need not query the node. */
 import type { Environment, NodeId, NodeStatus, Term } from '@coracle/raft-core'
 import type { EtcdNode } from '../options/node.ts'
 
 export interface Leadership extends AsyncDisposable {
   readonly term: Term
   readonly leader: NodeId | null
-  /** There is no leader, and not only for the moment that an election takes. */
+  /** Whether there is no leader and the election grace period has passed. */
   readonly isLeaderless: boolean
   /** This member is a learner. */
   readonly learner: boolean
-  /** The number of leader changes that were observed; a member elected again in a new term counts as one. */
+  /** The number of observed leader changes, including re-elections in a new term. */
   readonly changes: number
-  /** The last of them, the newest first. */
+  /** Recent leader changes, newest first. */
   readonly recentChanges: readonly LeaderChange[]
   /** Updates the cache from a newer status, so that no response contains an outdated term. */
   observe(status: NodeStatus): void
@@ -20,7 +20,7 @@ export interface Leadership extends AsyncDisposable {
 interface LeaderChange {
   readonly leader: NodeId
   readonly term: Term
-  /** By the clock of the environment. */
+  /** Timestamp from `Environment.now`. */
   readonly at: number
 }
 
@@ -29,8 +29,8 @@ type Clock = Pick<Environment, 'now'>
 const MAX_RECENT_CHANGES = 20
 
 /**
- * Observes `node` until disposal or until the node stops. An election takes a few round trips and disk
- * writes, for which the operator has allowed in `electionTimeoutMs`. So it gets that long.
+ * Tracks leadership until disposed or the node stops. `electionTimeoutMs` is the election grace
+ * period, since it already accounts for network and disk latency.
  */
 export function followLeadership(
   node: EtcdNode,
@@ -65,7 +65,7 @@ class LeadershipCache implements Leadership {
 
   observe(status: NodeStatus): void {
     if (status.term < this.term) return
-    // A member that is cut off loses its leader by a timeout, and hears of no new term.
+    // A partitioned member times out without seeing a new term, so it gets no grace period.
     const isElecting = status.isLeaderDown === true || status.term > this.term
     if (this.leader !== null && status.leader === null)
       this.#electingUntil = isElecting ? this.#clock.now() + this.#electionTimeoutMs : -Infinity
@@ -85,7 +85,7 @@ class LeadershipCache implements Leadership {
     try {
       for await (const status of node.watch({ signal: this.#stop.signal })) this.observe(status)
     } catch {
-      // Requests report the reason.
+      // The error is surfaced by subsequent requests.
     }
     this.leader = null
   }

@@ -1,6 +1,6 @@
 /**
- * Streams that stay open until the client ends them, the server stops, or, if the client requires a
- * leader, the leader is lost.
+ * Tracks long-lived streams. Closes them on shutdown, or on leader loss if the client requires a
+ * leader.
  */
 import type { Environment } from '@coracle/raft-core'
 import * as errors from '../../protocol/errors.ts'
@@ -8,15 +8,14 @@ import type { EtcdError } from '../../protocol/errors.ts'
 import type { Call } from './call.ts'
 import type { Leadership } from './leadership.ts'
 
-/** What is needed to end a stream. */
 export interface OpenStream extends Pick<Call, 'metadata' | 'onceOver'> {
   end(error: EtcdError): void
 }
 
 export interface OpenStreams extends Disposable {
-  /** Registers a stream, to be ended when necessary. */
+  /** Registers a stream to be closed on shutdown or leader loss. */
   add(stream: OpenStream): void
-  /** Ends all streams, and each that is added later, with "etcdserver: server stopped". */
+  /** Closes all current and future streams with "etcdserver: server stopped". */
   endAll(): void
 }
 

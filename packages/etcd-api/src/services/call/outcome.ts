@@ -1,4 +1,4 @@
-/** Results of the state machine; its failures are thrown as EtcdErrors. */
+/** Unwraps state machine results, throwing failures as EtcdErrors. */
 import type { KvFailure, KvResult } from '@coracle/kv-state-machine'
 import { kvError } from '../../protocol/errors.ts'
 

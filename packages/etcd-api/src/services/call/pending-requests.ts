@@ -1,11 +1,9 @@
 /**
- * Requests that wait for the cluster: their limits, the request timeout, and the errors that clients
- * get.
+ * Admission limits, timeouts and error mapping for requests that wait on Raft.
  *
- * There is no AbortSignal for each request: creating one costs a tenth of a put. Instead, all pending
- * requests are checked several times per timeout, and the node checks whether a command is still
- * wanted before it sends it on. A request that is canceled or times out here counts as pending until
- * the node has completed it, so that the limits also bound the node's memory.
+ * A per-request AbortSignal would add 10% to the cost of a put, so cancellation is polled instead:
+ * periodically here, and by the node before it forwards a command. Cancelled and timed-out requests
+ * count towards the limits until the node completes them, which also bounds the node's memory.
  */
 import type { Environment } from '@coracle/raft-core'
 import * as errors from '../../protocol/errors.ts'
@@ -16,30 +14,27 @@ import type { EtcdLimits } from '../options/limits.ts'
 
 export interface ClusterRequest<Answer> {
   readonly call: Cancellable
-  /** The memory that this request takes while it is pending. */
+  /** Memory used by the request while it is pending. */
   readonly bytes: number
-  /**
-   * Sends the request to the node. `isWanted` tells whether the client still waits; if not, nothing
-   * new should be started.
-   */
+  /** Submits the request to the node. No new work should start once `isWanted` returns false. */
   readonly send: (isWanted: () => boolean) => Promise<Answer>
-  /** Translates an error of `send` for the client. */
+  /** Maps an error from `send` to a client-facing error. */
   readonly toError: (error: unknown, context: FailureContext) => EtcdError
-  /** The counts to add this request to. */
+  /** The counters to update for this request. */
   readonly counts?: RequestCounts
 }
 
-/** Counts of requests of one kind. */
+/** Counters for one request type. */
 export interface RequestCounts {
-  /** Not completed by the node yet. */
+  /** Requests still in flight. */
   pending: number
-  /** Completed with an error. */
+  /** Requests that failed. */
   failed: number
-  /** Those that failed because of a timeout. */
+  /** Requests that failed with a timeout. */
   timedOut: number
 }
 
-/** Gets the time for which a call has waited, before the call goes on. */
+/** Called with the time that a call spent waiting, just before it resumes. */
 export type WaitObserver = (call: Cancellable, ms: number) => void
 
 export interface PendingRequests extends Disposable {
@@ -63,7 +58,7 @@ interface PendingRequest {
   readonly since: number
   /** The number of leader changes when the request started. */
   readonly changes: number
-  /** Its index among the waiting requests; -1 if its client no longer waits. */
+  /** Index in the waiting list, or -1 once removed. */
   slot: number
 }
 
@@ -80,11 +75,11 @@ class Pending implements PendingRequests {
   readonly #limits: EtcdLimits
   readonly #environment: Environment
   /**
-   * In any order. Not a Set: V8 links its outgrown tables, which keep deleted items alive until the
-   * next full garbage collection.
+   * Unordered. Avoids a Set, because V8 retains deleted entries in old hash tables until the next
+   * full garbage collection.
    */
   readonly #waiting: PendingRequest[] = []
-  /** Requests that the node has not completed, whether or not their clients still wait. */
+  /** The number of in-flight requests, including cancelled requests. */
   #requests = 0
   #bytes = 0
   readonly #stopChecking: () => void
@@ -141,7 +136,7 @@ class Pending implements PendingRequests {
     for (const request of this.#waiting.slice()) this.#abort(request, errors.stopped)
   }
 
-  /** Returns whether the client still waited. */
+  /** Returns whether the client was still waiting. */
   #end(request: PendingRequest, bytes: number): boolean {
     this.#requests -= 1
     this.#bytes -= bytes
@@ -149,7 +144,7 @@ class Pending implements PendingRequests {
     return this.#stopWaiting(request)
   }
 
-  /** Returns whether the client still waited. */
+  /** Returns whether the client was still waiting. */
   #stopWaiting(request: PendingRequest): boolean {
     const { slot } = request
     if (slot < 0) return false

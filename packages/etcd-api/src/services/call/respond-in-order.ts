@@ -2,7 +2,7 @@
 import { unexpected } from '../../protocol/errors.ts'
 import type { DuplexCall } from './call.ts'
 
-/** Maximum number of requests in progress on a stream; then reading from the client is paused. */
+/** Maximum in-flight requests per stream before reading is paused. */
 const MAX_IN_PROGRESS = 1_024
 
 /**
@@ -18,7 +18,7 @@ export function respondInOrder<Request, Response>(
   let isHalfClosed = false
   let isOver = false
   let hasRoom = true
-  /** The first response is being awaited. */
+  /** Whether the response at the head of the queue is being awaited. */
   let isWaiting = false
   call.onceOver(() => {
     isOver = true
@@ -30,8 +30,8 @@ export function respondInOrder<Request, Response>(
   call.receive({
     message(request) {
       const promise = respond(request)
-      // Errors are handled when this response is next; until then Node must not report an unhandled
-      // rejection.
+      // Prevent an unhandled rejection. The error is handled when this response reaches the head of
+      // the queue.
       promise.catch(() => {})
       responses.push({ promise })
       if (responses.length === MAX_IN_PROGRESS) call.pause()

@@ -1,4 +1,4 @@
-/** Timers of the injected {@link Environment}. */
+/** Timer helpers that use the injected {@link Environment}. */
 import type { Environment } from '@coracle/raft-core'
 
 export function sleep(environment: Environment, ms: number): Promise<void> {
@@ -10,7 +10,7 @@ export function sleep(environment: Environment, ms: number): Promise<void> {
   })
 }
 
-/** Resolves in a later turn of the event loop, so that pending I/O is handled first. */
+/** Yields to the event loop so that pending I/O can run. */
 export function yieldToEventLoop(environment: Environment): Promise<void> {
   return new Promise((resolve) => environment.schedule(resolve))
 }

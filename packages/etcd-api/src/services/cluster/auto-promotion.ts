@@ -1,6 +1,6 @@
 /**
- * Promotes learners that were added with that request. The request is kept in the last bits of the
- * member's id: so it is committed together with the member, and outlasts leaders of earlier releases.
+ * Automatic learner promotion. The opt-in marker is stored in the low bits of the member id, so it
+ * is committed atomically with the member and preserved by leaders running older releases.
  */
 import type { NodeId } from '@coracle/raft-core'
 import type { EtcdId } from '../../protocol/ids.ts'
@@ -17,7 +17,10 @@ export function isMarkedForPromotion(id: NodeId): boolean {
   return id.endsWith(MARK)
 }
 
-/** Checks once per election timeout. `promote` makes the checks of a manual promotion. */
+/**
+ * Checks for promotable learners once per election timeout. `promote` applies the same safety
+ * checks as manual promotion.
+ */
 export function promoteLearners(
   context: ServiceContext,
   promote: (id: NodeId) => Promise<unknown>,
@@ -33,13 +36,17 @@ export function promoteLearners(
     })
   }
   const stop = environment.every(electionTimeoutMs, () => {
-    // `etcd_server_learner_promote_failures` has the reason, and the next check retries.
+    // Failures are recorded in `etcd_server_learner_promote_failures` and retried on the next
+    // check.
     check().catch(() => {})
   })
   return { [Symbol.dispose]: stop }
 }
 
-/** The furthest of the learners that have started and follow the log. Only a leader has peers in its status. */
+/**
+ * Returns the most up-to-date eligible learner. Finds none on a follower, whose status lists no
+ * peers.
+ */
 function findReadyLearner({ options: { node, stateMachine } }: ServiceContext): NodeId | undefined {
   return node
     .status()

@@ -15,7 +15,7 @@ import { describeMembers, wireMember } from './members.ts'
 
 export interface ClusterService extends Disposable {
   readonly methods: Record<string, Method>
-  /** Those of coracle.Cluster. */
+  /** Methods of the coracle.Cluster extension service. */
   readonly ownMethods: Record<string, Method>
 }
 
