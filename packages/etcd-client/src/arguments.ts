@@ -22,7 +22,9 @@ export function checkNames(name: string, value: unknown, known: readonly string[
   checkObject(name, value)
   for (const each of Object.keys(value))
     if (!known.includes(each))
-      throw new TypeError(`unknown property ${each} in ${name}; known are ${known.join(', ')}`)
+      throw new TypeError(
+        `unknown property ${each} in ${name}; expected one of ${known.join(', ')}`,
+      )
 }
 
 export function text(name: string, value: unknown): string {

@@ -59,7 +59,7 @@ async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}) {
 }
 
 test.each<Kind>(['hangs', 'has no leader', 'is down'])(
-  'a write reaches the third address of a name if each of the others %s',
+  'fails over to the third address if each of the first two %s',
   async (kind) => {
     const { etcd, asked } = await startMembers([kind, kind, 'serves'])
     await etcd.put('k', '')
@@ -67,7 +67,7 @@ test.each<Kind>(['hangs', 'has no leader', 'is down'])(
   },
 )
 
-test('an address that has failed comes again only after the others, in whatever order they are found', async () => {
+test('retries a failed address last, regardless of DNS result order', async () => {
   const kinds: Kind[] = ['has no leader', 'serves', 'has no leader']
   const trace = (): void => void addresses.reverse()
   const { etcd, addresses, asked } = await startMembers(kinds, { trace, connectTimeoutMs: 30_000 })
@@ -77,7 +77,7 @@ test('an address that has failed comes again only after the others, in whatever 
   expect(asked).toEqual([0, 2, 1, 1, 2, 0])
 })
 
-test('a call that does not wait tries every address, also those that failed earlier', async () => {
+test('a fail-fast call tries every address, including previously failed addresses', async () => {
   const kinds: Kind[] = ['has no leader', 'is down']
   const trace = (): void => void (kinds[0] = 'serves')
   const options = { trace, waitForReady: false, connectTimeoutMs: 30_000 }
@@ -86,7 +86,7 @@ test('a call that does not wait tries every address, also those that failed earl
   expect(asked).toEqual([0, 0])
 })
 
-test('a failure to connect names each address', async () => {
+test('lists every address in the connection error', async () => {
   const { etcd } = await startMembers(['hangs up', 'hangs up'], {
     waitForReady: false,
     connectTimeoutMs: 30_000,

@@ -21,8 +21,8 @@ test.each<[keyof EtcdClient, unknown[], string]>([
   ['delete', [{}], 'keys must be'],
   ['delete', [{ prefix: undefined }], 'prefix must be'],
   ['delete', [{ from: 'a', end: 'b' }], 'unknown property end'],
-  ['delete', [{ prefix: 'a', to: 'ab' }], 'prefix excludes from and to'],
-  ['range', [{ prefix: 'a', from: 'ab' }], 'prefix excludes from and to'],
+  ['delete', [{ prefix: 'a', to: 'ab' }], 'prefix cannot be combined with from or to'],
+  ['range', [{ prefix: 'a', from: 'ab' }], 'prefix cannot be combined with from or to'],
   ['range', ['k', { order: 'desc' }], 'order must be one of'],
   ['pages', ['k', { pageSize: 0 }], 'pageSize'],
   ['watch', ['k', { revision: 3 }], 'use startRevision'],
@@ -32,7 +32,7 @@ test.each<[keyof EtcdClient, unknown[], string]>([
   ['txn', [{ compare: [{ key: 'k', version: 1, value: '' }] }], 'exactly one'],
   ['txn', [{ compare: [{ key: 'k', version: 1, is: '>=' }] }], 'is must be one of'],
   ['txn', [{ success: [{ put: 'k' }] }], 'value must be'],
-])('%s, case %#', async (name, args, message) => {
+])('%s rejects invalid arguments (case %#)', async (name, args, message) => {
   const { etcd, calls } = scripted()
   await expect(async () =>
     (etcd[name] as (...args: unknown[]) => unknown)(...args),
@@ -44,7 +44,7 @@ test.each([
   [{ key: 'text' }, 'request.key must be a Uint8Array'],
   [{ lease: 5n }, 'fromBigInt'],
   [{ prevKv: true }, 'unknown property prevKv'],
-])('a raw request, case %#', async (request, message) => {
+])('rejects an invalid raw request (case %#)', async (request, message) => {
   await expect(scripted().etcd.raw.call('etcdserverpb.KV/Put', request as never)).rejects.toThrow(
     message,
   )
@@ -58,7 +58,7 @@ test.each([
   [{ endpoints: 'http://root:secret@a:1' }, /^an endpoint cannot hold credentials/],
   [{ user: { name: 'root' } }, 'user.password'],
   [{ tls: { ca: './ca.pem' } }, 'not its path'],
-])('the options %j are refused', (options, message) => {
+])('rejects invalid options %j', (options, message) => {
   expect(() => etcdClient(options as never)).toThrow(message)
 })
 
@@ -67,11 +67,11 @@ test.each([
   ['http://[::1]:80/', false, { host: '::1', port: 80 }],
   ['unix:///run/etcd.sock', false, { path: '/run/etcd.sock' }],
   ['unixs://localhost:2379', true, { path: 'localhost:2379' }],
-])('the endpoint %s, with TLS options', (name, isSecure, address) => {
+])('parses endpoint %s when TLS options are set', (name, isSecure, address) => {
   expect(parseEndpoint(name, true)).toMatchObject({ isSecure, address })
 })
 
-test('bytes of another realm are bytes', () => {
+test('accepts a Uint8Array from another realm', () => {
   expect([...intervalOf({ prefix: runInNewContext('Uint8Array.of(1, 255)') }).range_end]).toEqual([
     2,
   ])

@@ -28,7 +28,7 @@ function answered(options: CarriedClientOptions = {}) {
   return { etcd: clientOver(carrier, options), calls }
 }
 
-test('a connection belongs to no caller', async () => {
+test("connections do not inherit the caller's async context", async () => {
   const seen: unknown[] = []
   const tls = (): never => {
     seen.push(user.getStore())
@@ -39,21 +39,21 @@ test('a connection belongs to no caller', async () => {
   expect(seen).toEqual([undefined])
 })
 
-test('a login belongs to no caller', async () => {
+test("authentication does not inherit the caller's async context", async () => {
   const { etcd, calls } = answered({ user: { name: 'root', password: 'secret' } })
   await using _ = etcd
   await user.run('ada', () => etcd.put('a', '1'))
   expect(calls).toEqual({ Authenticate: undefined, Put: 'ada' })
 })
 
-test('the keep-alives of a lease belong to no caller', async () => {
+test("lease keep-alives do not inherit the caller's async context", async () => {
   const { etcd, calls } = answered()
   await using _ = etcd
   await user.run('ada', () => etcd.lease(1))
   await expect.poll(() => calls).toStrictEqual({ LeaseGrant: 'ada', LeaseKeepAlive: undefined })
 })
 
-test('the timer of idle watches belongs to no caller', async () => {
+test("the watch progress timer does not inherit the caller's async context", async () => {
   const seen: unknown[] = []
   const every: typeof systemEnvironment.every = (intervalMs, beat) => {
     if (intervalMs === 5_000) seen.push(user.getStore())
@@ -66,7 +66,7 @@ test('the timer of idle watches belongs to no caller', async () => {
   expect(seen).toEqual([undefined])
 })
 
-test('trace has the context of the creation of the client', async () => {
+test('runs trace in the async context in which the client was created', async () => {
   const seen: unknown[] = []
   const trace = (): void => void seen.push(user.getStore())
   const { etcd, next } = user.run('service', () => scripted({ trace }))

@@ -37,7 +37,7 @@ function callTests(target: Target): void {
   })
   afterAll(() => cluster[Symbol.asyncDispose]())
 
-  test('puts, gets and deletes, with what was there before', async () => {
+  test('puts, gets and deletes keys, and returns previous values', async () => {
     const { revision } = await etcd.put('größe', '{"a":1}')
     expect((await etcd.put('größe', '', { previous: true })).previous?.json()).toEqual({ a: 1 })
     expect({ ...(await etcd.get('größe')) }).toMatchObject({
@@ -57,7 +57,7 @@ function callTests(target: Target): void {
     ])
   })
 
-  test('shares no bytes with the caller', async () => {
+  test('does not share buffers with the caller', async () => {
     const [prefix, value] = [Buffer.from('bytes/'), Buffer.from('secret')]
     const put = etcd.put('bytes/1', value)
     value.fill(0)
@@ -69,7 +69,7 @@ function callTests(target: Target): void {
     expect([String(prefix), (await etcd.get('bytes/1'))?.text]).toEqual(['bytes/', 'secret'])
   })
 
-  test('sorts, filters and counts', async () => {
+  test('sorts, filters and counts range results', async () => {
     const { revision } = await etcd.put('s/b', '3')
     await etcd.put('s/c', '1')
     await etcd.put('s/a', '2')
@@ -86,7 +86,7 @@ function callTests(target: Target): void {
     expect(await etcd.range(keys, { countOnly: true })).toMatchObject({ count: 3, pairs: [] })
   })
 
-  test('nests transactions, and compares whole ranges', async () => {
+  test('supports nested transactions and range comparisons', async () => {
     const txn = {
       compare: [{ key: { prefix: 't/' }, version: 0 }],
       success: [{ txn: { success: [{ put: 't/1', value: 'x' }] } }],
@@ -115,7 +115,7 @@ function callTests(target: Target): void {
     expect(seen).toEqual(keys)
   })
 
-  test('tells a watch behind a compaction where the history begins', async () => {
+  test('reports compactRevision when watching a compacted revision', async () => {
     const { revision: startRevision } = await etcd.put('c', '1')
     const { revision } = await etcd.put('c', '2')
     await etcd.compact(revision)
@@ -128,7 +128,7 @@ function callTests(target: Target): void {
     })
   })
 
-  test('has more watches than a proxy allows streams, and still gets calls through', async () => {
+  test("completes calls when watches exceed a proxy's stream limit", async () => {
     const watches = Array.from({ length: 150 }, () =>
       etcd.watchBatches('many', { only: 'delete', previous: true })[Symbol.asyncIterator](),
     )
@@ -143,7 +143,7 @@ function callTests(target: Target): void {
     }
   })
 
-  test('applies each of many concurrent writes once, also across GOAWAY', async () => {
+  test('applies concurrent writes exactly once, even across GOAWAY', async () => {
     await concurrently(500, 50, () => etcd.put('counted', ''))
     expect((await etcd.get('counted'))?.version).toBe(500)
   })
@@ -208,7 +208,7 @@ function callTests(target: Target): void {
   // is enough.
   const megabytes = PRODUCTS.some(({ name }) => name === target.name) ? 100 : 24
 
-  test(`delivers a backlog of ${megabytes} MB in values of 1.5 MB at the pace of its reader`, async () => {
+  test(`applies backpressure to a ${megabytes} MB watch backlog of 1.5 MB values`, async () => {
     const [count, size] = [Math.ceil(megabytes / 1.5), 1_500_000]
     const startRevision = (await etcd.status()).revision + 1
     await concurrently(count, 8, (i) => etcd.put(`big/${i}`, Buffer.alloc(size, i)))
@@ -237,7 +237,7 @@ function callTests(target: Target): void {
   })
 
   describe.each(target.name === 'in-process' ? [] : ['behind a proxy'])('%s', () => {
-    test('repeats a read whose answer was lost, and never a write', async () => {
+    test('retries reads but not writes after a lost response', async () => {
       await etcd.put('lost', 'first value')
       cluster.proxies[0]!.dropAnswerWith('first value')
       await expect(etcd.put('lost', 'second value', { previous: true })).rejects.toMatchObject({
@@ -248,7 +248,7 @@ function callTests(target: Target): void {
       expect((await etcd.get('lost'))?.version).toBe(2)
     })
 
-    test('a mirror that missed a compaction lists again, and reports the difference', async () => {
+    test('resyncs a mirror after compaction and reports the changes', async () => {
       await etcd.txn({
         success: ['m/changed', 'm/gone', 'm/same'].map((put) => ({ put, value: 'old' })),
       })
@@ -279,7 +279,7 @@ function callTests(target: Target): void {
     })
   })
 
-  test('manages users and roles, and logs in again when tokens expire', async () => {
+  test('manages users and roles, and refreshes expired tokens', async () => {
     const [root, app] = [
       { name: 'root', password: 'r' },
       { name: 'app', password: 'a' },

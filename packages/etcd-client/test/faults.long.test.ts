@@ -31,7 +31,7 @@ class Load {
     const before = [...this.#successes]
     const hasProgressed = async () =>
       this.#successes.every((now, i) => now >= before[i]! + 8) || null
-    await Promise.race([this.#running, until(`all workers get on ${when}`, hasProgressed)])
+    await Promise.race([this.#running, until(`all workers make progress ${when}`, hasProgressed)])
   }
 
   async stop(): Promise<void> {
@@ -75,7 +75,7 @@ class Load {
 }
 
 test.for(TARGETS)(
-  '$name: calls, watches, mirrors and leases keep their promises under faults',
+  '$name: calls, watches, mirrors and leases remain correct under fault injection',
   { timeout: 180_000 },
   async (target, { skip }) => {
     skip(!target.canRun)

@@ -25,7 +25,7 @@ describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
     await rm(directory, { recursive: true, force: true })
   })
 
-  test("the lease of a lock is renewed, and a member's refusal keeps its code", async () => {
+  test("renews a lock's lease and preserves server error codes", async () => {
     const lease = await coordination(etcd, { ttl: 600 }).lock('a', async ({ key }) => {
       const { lease } = (await etcd.get(key))!
       expect(await etcd.leases.renew(lease, { retry: false })).toBe(600)
@@ -37,7 +37,7 @@ describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
     })
   })
 
-  test('a watch that the proxy has joined to another outlives its restart', async () => {
+  test('resumes a coalesced watch after a proxy restart', async () => {
     const startRevision = (await etcd.put('other', '')).revision + 1
     const create = async (key: string) => {
       const watch = etcd.watchBatches(key, { startRevision })[Symbol.asyncIterator]()

@@ -10,7 +10,7 @@ async function granted(TTL = 12) {
   return { ...script, lease: await lease }
 }
 
-test('a lease ends before the TTL has passed since its last confirmed keep-alive was sent', async () => {
+test('reports a lease as lost within one TTL of sending the last acknowledged keep-alive', async () => {
   const { lease, calls, next } = await granted()
   const keepAlive = await next()
   await vi.advanceTimersByTimeAsync(2_500)
@@ -50,21 +50,21 @@ test('a late response does not shorten a lease that a newer keep-alive has renew
   expect([overdue.isCanceled, lease.ended.aborted]).toEqual([true, false])
 })
 
-test('a lease survives a refused keep-alive, and ends when the cluster no longer has it', async () => {
+test('tolerates a rejected keep-alive, but aborts when the lease is not found', async () => {
   const { lease, next } = await granted()
   await (await next()).answer(errors.permissionDenied)
   await (await next()).answer({ TTL: 0 })
   expect(lease.ended.reason).toMatchObject({ code: Code.NOT_FOUND })
 })
 
-test('a lease of years outlasts the longest timer, and ends with its client', async () => {
+test('keeps a multi-year lease alive past the timer limit until the client closes', async () => {
   const { etcd, lease, calls } = await granted(1e9)
   await vi.advanceTimersByTimeAsync(2 ** 33)
   await etcd.close()
   expect([calls.length, lease.ended.reason]).toMatchObject([1, { code: Code.CANCELLED }])
 })
 
-test('a grant whose answer was lost is repeated with the same id', async () => {
+test('retries a grant with the same lease id after a lost response', async () => {
   const { etcd, calls, next } = scripted()
   const lease = etcd.lease(1)
   for (const answer of [errors.timeout, errors.leaseExists, { TTL: 2 }])
@@ -73,7 +73,7 @@ test('a grant whose answer was lost is repeated with the same id', async () => {
   expect((await lease).ttl).toBe(2)
 })
 
-test('a grant that took longer than its TTL is replaced', async () => {
+test('grants a new lease if the first grant took longer than the TTL', async () => {
   const { etcd, next } = scripted()
   const lease = etcd.lease(2)
   const slow = await next()
@@ -84,7 +84,7 @@ test('a grant that took longer than its TTL is replaced', async () => {
   expect((await lease).ended.aborted).toBe(false)
 })
 
-test('revoke reports a failure, unknown if any attempt was; close leaves the lease to expire', async () => {
+test('revoke rejects with an unknown outcome after an indeterminate attempt, but close resolves', async () => {
   const { lease, next } = await granted()
   const revoked = settled(lease.revoke())
   for (const answer of [errors.timeout, errors.permissionDenied])

@@ -41,7 +41,7 @@ describe.each([
     }
   })
 
-  test('stores below the prefix, and returns keys without it', async () => {
+  test('adds the prefix to stored keys and strips it from results', async () => {
     expect(await list(whole, { from: 'app/\0', to: 'app0' })).toEqual(['app/a', 'app/b', 'app/c'])
     expect(await app.get('a')).toMatchObject({ keyText: 'a', text: 'a' })
     expect((await app.put('a', '', { previous: true })).previous?.keyText).toBe('a')
@@ -49,7 +49,7 @@ describe.each([
     await expect(app.delete('')).rejects.toThrow('key is not provided')
   })
 
-  test('a range without an end ends with the namespace', async () => {
+  test('limits an unbounded range to the namespace', async () => {
     expect(await list(app)).toEqual(['a', 'b', 'c'])
     expect(await list(app, { from: 'b' })).toEqual(['b', 'c'])
     expect(await list(app, { from: '', to: 'c' })).toEqual(['a', 'b'])
@@ -61,7 +61,7 @@ describe.each([
     expect(previous?.map(({ keyText }) => keyText)).toEqual(['a', 'b', 'c'])
   })
 
-  test('translates the conditions and operations of nested transactions', async () => {
+  test('prefixes keys in nested transactions', async () => {
     const inner = {
       compare: [{ key: { prefix: '' }, is: '!=', value: 'outside' }],
       success: [{ put: 'z', value: '' }, { delete: 'b', previous: true }, { get: { from: 'c' } }],
@@ -82,7 +82,7 @@ describe.each([
     })
   })
 
-  test('watches and mirrors see nothing outside', async () => {
+  test('hides keys outside the namespace from watches and mirrors', async () => {
     await using mirror = await app.mirror({ prefix: '' })
     const { revision } = await whole.put('other', '')
     await mirror.reached((await app.delete('a')).revision)
@@ -95,14 +95,14 @@ describe.each([
     })
   })
 
-  test('lists only its own keys of a lease', async () => {
+  test('omits lease keys outside the namespace', async () => {
     await using lease = await app.lease(600)
     await app.put('mine', '', { lease })
     await whole.put('of another client', '', { lease })
     expect((await app.leases.get(lease, { keys: true }))?.keys.map(text)).toEqual(['mine'])
   })
 
-  test('confines raw calls, and leaves their requests as they were', async () => {
+  test('prefixes raw requests without mutating them', async () => {
     await using lease = await app.lease(600)
     const request = Object.freeze({ name: bytes('e'), lease: fromBigInt(lease.id) })
     const { leader } = await app.raw.call('v3electionpb.Election/Campaign', request)
@@ -117,7 +117,7 @@ describe.each([
     expect(await list(app)).toEqual(['a', 'b', 'c'])
   })
 
-  test('refuses the calls that it cannot confine', async () => {
+  test('rejects calls that cannot be namespaced', async () => {
     const all = { keys: { prefix: '' }, access: 'read' } as const
     for (const call of [
       () => app.roles.grantPermission('r', all),
@@ -127,10 +127,10 @@ describe.each([
       () => app.raw.call('coracle.Inspection/Versions'),
       () => app.raw.call('coracle.Inspection/Activity'),
     ])
-      await expect(call()).rejects.toThrow('use one without a namespace')
+      await expect(call()).rejects.toThrow('use a client without a namespace')
   })
 
-  test('locks and tables work within it', async () => {
+  test('supports locks and tables in a namespace', async () => {
     await coordination(app).lock('job', async ({ held }) => {
       expect((await app.txn({ compare: [held] })).succeeded).toBe(true)
       const fromOutside = coordination(whole, { prefix: 'app/' })

@@ -60,7 +60,7 @@ test.each<[string, Behavior]>([
     'an escaped "no leader"',
     only({ ...GRPC, 'grpc-status': '14', 'grpc-message': 'etcdserver:%20no leader' }),
   ],
-])('a write is sent again after %s', async (_, behavior) => {
+])('retries a write after %s', async (_, behavior) => {
   const { etcd, seen } = await clientOf(behavior)
   await etcd.put('k', '')
   expect(seen.requests).toBe(3)
@@ -80,14 +80,14 @@ test.each<[string, number, Behavior]>([
   ['half a message', Code.UNAVAILABLE, respond(EMPTY.subarray(0, 3))],
   ['no message', Code.UNAVAILABLE, respond(new Uint8Array())],
   ['a malformed message', Code.INTERNAL, respond(framed(Uint8Array.of(0x0a, 9)))],
-])('a write is unknown after %s, and the client goes on', async (_, code, behavior) => {
+])('reports an unknown write outcome and recovers after %s', async (_, code, behavior) => {
   const { etcd, seen } = await clientOf(behavior)
   await expect(etcd.put('k', '')).rejects.toMatchObject({ code, outcome: 'unknown' })
   await etcd.get('k')
   expect(seen.requests).toBe(3)
 })
 
-test('a snapshot with a wrong digest fails in place of that digest', async () => {
+test('throws instead of yielding a mismatched snapshot digest', async () => {
   const { etcd } = await clientOf(
     respond(framed(codecOf('etcdserverpb.SnapshotResponse').encode({ blob: new Uint8Array(64) }))),
   )
@@ -96,7 +96,7 @@ test('a snapshot with a wrong digest fails in place of that digest', async () =>
   await expect(chunks.next()).rejects.toMatchObject({ code: Code.DATA_LOSS })
 })
 
-test('a failure to connect names every endpoint with its reason', async () => {
+test('lists every endpoint and its failure in the connection error', async () => {
   const endpoints = ['a', 'b'].map((name) => `unix://missing-${name}.sock`)
   await using etcd = etcdClient({ endpoints, waitForReady: false })
   await expect(etcd.put('k', '')).rejects.toMatchObject({
@@ -105,7 +105,7 @@ test('a failure to connect names every endpoint with its reason', async () => {
   })
 })
 
-test('a waiting call gets one early PING for each response, and silence after a PING is death', () => {
+test('sends one early PING per response, and treats a PING timeout as a dead connection', () => {
   const liveness = new Liveness({ keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 3_000 })
   const nextStep = (bytesRead: number, isCallWaiting: boolean): string => {
     for (let ms = 0; ; ms += liveness.tickMs) {
@@ -132,7 +132,7 @@ function deframe(messages: readonly Uint8Array[], chunkBytes: number): Uint8Arra
   return found
 }
 
-test('messages are found in chunks of any size', () => {
+test('reassembles messages from chunks of any size', () => {
   const messages = [3, 0, 0, 11, 1, 0].map((length) => new Uint8Array(length).fill(length))
   for (let chunkBytes = 1; chunkBytes < 50; chunkBytes++)
     expect(deframe(messages, chunkBytes)).toEqual(messages)
@@ -161,7 +161,7 @@ function expectFragments(messages: readonly Uint8Array[], count: number): void {
   ).toEqual([...Array(count).keys()])
 }
 
-test('a watch response can be split wherever it is cut short', () => {
+test('splits a watch response truncated at any offset', () => {
   const bytes = backlog(3, 130)
   for (let cut = 0; cut < bytes.length; cut++) {
     const parts = splitWatchResponse(bytes.subarray(0, cut))
@@ -173,7 +173,7 @@ test('a watch response can be split wherever it is cut short', () => {
 test.each([
   [5, 1_500_000],
   [5_000, 1_000],
-])('a response of %i values of %i bytes arrives in fragments', (count, valueBytes) => {
+])('fragments a response containing %i values of %i bytes', (count, valueBytes) => {
   const messages = deframe([backlog(count, valueBytes)], 16_384)
   expect(messages.length).toBeGreaterThan(3)
   expectFragments(messages, count)

@@ -9,7 +9,7 @@ import { scripted } from './scripted.ts'
 const printed = (value: Uint8Array): string =>
   inspect(pairOf({ key: Buffer.from('mode'), value, mod_revision: 3 }), { breakLength: Infinity })
 
-test('a pair is printed with its text, and with bytes only where they are no UTF-8', () => {
+test('prints keys and values as strings unless they are invalid UTF-8', () => {
   expect(printed(Buffer.from('fast'))).toBe(
     "{ keyText: 'mode', text: 'fast', createRevision: 0, modRevision: 3, version: 0, lease: 0n }",
   )
@@ -19,7 +19,7 @@ test('a pair is printed with its text, and with bytes only where they are no UTF
 const ID = 2n ** 62n + 1n
 const [id, digits] = [fromBigInt(ID), String(ID)]
 
-test('a pair loses nothing in JSON', () => {
+test('serializes a key-value pair to JSON losslessly', () => {
   const pair = pairOf({ key: Buffer.from('größe'), value: Uint8Array.of(0xff), lease: id })
   expect(JSON.parse(JSON.stringify(pair))).toEqual({
     keyText: 'größe',
@@ -31,7 +31,7 @@ test('a pair loses nothing in JSON', () => {
   })
 })
 
-test('the bytes of a pair convert to their text, and still equal a plain Uint8Array', () => {
+test('returns byte arrays that decode with toString and deep-equal a plain Uint8Array', () => {
   const { key, value } = pairOf({ key: Buffer.from('größe'), value: Buffer.from('hi') })
   expect([String(key), value.toString()]).toEqual(['größe', 'hi'])
   deepStrictEqual(value, Uint8Array.of(104, 105))
@@ -63,7 +63,7 @@ test.each<[string, (etcd: EtcdClient) => Promise<unknown>, object, object]>([
   ['leases.grant', (etcd) => etcd.leases.grant(9), { TTL: 9 }, { id: expect.any(String) }],
   ['leases.get', (etcd) => etcd.leases.get(ID), { ID: id }, { id: digits }],
   ['leases.list', (etcd) => etcd.leases.list(), { leases: [{ ID: id }] }, [digits]],
-])('the result of %s has its ids as strings in JSON', async (_, call, response, expected) => {
+])('serializes ids in the %s result as JSON strings', async (_, call, response, expected) => {
   const { etcd, next } = scripted()
   const result = call(etcd)
   await (await next()).answer(response)

@@ -27,7 +27,7 @@ test.each([
   [errors.permissionDenied, 'not-applied', 'not-applied'],
   [errors.compacted, 'not-applied', 'not-applied'],
   [errors.invalidAuthToken, 'not-applied', 'not-applied'],
-])('after %s, a read: %s, a write: %s', async (error, ofReads, ofWrites) => {
+])('applies the retry policy for %s (read: %s, write: %s)', async (error, ofReads, ofWrites) => {
   const { etcd, calls, next } = scripted()
   for (const call of [...READS, ...WRITES]) {
     const result = settled(call(etcd))
@@ -49,7 +49,7 @@ test.each([
   }
 })
 
-test('without retries, a call fails with the first refusal', async () => {
+test('fails on the first error when retries are disabled', async () => {
   const { etcd, calls, next } = scripted()
   const put = settled(etcd.put('k', '', { retry: false }))
   await (await next()).answer(errors.notSupportedForLearner)
@@ -58,7 +58,7 @@ test('without retries, a call fails with the first refusal', async () => {
 })
 
 describe('the deadline', () => {
-  test('leaves an unanswered write unknown, cancels it, and moves on to the next endpoint', async () => {
+  test('cancels an in-flight write, reports an unknown outcome and fails over', async () => {
     const { etcd, next } = scripted()
     const put = settled(etcd.put('k', ''))
     await vi.advanceTimersByTimeAsync(10_000)
@@ -77,7 +77,7 @@ describe('the deadline', () => {
   test.each<[string, Call]>([
     ['a put', (etcd) => etcd.put('k', '')],
     ['a lock', (etcd) => etcd.raw.call('v3lockpb.Lock/Lock')],
-  ])('ends the retries of %s, which back off, with the last refusal', async (_, call) => {
+  ])('stops retrying %s with backoff and reports the last error', async (_, call) => {
     const { etcd, calls, next } = scripted()
     const result = settled(call(etcd))
     await expect(async () => {
@@ -89,7 +89,7 @@ describe('the deadline', () => {
   test.each<[string, Call]>([
     ['a lock that waits', (etcd) => etcd.raw.call('v3lockpb.Lock/Lock')],
     ['Infinity', (etcd) => etcd.put('k', '', { timeoutMs: Infinity })],
-  ])('never comes for %s, but the end of the client does', async (_, call) => {
+  ])('does not apply to %s, which is cancelled when the client closes', async (_, call) => {
     const { etcd } = scripted()
     const result = settled(call(etcd))
     await vi.advanceTimersByTimeAsync(2 ** 33)
@@ -102,7 +102,7 @@ describe('the deadline', () => {
   })
 })
 
-test('calls share one listener on a signal, and reject with its reason', async () => {
+test('concurrent calls share one abort listener and reject with the abort reason', async () => {
   const { etcd, calls } = scripted()
   const stop = new AbortController()
   const gets = Array.from({ length: 20 }, () => settled(etcd.get('k', { signal: stop.signal })))
@@ -115,7 +115,7 @@ test('calls share one listener on a signal, and reject with its reason', async (
   ]).toEqual([[], true])
 })
 
-test('calls share one login, and a late refusal does not discard the new token', async () => {
+test('coalesces logins and keeps the new token after a stale auth error', async () => {
   const { etcd, calls, next } = scripted({ user: { name: 'app', password: 'secret' } })
   const puts = Promise.all([etcd.put('a', ''), etcd.put('b', '')])
   await (await next()).answer({ token: 'old' })
@@ -131,7 +131,7 @@ test('calls share one login, and a late refusal does not discard the new token',
   await puts
 })
 
-test('a snapshot starts again only before its first bytes', async () => {
+test('retries a snapshot only before the first chunk arrives', async () => {
   const { etcd, next } = scripted()
   const chunks = etcd.snapshot()[Symbol.asyncIterator]()
   const second = settled(chunks.next().then(() => chunks.next()))

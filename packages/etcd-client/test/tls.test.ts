@@ -19,7 +19,7 @@ function writeTemporary(content: string): string {
 }
 
 test.for(PRODUCTS)(
-  '$name: both sides check certificates, before any write is sent',
+  '$name: completes mutual TLS verification before sending a write',
   async (product, { skip }) => {
     skip(!product.canRun)
     const server = certify('server', '127.0.0.1')
@@ -64,7 +64,7 @@ test.for(PRODUCTS)(
   },
 )
 
-test('NODE_TLS_REJECT_UNAUTHORIZED=0 counts only for a client that names no CA', async () => {
+test('ignores NODE_TLS_REJECT_UNAUTHORIZED=0 when a CA is configured', async () => {
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
   const stranger = createSecureServer(certify('stranger', '127.0.0.1'))

@@ -65,14 +65,14 @@ test.each([
   ['3.5.12', false],
   ['3.5.13', true],
   ['3.6.0', true],
-])('an idle watch asks etcd %s for progress: %s', async (version, asks) => {
+])('sends progress requests only to safe etcd versions (%s: %s)', async (version, asks) => {
   const { stream, next } = await watching()
   await (await next()).answer({ version })
   await vi.advanceTimersByTimeAsync(10_000)
   expect(stream.requests).toHaveLength(asks ? 4 : 1)
 })
 
-test('many idle watches take turns to ask for progress, unless they have an interval of their own', async () => {
+test('rate-limits progress requests, except for watches with a custom interval', async () => {
   const { etcd, next, stream: first } = await watching()
   await (await next()).answer({ version: '3.6.0' })
   await first.answer(errors.permissionDenied)
@@ -93,7 +93,7 @@ test('many idle watches take turns to ask for progress, unless they have an inte
 test.each([
   ['throws in another cluster', created(50, 2), null, { code: Code.ABORTED }],
   ['throws after a restore', created(5), at(6), { code: Code.ABORTED }],
-  ['goes on at a member that lags', created(5), at(10), undefined],
+  ['continues on a lagging member', created(5), at(10), undefined],
   ['throws after a restore behind a proxy', created(11, 0), at(6), { code: Code.ABORTED }],
   ['throws in another cluster behind a proxy', created(11, 0), at(50, 2), { code: Code.ABORTED }],
 ])('a resumed watch %s', async (_, creation, read, error) => {
@@ -104,7 +104,7 @@ test.each([
   expect([await ended]).toMatchObject([error])
 })
 
-test('a watch resumes between upgraded embedded members and those that name no cluster', async () => {
+test('resumes a watch across embedded members with and without a known cluster id', async () => {
   const { stream, reconnect, seen } = await watching()
   const earlier = await reconnect(stream)
   const header = { revision: 10, cluster_id: fromBigInt(0xda39a3ee5e6b4b0dn) }
@@ -114,7 +114,7 @@ test('a watch resumes between upgraded embedded members and those that name no c
   expect(seen).toEqual([11])
 })
 
-test('the revision that a proxy makes up is not held against the cluster', async () => {
+test("does not mistake a proxy's synthesized revision for a cluster restore", async () => {
   const { stream, reconnect, next, seen } = await watching()
   const joined = await reconnect(stream)
   await joined.answer(created(11, 0))
@@ -124,14 +124,14 @@ test('the revision that a proxy makes up is not held against the cluster', async
   expect(seen).toEqual([11])
 })
 
-test('a watch is created again if a proxy could not reach a member for it', async () => {
+test('retries watch creation if the proxy cannot reach a member', async () => {
   const { stream, reconnect, next } = await watching()
   const cancel_reason = 'rpc error: code = Unavailable desc = transport is closing'
   await (await reconnect(stream)).answer({ created: true, canceled: true, cancel_reason })
   expect(startOf(await next())).toBe(11)
 })
 
-test('the timeout applies to the creation of a watch, and not to its resumption', async () => {
+test('applies the timeout to creating a watch but not to resuming it', async () => {
   const { etcd, stream, next, seen } = await watching()
   await stream.answer(errors.stopped)
   for (let failures = 0; failures < 100; failures++) await (await next()).answer(errors.noLeader)
@@ -142,7 +142,7 @@ test('the timeout applies to the creation of a watch, and not to its resumption'
   expect([seen, await unanswered]).toMatchObject([[11], { code: Code.DEADLINE_EXCEEDED }])
 })
 
-test('leaving a watch ends a pending read, and its stream', async () => {
+test('closing a watch iterator resolves a pending read and cancels the stream', async () => {
   const { etcd, next } = scripted()
   const watch = etcd.watch('k')[Symbol.asyncIterator]()
   const pending = watch.next()
@@ -158,7 +158,7 @@ describe('a mirror', () => {
     mod_revision: 2,
   })
 
-  test('tells binary keys apart, and follows into another history', async () => {
+  test('distinguishes binary keys and resyncs after the cluster is replaced', async () => {
     const { etcd, next } = scripted()
     const starting = etcd.mirror({ prefix: '' })
     await (await next()).answer({ ...at(10), kvs: [pair(0xfe, 1), pair(0xff, 1)] })
@@ -177,7 +177,7 @@ describe('a mirror', () => {
     ]).toEqual([[7], 5])
   })
 
-  test('says how far it has come when a revision is not reached in time', async () => {
+  test('includes its current revision in the error when reached() times out', async () => {
     const { etcd, next } = scripted()
     const starting = etcd.mirror('k')
     await (await next()).answer(at(10))
@@ -189,7 +189,7 @@ describe('a mirror', () => {
     })
   })
 
-  test('without retries, fails with the first refusal of its list', async () => {
+  test('fails on the first list error when retries are disabled', async () => {
     const { etcd, calls, next } = scripted()
     const starting = settled(etcd.mirror('k', { retry: false }))
     await (await next()).answer(errors.noLeader)
@@ -197,7 +197,7 @@ describe('a mirror', () => {
     expect(await starting).toMatchObject({ message: errors.noLeader.message })
   })
 
-  test('ends with the error of its listener, and tells those who wait', async () => {
+  test('stops and rejects waiters when onChange throws', async () => {
     const { etcd, next } = scripted()
     const starting = etcd.mirror('k', { onChange: ({ events }) => events[0]?.pair.json() })
     await (await next()).answer(at(10))

@@ -261,7 +261,7 @@ export class Attempts implements Disposable {
     const { timeoutMs = this.#shared.settings.timeoutMs } = this.#options
     const connection = this.#attempt?.connection ?? null
     const { endpoint } = connection ?? this.#shared.carrier
-    const message = `deadline exceeded: no answer from ${endpoint} within ${timeoutMs} ms`
+    const message = `deadline exceeded: no response from ${endpoint} within ${timeoutMs} ms`
     const timeout = this.#errorOf({ code: Code.DEADLINE_EXCEEDED, message })
     this.isExpired = true
     const attempt = this.#attempt

@@ -94,7 +94,7 @@ function responseRules(prefix: Uint8Array): Rules {
 }
 
 function refuse(): never {
-  throw new TypeError('this call concerns the keys of all clients: use one without a namespace')
+  throw new TypeError('this call applies to the entire keyspace: use a client without a namespace')
 }
 
 /** Applies the rules recursively, including to nested transactions. */

@@ -42,7 +42,8 @@ export function intervalOf(keys: Keys): Interval {
   if ('prefix' in keys) {
     // Silently ignoring a bound could delete more keys than intended.
     const { from, to } = keys as { readonly from?: unknown; readonly to?: unknown }
-    if (from !== undefined || to !== undefined) throw new TypeError('prefix excludes from and to')
+    if (from !== undefined || to !== undefined)
+      throw new TypeError('prefix cannot be combined with from or to')
     const prefix = bytesOf('prefix', keys.prefix)
     return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
   }

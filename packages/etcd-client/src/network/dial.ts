@@ -60,7 +60,11 @@ export async function dial(
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
       releases.push(
-        after(systemEnvironment, connectTimeoutMs, fail(`no answer within ${connectTimeoutMs} ms`)),
+        after(
+          systemEnvironment,
+          connectTimeoutMs,
+          fail(`no response within ${connectTimeoutMs} ms`),
+        ),
         onAbort(signal, fail('the client is closed')),
       )
     })

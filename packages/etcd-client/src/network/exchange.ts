@@ -84,7 +84,7 @@ export abstract class Exchange {
       this.finish(
         new EtcdError(
           Code.INTERNAL,
-          `malformed response of ${this.#owner.endpoint}: ${reasonOf(error)}`,
+          `malformed response from ${this.#owner.endpoint}: ${reasonOf(error)}`,
         ),
       )
     }

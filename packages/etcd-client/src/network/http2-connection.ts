@@ -56,7 +56,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
     this.#ticks = setInterval(() => this.#tick(), this.#liveness.tickMs).unref()
     session.on('goaway', (_code, lastStreamId) => this.#goAway(lastStreamId))
     session.on('error', (error) => this.#lose(reasonOf(error)))
-    socket.on('close', () => this.#lose('closed by the other side'))
+    socket.on('close', () => this.#lose('closed by peer'))
     socket.unref()
   }
 
@@ -140,8 +140,8 @@ export class Http2Connection implements Connection, ExchangeOwner {
     if (this.#session.closed) {
       // Node cannot send PINGs after GOAWAY, so force long-lived streams to reconnect.
       for (const exchange of this.#exchanges)
-        if (exchange.isEndless) exchange.finish(this.#lost('silent after its GOAWAY'))
-    } else if (step === 'dead') this.#lose('no answer to a PING')
+        if (exchange.isEndless) exchange.finish(this.#lost('unresponsive after GOAWAY'))
+    } else if (step === 'dead') this.#lose('keepalive PING timed out')
     // No callback is needed, because any received data proves liveness.
     else this.#session.ping(() => {})
   }

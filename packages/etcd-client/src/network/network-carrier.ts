@@ -97,7 +97,7 @@ export class NetworkCarrier implements Carrier {
       closed: () => this.#connections.delete(connection),
     })
     this.#connections.add(connection)
-    if (!connection.hasRoom) throw new Error('it accepts no calls')
+    if (!connection.hasRoom) throw new Error('the server is not accepting streams')
   }
 
   /**

@@ -47,6 +47,6 @@ export function statusOfHeaders(
   if (status !== undefined || (http === 200 && type.startsWith('application/grpc'))) return status
   return new EtcdError(
     CODES.get(http) ?? Code.UNKNOWN,
-    `${endpoint} answered with HTTP status ${http} instead of gRPC`,
+    `${endpoint} returned HTTP status ${http} instead of a gRPC response`,
   )
 }
