@@ -54,13 +54,13 @@ export interface EtcdServices extends AsyncDisposable {
    * without an implementation return UNIMPLEMENTED.
    */
   readonly rpcs: ReadonlyMap<string, Rpc>
-  /** The HTTP endpoints besides the gateway, by path. */
+  /** Non-gateway HTTP endpoints, keyed by path. */
   readonly endpoints: ReadonlyMap<string, Endpoint>
   /** Message bytes, to be updated by the transports. */
   readonly traffic: Traffic
   /** Executes a call that a follower forwarded to this member as the leader. Never rejects. */
   answerForwarded(path: string, request: Uint8Array): Promise<ForwardedAnswer>
-  /** Raises an alarm about a member, without waiting for the result. */
+  /** Raises an alarm for a member without waiting for the result. */
   raiseAlarm(type: AlarmType, about: NodeId): void
   /** Ends all streams that would otherwise stay open, so that a graceful shutdown can complete. */
   endStreams(): void
@@ -71,7 +71,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
   return memberServices(options)
 }
 
-/** What only a server of this package needs of the services. */
+/** Extends `EtcdServices` with package-internal members. */
 export interface MemberServices extends EtcdServices, Closable {
   readonly checkCaller: RequestLogs['checkCaller']
   readonly localMember: LocalMember

@@ -1,7 +1,6 @@
 /**
- * The checks that etcd makes before a membership change. They run on the leader, because only it
- * knows which members are active and how far each has replicated. raft-core executes the change and
- * checks its own invariants.
+ * etcd's safety checks for membership changes. They run on the leader, which tracks member liveness
+ * and replication progress. raft-core applies the change and enforces its own invariants.
  */
 import {
   type Membership,
@@ -31,7 +30,10 @@ export interface MemberChanges {
   promote(id: NodeId): Promise<Membership>
 }
 
-/** Changes for one client: the checks take time, and nothing is proposed after the client has gone. */
+/**
+ * Binds membership operations to a call, so that nothing is proposed if the client cancels during
+ * the checks.
+ */
 export type MemberChangesFor = (isWanted: () => boolean) => MemberChanges
 
 export function memberChanges(context: ServiceContext): MemberChangesFor {
@@ -104,10 +106,7 @@ class Changes implements MemberChanges {
     })
   }
 
-  /**
-   * The checks are valid for the current membership only: if another change came first, they are
-   * repeated.
-   */
+  /** Validates and proposes a change. Revalidates if the membership changed concurrently. */
   async #change(decide: Decide): Promise<Membership> {
     const { node, environment, limits } = this.#context.options
     const deadline = environment.now() + limits.requestTimeoutMs
@@ -137,10 +136,7 @@ class Changes implements MemberChanges {
     }
   }
 
-  /**
-   * A leader that removes itself or is deposed learns the outcome as every other member does: from
-   * its log, soon after the change was committed.
-   */
+  /** Polls the local log for the outcome, for a leader that was deposed or removed itself. */
   async #awaitOutcome(change: MembershipChange, error: RaftError): Promise<Membership> {
     const { node, environment, electionTimeoutMs } = this.#context.options
     const deadline = environment.now() + 2 * electionTimeoutMs
@@ -153,10 +149,10 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * A membership change takes effect as soon as it is in the log (§6), so the quorum that commits it
-   * may need the new voter, which is usually started only after this response. As in etcd, the
-   * response is therefore sent when a majority of the previous voters has persisted the change: every
-   * later leader then has it, too.
+   * As in etcd, resolves once a majority of the old voters has persisted the change, which
+   * guarantees that future leaders have it. Waiting for commit could deadlock: the new
+   * configuration applies immediately (§6), and the new voter is usually started only after this
+   * response.
    */
   #persistedByOldQuorum(before: NodeStatus, changed: Promise<Membership>): Promise<Membership> {
     const { node, environment } = this.#context.options
@@ -183,12 +179,12 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * Checks that the cluster keeps a quorum with one more voter that has not started. A learner does
-   * not change the quorum.
+   * Checks that adding an unstarted voter does not cause quorum loss. Learners do not affect the
+   * quorum.
    */
   async #checkAdd({ membership: { voters } }: NodeStatus, isLearner: boolean): Promise<void> {
     if (!this.#context.options.strictReconfigCheck) return
-    // A single member may always add a second one: there is no other way to grow.
+    // Exempt single-member clusters, which could not grow otherwise.
     const next = isLearner || voters.length === 1 ? voters : [...voters, NEW_MEMBER]
     if (!isLearner) this.#quorum.checkStarted(next)
     await this.#quorum.checkActive(next)
@@ -221,7 +217,10 @@ class Changes implements MemberChanges {
       throw errors.peerUrlExists
   }
 
-  /** As in etcd, but with a random salt instead of the time. A member id is never used again. */
+  /**
+   * Generates a member id as etcd does, but with a random salt instead of a timestamp. Ids are
+   * never reused.
+   */
   #newId(urls: readonly string[], { peers, removed }: Membership, admission: Admission): NodeId {
     const { environment } = this.#context.options
     const isMarked = admission === 'learner until ready'
@@ -236,7 +235,9 @@ class Changes implements MemberChanges {
   }
 }
 
-/** A learner's progress is the only condition checked here that raft-core can still reject. */
+/**
+ * After these checks pass, raft-core can still reject a promotion because the learner is lagging.
+ */
 function toEtcdError(change: MembershipChange, error: RaftError): Error {
   return change.type === 'promote-learner' ? errors.learnerNotReady : error
 }
@@ -263,10 +264,10 @@ function checkMember({ voters, learners }: Membership, id: NodeId): void {
 }
 
 const URL_FORM = /^https?:\/\/(?:\[[^\]]+\]|[^\s:/?#[\]@,]+):(\d{1,5})$/
-/** The path of a Unix socket may contain anything but the separator of URLs. */
+/** A Unix socket path may contain any character except commas and whitespace. */
 const SOCKET_FORM = /^unixs?:\/\/[^\s,]+$/
 
-/** Sorted, as in etcd. */
+/** Validates peer URLs and sorts them, as etcd does. */
 function checkUrls(given: readonly string[]): readonly string[] {
   const urls = given.map((url) => url.trim()).sort()
   const isValid = (url: string): boolean => {

@@ -1,4 +1,6 @@
-/** The members as clients see them: Raft's membership and the attributes that each member publishes. */
+/**
+ * Builds the client-facing member list from the Raft membership and published member attributes.
+ */
 import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Member } from '@coracle/etcd-protocol/wire'
 import type { MemberAttributes } from '@coracle/kv-state-machine'
@@ -17,7 +19,7 @@ export interface MemberInfo {
   readonly isLearner: boolean
 }
 
-/** All members in the order of their ids. */
+/** Lists all members, sorted by id. */
 export function describeMembers(
   membership: Membership,
   attributes: readonly MemberAttributes[],

@@ -23,7 +23,7 @@ export const NEW_MEMBER: NodeId = ''
 
 const POLL_MS = 20
 
-/** Works on the leader only. */
+/** Must run on the leader. */
 export function quorumCheck({ options }: ServiceContext): QuorumCheck {
   const { node, stateMachine, environment, electionTimeoutMs } = options
   return {
@@ -34,8 +34,8 @@ export function quorumCheck({ options }: ServiceContext): QuorumCheck {
     },
 
     async checkActive(voters) {
-      // An earlier response does not prove that a member is still active. An active member replicates a
-      // new entry now, so this proposes one without any effect.
+      // Past responses do not prove liveness, so propose a no-op and check which members replicate
+      // it.
       const noop = encodeCommand({ type: 'forget-members', request: { ids: [] } })
       const { index } = await node.propose(ownCommand(noop))
       const deadline = environment.now() + 2 * electionTimeoutMs

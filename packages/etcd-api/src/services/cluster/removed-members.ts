@@ -1,6 +1,6 @@
 /**
- * Removes the published attributes and the alarms of removed members: the members themselves can no
- * longer do it. The leader retries until it succeeds, whichever leader removed the member.
+ * Cleans up the attributes and alarms of removed members. The current leader retries until it
+ * succeeds.
  */
 import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
 import { COMPACTION_NOTE_ID } from '@coracle/kv-state-machine/maintenance'
@@ -13,7 +13,7 @@ const NOT_MEMBERS: ReadonlySet<string> = new Set([
   COMPACTION_NOTE_ID,
 ])
 
-/** Checks once per election timeout for data of former members. */
+/** Runs the cleanup once per election timeout. */
 export function removeMemberData(context: ServiceContext): Disposable {
   const { environment, electionTimeoutMs } = context.options
   let isRunning = false
@@ -27,15 +27,15 @@ export function removeMemberData(context: ServiceContext): Disposable {
     })
   }
   const stop = environment.every(electionTimeoutMs, () => {
-    // The next check retries.
+    // Failures are retried on the next check.
     check().catch(() => {})
   })
   return { [Symbol.dispose]: stop }
 }
 
 /**
- * The former members with data. Empty if this member does not lead, or if the latest membership is
- * not committed.
+ * Lists removed members that still have stored data. Empty on followers and while a membership
+ * change is uncommitted.
  */
 function formerMembers({ options: { node, stateMachine } }: ServiceContext): readonly NodeId[] {
   const { role, membership, membershipIndex, commitIndex } = node.status()
@@ -44,7 +44,7 @@ function formerMembers({ options: { node, stateMachine } }: ServiceContext): rea
   const published = stateMachine.members().map(({ id }) => id)
   const alarmed = stateMachine.alarms().map(({ memberId }) => memberId)
   const gone = new Set(membership.removed.map(({ id }) => id))
-  // An alarm about an id that was never a member must be cleared manually.
+  // Alarms for ids that were never members must be cleared manually.
   return [
     ...published.filter((id) => !present.has(id) && !NOT_MEMBERS.has(id)),
     ...alarmed.filter((id) => gone.has(id) && !published.includes(id)),

@@ -1,4 +1,4 @@
-/** v3electionpb.Election: the leader is the owner at the head of the queue with the election's name. */
+/** v3electionpb.Election: the candidate at the head of the election's queue is the leader. */
 import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
@@ -49,7 +49,7 @@ export function electionService(
   }
 }
 
-/** Compares the create revision, so that a key that was deleted and created again does not count. */
+/** Compares the create revision to detect a key that was deleted and recreated. */
 function isUnchanged({ key, rev }: wire.LeaderKey): Init<wire.Compare> {
   return { target: wire.Compare_CompareTarget.CREATE, key, create_revision: rev }
 }
@@ -70,7 +70,7 @@ async function campaign(
 }
 
 /**
- * For clients that name a key but no lease: without one, the key would outlive its owner and block
+ * Attaches a default lease if none is given. Otherwise the key would outlive its owner and block
  * the election permanently.
  */
 async function proclaimWithLease(
@@ -99,7 +99,7 @@ async function proclaim(
 }
 
 /**
- * Yields the current leader, each later one, and every value that they proclaim. Waits while there is
+ * Yields the current leader, then every leader change and proclaimed value. Blocks while there is
  * no leader.
  */
 async function* observe(
@@ -119,7 +119,7 @@ async function* observe(
     const single = { key: first.key, rangeEnd: new Uint8Array(0), startRevision }
     const permission = context.streamPermissions.toRead(call, single)
     for await (const event of watchKeys(context, call, single)) {
-      // If the permission was revoked, the next read of the owner fails with the reason.
+      // If permission was revoked, the next read fails with the appropriate error.
       if (event.type === 'delete' || !permission.holds) break
       yield { header: context.header(event.kv.modRevision), kv: keyValue(event.kv) }
     }

@@ -1,7 +1,4 @@
-/**
- * Internal calls of the KV and Lease services with the credentials of the original call, so that its
- * permissions apply.
- */
+/** Calls the KV and Lease services internally with the original caller's credentials. */
 import { codecsOf, complete, type Init, type RequestOf } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
@@ -19,7 +16,7 @@ export interface KvCalls {
   readonly leaseGrant: KvCall<'etcdserverpb.Lease/LeaseGrant'>
 }
 
-/** `rpcs` may be filled later: each call looks up its method. */
+/** Methods are looked up lazily, so `rpcs` can be populated later. */
 export function kvCalls(rpcs: ReadonlyMap<string, Rpc>): KvCalls {
   const caller = <Path extends keyof Methods>(path: Path): KvCall<Path> => {
     const { requests, responses } = codecsOf(path)

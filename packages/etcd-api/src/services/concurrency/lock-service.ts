@@ -1,4 +1,4 @@
-/** v3lockpb.Lock: the owner of a lock is at the head of the queue with the lock's name. */
+/** v3lockpb.Lock: the client at the head of the lock's queue holds the lock. */
 import type { Init } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'

@@ -1,7 +1,6 @@
 /**
- * The queue of owners behind locks and elections: the keys under a name, ordered by create revision,
- * as in etcd's clients. The oldest key belongs to the owner. The queue is shared with clients that
- * create these keys themselves.
+ * The wait queue for locks and elections. Keys under a prefix are ordered by create revision, and
+ * the oldest key is the owner. Interoperates with etcd's client-side implementation.
  */
 import { type Init, type Int64, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -11,7 +10,7 @@ import * as errors from '../../protocol/errors.ts'
 import { watchKeys } from './watch-keys.ts'
 import type { KvCalls } from './kv-calls.ts'
 
-/** An entry of the queue: a key that is attached to a lease. */
+/** A queue entry, stored as a key attached to a lease. */
 export interface QueueEntry {
   readonly prefix: Uint8Array
   readonly key: Uint8Array
@@ -20,13 +19,12 @@ export interface QueueEntry {
   readonly lease: Int64
   /** False if the key existed already. */
   readonly isNew: boolean
-  /** The key's value. */
   readonly value: Uint8Array
   readonly header: wire.ResponseHeader | null
 }
 
 export interface OwnerQueue {
-  /** The given lease, or a new one of 60 s if it is 0. */
+  /** Returns the given lease, or grants a 60 s lease if the id is 0. */
   leaseOrDefault(lease: Int64, call: Call): Promise<Int64>
   /**
    * Joins the queue, or finds the existing entry of this lease. Without a lease, a new one of 60 s is
@@ -34,9 +32,9 @@ export interface OwnerQueue {
    */
   join(name: Uint8Array, lease: Int64, value: Uint8Array, call: Call): Promise<QueueEntry>
   /**
-   * Resolves with the current header when the entry is at the head of the queue; with null if it was
-   * lost meanwhile, because its lease expired or its key was deleted. If the wait fails otherwise,
-   * the key is deleted: an entry whose client does not know of it would block the queue.
+   * Waits until the entry reaches the head of the queue, and returns the response header. Returns
+   * null if its lease expired or its key was deleted. On other failures, deletes the key so that an
+   * orphaned entry cannot block the queue.
    */
   untilOwner(entry: QueueEntry, call: Call): Promise<Init<wire.ResponseHeader> | null>
   /** The entry at the head of the queue, if there is one. */
@@ -51,7 +49,7 @@ export interface QueueHead {
 const { ASCEND, DESCEND } = wire.RangeRequest_SortOrder
 const { CREATE: BY_CREATION } = wire.RangeRequest_SortTarget
 const { CREATE } = wire.Compare_CompareTarget
-/** In seconds, for clients without a lease, as in etcd. Nothing renews this lease. */
+/** The TTL used when the client supplies no lease, as in etcd. This lease is never renewed. */
 const DEFAULT_TTL_SECONDS = 60
 
 export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
@@ -91,8 +89,7 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
           success: [{ request_put: { key, value, lease: owned } }],
           failure: [{ request_range: { key } }],
         },
-        // If the client cancels now, the entry may exist: its key must be known, so that it can be
-        // deleted.
+        // Ignore cancellation, because the result is needed to clean up the entry.
         ignoringCancellation(call),
       )
       const { header, succeeded, responses } = answer
@@ -152,7 +149,7 @@ async function untilDeleted(
   }
 }
 
-/** The same client's credentials, for cleanup that must run although the call was canceled. */
+/** Returns a non-cancellable call with the same credentials, for cleanup after cancellation. */
 export function ignoringCancellation(call: Call): Call {
   return {
     cancelled: false,

@@ -6,9 +6,8 @@ import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 
 /**
- * Yields the events from `startRevision` on, with backpressure. Throws an EtcdError when the call
- * ends, when the member stops, when a client that requires a leader loses it, or when the events were
- * compacted.
+ * Yields events from `startRevision`, with backpressure. Throws an EtcdError on cancellation,
+ * shutdown, compaction, or leader loss if the client requires a leader.
  */
 export async function* watchKeys(
   context: ServiceContext,

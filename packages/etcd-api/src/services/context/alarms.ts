@@ -12,9 +12,9 @@ import { outcome } from '../call/outcome.ts'
 import { alarmTo, alarmTypeFrom } from '../../protocol/alarm.ts'
 
 /**
- * Listing alarms is linearizable, because `etcdctl endpoint health` uses it as proof of a quorum.
- * Only the named alarm is raised or cleared: clients that want to clear all list them first. As in
- * etcd, the member need not exist, and without an id it is member 0.
+ * Listing is linearizable, because `etcdctl endpoint health` uses it as a quorum check. Raising and
+ * clearing affect exactly one alarm, with no wildcard. As in etcd, the member id defaults to 0 and
+ * need not exist.
  */
 export async function handleAlarm(
   context: ServiceContext,
@@ -37,14 +37,14 @@ export async function handleAlarm(
   return { header: context.header(revision), alarms: changed.map(alarmTo) }
 }
 
-/** In protobuf's text format, as in etcd's Status. */
+/** Formats an alarm in protobuf text format, matching etcd's Status response. */
 export function describeAlarm(alarm: Alarm): string {
   const name = alarm.type === 'no-space' ? 'NOSPACE' : 'CORRUPT'
   const id = BigInt(`0x${alarm.memberId}`)
   return `${id === 0n ? '' : `memberID:${id} `}alarm:${name} `
 }
 
-/** Raises an alarm about a member, by default this one, without waiting for the result. */
+/** Raises an alarm in the background. Defaults to the local member. */
 export function raiseAlarm(
   context: ServiceContext,
   type: AlarmType,
@@ -59,7 +59,7 @@ export function raiseAlarm(
   const request = { action: 'raise', alarm: { memberId, type } } as const
   context
     .proposeOwn(encodeCommand({ type: 'alarm', request }))
-    // The next check that finds the same problem raises it again.
+    // On failure, the next check raises the alarm again.
     .catch(() => {})
     .finally(() => context.pendingAlarms.delete(`${memberId} ${type}`))
 }

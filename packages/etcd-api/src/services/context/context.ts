@@ -1,4 +1,4 @@
-/** What all services share. */
+/** State and dependencies shared by all services. */
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
 import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
 import { attributeCommand, type KvResult, ownCommand } from '@coracle/kv-state-machine'
@@ -26,11 +26,11 @@ import type { ResolvedOptions } from '../options/options.ts'
 export interface ServiceContext extends AsyncDisposable {
   readonly options: ResolvedOptions
   readonly leadership: Leadership
-  /** Whether this member is a learner that serves only what those of etcd do. */
+  /** Whether etcd's learner restrictions apply to this member. */
   readonly isRestricted: boolean
   /** Whether this member has caught up for the first time. */
   readonly initialSync: InitialSync
-  /** Streams that stay open until one side ends them. */
+  /** Open long-lived streams. */
   readonly streams: OpenStreams
   /** Authentication tokens. */
   readonly tokens: Tokens
@@ -43,23 +43,23 @@ export interface ServiceContext extends AsyncDisposable {
   /** Counts of proposals and of linearizable reads. */
   readonly proposals: Readonly<RequestCounts>
   readonly reads: Readonly<RequestCounts>
-  /** A header as of `revision`. */
+  /** Creates a response header for the given revision. */
   header(revision: number): ResponseHeader
   /**
    * Replicates a command with the caller's identity and resolves when it is applied here. Rejects
    * with an EtcdError.
    */
   propose(command: Uint8Array, call: Cancellable): Promise<KvResult>
-  /** The same for a command of this member itself, which needs no permission. */
+  /** Proposes an internal command, bypassing authorization. */
   proposeOwn(command: Uint8Array): Promise<KvResult>
   /** The read barrier: resolves when the store may be read linearizably. Rejects with an EtcdError. */
   readBarrier(call: Cancellable): Promise<unknown>
   /**
-   * Runs an operation of the cluster with the request timeout. Rejects with an EtcdError. `send` gets
-   * a function that tells whether the client still waits, to be checked before each step.
+   * Runs a cluster operation with the request timeout. Rejects with an EtcdError. `send` should
+   * check `isWanted` before each step.
    */
   wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer>
-  /** Sets the one observer of all these waits. */
+  /** Sets the callback that receives request wait times, replacing any previous callback. */
   followWaits(observer: WaitObserver): void
 }
 
@@ -67,7 +67,7 @@ export function serviceContext(options: ResolvedOptions): ServiceContext {
   return new Context(options)
 }
 
-/** For requests of this member itself, which no client can cancel. */
+/** A non-cancellable placeholder call for internal requests. */
 export const NO_CLIENT: Cancellable = { cancelled: false }
 
 class Context implements ServiceContext {

@@ -1,16 +1,16 @@
-/** What a migration forbids: at the cluster that follows another one, and at the one that clients leave. */
+/** Restrictions on the source and target clusters during a migration. */
 import { freezeOf } from '@coracle/etcd-protocol'
 import { type KvStateMachine, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
 import * as errors from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from './context.ts'
 
-/** The metadata by which `coracle migrate` identifies itself. */
+/** The metadata key that identifies requests from `coracle migrate`. */
 const PERMIT = 'coracle-migration'
 
 /**
- * Throws an EtcdError if the cluster follows another one, unless `coracle migrate` calls. With users
- * enabled, only root can claim to be that.
+ * Rejects writes while this cluster replicates from a migration source. `coracle migrate` is
+ * exempt, but must run as root if authentication is enabled.
  */
 export function checkWritable({ options, authorizer }: ServiceContext, call: Call): void {
   const { stateMachine } = options
@@ -21,7 +21,7 @@ export function checkWritable({ options, authorizer }: ServiceContext, call: Cal
     throw refusal === 'PERMISSION_DENIED' ? errors.following : errors.kvError(refusal)
 }
 
-/** Throws an EtcdError if the leases were copied to a cluster that cannot keep them from expiring. */
+/** Rejects renewals if the leases were migrated to a cluster that cannot suspend their expiry. */
 export function checkRenewable(stateMachine: KvStateMachine): void {
   for (const { type, memberId } of stateMachine.alarms())
     if (type === 'corrupt' && freezeOf(BigInt(`0x${memberId}`))?.attempt === 0)
@@ -29,7 +29,7 @@ export function checkRenewable(stateMachine: KvStateMachine): void {
 }
 
 /**
- * What an operator must know of an unfinished migration into this cluster; null if there is none.
+ * Returns an operator warning if a migration into this cluster is unfinished, or null.
  *
  * @internal
  */

@@ -10,18 +10,17 @@ import { type Method, unary } from './method.ts'
 import { sleep } from '../call/sleep.ts'
 
 /**
- * `isWanted` tells whether the client still waits: a change that takes time to prepare is not
- * proposed after its client has gone.
+ * `isWanted` returns false once the client has cancelled, after which nothing should be proposed.
  */
 type Execute<Request, Response> = (request: Request, isWanted: () => boolean) => Promise<Response>
 
 export interface LeaderCalls {
-  /** A method that is executed on this member if it leads, and forwarded to the leader otherwise. */
+  /** Defines a method that runs on the leader. Followers forward it. */
   method<Path extends keyof Methods>(
     path: Path,
     execute: Execute<RequestOf<Path>, ResponseOf<Path>>,
   ): Method
-  /** Lets other members forward a call to this one, whether or not it leads. */
+  /** Registers a handler for forwarded calls that any member can serve. */
   accept<Path extends keyof Methods>(
     path: Path,
     execute: Execute<RequestOf<Path>, ResponseOf<Path>>,
@@ -61,8 +60,8 @@ export function leaderCalls(context: ServiceContext): LeaderCalls {
         const entry = entries.get(path)
         if (entry === undefined) throw errors.notLeader
         const request = entry.requests.decode(bytes) as never
-        // "Not leader" goes to the forwarding member only, which retries: a client would take it to mean
-        // that the outcome is unknown.
+        // The forwarding member retries on "not leader" instead of passing it on, because clients
+        // would treat it as an unknown outcome.
         const response = await context.wait(
           (isWanted) => executeLocally(entry, request, isWanted),
           {
@@ -79,7 +78,7 @@ export function leaderCalls(context: ServiceContext): LeaderCalls {
   }
 }
 
-/** A call that is retried until it reaches the leader or its client has gone. */
+/** A call that is retried until it reaches the leader or is cancelled. */
 interface LeaderCall {
   readonly path: string
   readonly entry: Entry
@@ -101,7 +100,7 @@ async function executeOnLeader(context: ServiceContext, call: LeaderCall): Promi
   throw errors.timeout
 }
 
-/** Null if this member does not lead: nothing was executed. */
+/** Returns null, with no side effects, if this member is not the leader. */
 async function executeLocally(
   entry: Entry,
   request: never,
@@ -115,7 +114,7 @@ async function executeLocally(
   }
 }
 
-/** Null if there is no leader, or if that member no longer leads. */
+/** Returns null if the leader is unknown, unreachable or has stepped down. */
 async function forwardToLeader(
   context: ServiceContext,
   { path, entry, request }: LeaderCall,

@@ -18,7 +18,7 @@ export type UnaryHandler<Request, Response> = (
   call: Call,
 ) => Response | Promise<Response>
 
-/** Yields the responses. The next one is requested when the client has room for it. */
+/** Yields responses, subject to client backpressure. */
 export type StreamHandler<Request, Response> = (
   request: Request,
   call: Call,
@@ -53,7 +53,7 @@ export type Method =
 type LearnerRule = (request: never) => boolean
 
 interface MethodOptions<Request> {
-  /** Default: never. */
+  /** Whether a learner can serve the request. Default: false. */
   readonly onLearner?: (request: Request) => boolean
   /** Whether the method is served before the initial sync. Default: false. */
   readonly beforeInitialSync?: boolean
@@ -111,7 +111,7 @@ interface RpcContext {
   readonly authorizer: Authorizer
 }
 
-/** The callable method; without an implementation it returns UNIMPLEMENTED. */
+/** Wraps a handler with the interceptors. Methods without a handler return UNIMPLEMENTED. */
 export function toRpc(schema: MethodSchema, method: Method | undefined, context: RpcContext): Rpc {
   const rule = findRule(schema)
   switch (method?.kind) {
@@ -176,10 +176,7 @@ function streamCall(
   }
 }
 
-/**
- * The same messages after the first one was read, so that authorization covers the state that they
- * are read from.
- */
+/** Prefetches the first message, so that the store is read within the authorization check. */
 async function withFirstRead(messages: AsyncIterable<object>): Promise<AsyncIterable<object>> {
   const iterator = messages[Symbol.asyncIterator]()
   const first = await iterator.next()
@@ -224,7 +221,7 @@ function afterInitialSync(
         )
 }
 
-/** The checks of etcd's interceptors, which run before any service sees the request. */
+/** Runs etcd's interceptor checks before the request reaches a handler. */
 function findRefusal(
   request: object | null,
   call: Call,

@@ -21,7 +21,7 @@ export function quota(context: ServiceContext): Quota {
   const { stateMachine, limits, isDiskFull } = context.options
   return {
     check(costBytes) {
-      // The rest of the log's space is left to elections, leases and deletions.
+      // Reserve the remaining log space for elections, leases and deletes.
       if (costBytes > 0 && isDiskFull()) throw errors.noSpace
       if (costBytes === 0 || limits.quotaBackendBytes === 0) return
       if (stateMachine.sizeInUse + costBytes < limits.quotaBackendBytes) return
@@ -31,13 +31,13 @@ export function quota(context: ServiceContext): Quota {
   }
 }
 
-/** Practically as soon as in etcd; no request waits for this check. */
+/** Frequent enough to approximate etcd's timing while staying off the request path. */
 const CHECK_INTERVAL_MS = 100
 
 /**
- * Also raises the alarm if writes that another member accepted exceed the quota here, since quotas
- * may differ. Checks only after puts, so that an alarm that was cleared without freeing space returns
- * with the next put, as in etcd.
+ * Raises NOSPACE if replicated writes exceed the local quota, since quotas can differ between
+ * members. As in etcd, an alarm that is cleared without freeing space is raised again on the next
+ * put.
  */
 export function monitorQuota(context: ServiceContext): Disposable {
   const { stateMachine, limits, environment } = context.options
@@ -51,15 +51,21 @@ export function monitorQuota(context: ServiceContext): Disposable {
   return { [Symbol.dispose]: stop }
 }
 
-/** The quota in Status and metrics. As in etcd, -1 means none, so that alerts never report a full store. */
+/**
+ * The quota reported in Status and metrics. As in etcd, unlimited is reported as -1 to avoid false
+ * alerts.
+ */
 export function reportedQuota({ quotaBackendBytes }: EtcdLimits): number {
   return quotaBackendBytes === 0 ? -1 : quotaBackendBytes
 }
 
-/** One page of etcd's database, which is never empty. */
+/** One bbolt page. An etcd database never has size 0. */
 const MIN_REPORTED_BYTES = 4_096
 
-/** A size of the store in Status and metrics. Never 0: etcdctl and alert rules divide by it. */
+/**
+ * The store size reported in Status and metrics. Never 0, because etcdctl and alert rules divide by
+ * it.
+ */
 export function reportedSize(bytes: number): number {
   return Math.max(bytes, MIN_REPORTED_BYTES)
 }
@@ -71,7 +77,10 @@ export function putCost(request: PutRequest): number {
   return KEY_OVERHEAD_BYTES + request.key.length + request.value.length
 }
 
-/** The cost of the more expensive branch, with nested transactions. 0 without puts. */
+/**
+ * Returns the cost of the more expensive branch, including nested transactions. Only puts have a
+ * cost.
+ */
 export function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure))
 }

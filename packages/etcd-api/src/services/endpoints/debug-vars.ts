@@ -1,4 +1,7 @@
-/** /debug/vars, without the command line, which may hold passwords, and without Go's memory statistics. */
+/**
+ * The /debug/vars endpoint. Omits Go's memory statistics and the command line, which may contain
+ * passwords.
+ */
 import type { NodeId, RaftNode } from '@coracle/raft-core'
 import { readProcessLimit } from '../metrics/process-metrics.ts'
 import { memberIdOf } from '../../protocol/ids.ts'

@@ -1,4 +1,4 @@
-/** An HTTP endpoint besides the gateway, with one response per GET. */
+/** Types and helpers for non-gateway HTTP GET endpoints. */
 import type { Call } from '../call/call.ts'
 
 export interface EndpointResponse {

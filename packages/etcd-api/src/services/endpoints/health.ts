@@ -1,17 +1,17 @@
-/** Health checks: etcd's /health for people and scripts, /livez and /readyz for kubelets. */
+/** Health endpoints: /health for general use, and /livez and /readyz for Kubernetes probes. */
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { HealthCounts } from '../metrics/health-metrics.ts'
 import { unexpected } from '../../protocol/errors.ts'
 import { type EndpointResponse, type Endpoint, json, text } from './endpoint.ts'
 
-/** Resolves with the problem, or with null if the check succeeds. */
+/** Resolves with an error message, or null if the check passes. */
 type Check = (context: ServiceContext, call: Call) => Promise<string | null>
 
-/** The applied state can be read unless its disk fails, so no request is needed. */
+/** A local read can only fail on a disk error, so check the disk directly. */
 const serializableRead: Check = async ({ options: { stateMachine } }) => {
   const fault = (await stateMachine.disk?.check()) ?? null
-  // These endpoints need no credentials, so the path of the file is only in the log.
+  // Omit the full file path, because these endpoints are unauthenticated.
   return fault === null
     ? null
     : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
@@ -41,7 +41,7 @@ const READY: Readonly<Record<string, Check>> = {
   non_learner: nonLearner,
 }
 
-/** The alarms of all members with etcd's names, and a full disk of this one. */
+/** Lists active cluster alarms, adding NOSPACE if the local disk is full. */
 function listAlarms({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
   const alarms = stateMachine
     .alarms()
@@ -49,7 +49,7 @@ function listAlarms({ options: { stateMachine, isDiskFull } }: ServiceContext): 
   return isDiskFull() ? [...alarms, 'NOSPACE'] : alarms
 }
 
-/** The endpoints by path, including those of single checks. */
+/** Returns the health endpoints by path, including a subpath for each check. */
 export function healthEndpoints(
   context: ServiceContext,
   counts: HealthCounts,
@@ -83,7 +83,7 @@ function countedCheck(check: Check, count: (isHealthy: boolean) => void): Check 
 
 type EndpointRequest = Parameters<Endpoint>[0]
 
-/** A line of JSON with the first problem as its reason. */
+/** Serves /health as JSON, with the first failed check as the reason. */
 async function overall(
   context: ServiceContext,
   counts: HealthCounts,

@@ -14,7 +14,7 @@ export function metricsEndpoint(metrics: EtcdMetrics): Endpoint {
 }
 
 /**
- * The text of `/metrics`.
+ * Renders the `/metrics` response body.
  *
  * @internal
  */
@@ -23,7 +23,7 @@ export async function formatAllMetrics({ registry, addOthers }: EtcdMetrics): Pr
   return addOthers === undefined ? own : await addOthers(own)
 }
 
-/** As Go writes them, since scripts search for whole lines: by name, and the bound of a bucket last. */
+/** Sorts labels by name with `le` last, like the Go client, because scripts match whole lines. */
 function sortLabels(text: string): string {
   const labels = (text.match(LABEL) ?? []).toSorted()
   const isBound = (label: string): boolean => label.startsWith('le=')

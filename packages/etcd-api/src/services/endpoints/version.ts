@@ -1,4 +1,4 @@
-/** /version: the compatible version of etcd. All parts are numeric, because clients parse them. */
+/** The /version endpoint. Reports purely numeric etcd versions, because clients parse them. */
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from '../../protocol/version.ts'
 import { type Endpoint, json } from './endpoint.ts'
 

@@ -44,11 +44,11 @@ function serviceNames(): readonly string[] {
   return [...new Set(METHODS.map(({ service }) => service))]
 }
 
-/** The files with all their dependencies, so that clients need no further request. */
+/** Returns matching files and their transitive dependencies, to save round trips. */
 function filesFrom(matches: (file: FileSchema) => boolean): Response {
   const files = new Set(FILES.filter(matches))
   if (files.size === 0) return errorResponse(Code.NOT_FOUND, 'unknown file or symbol')
-  // Iteration over a set includes the elements that are added meanwhile.
+  // Set iteration also visits elements added during the loop.
   for (const { dependencies } of files)
     for (const file of FILES) if (dependencies.includes(file.name)) files.add(file)
   return {

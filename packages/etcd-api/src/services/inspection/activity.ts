@@ -1,4 +1,6 @@
-/** Statistics of the requests to the KV service: rates and latencies, who touches what, and the slowest. */
+/**
+ * KV request statistics: throughput, latency, load by client and prefix, and the slowest requests.
+ */
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Environment } from '@coracle/raft-core'
 import type { Call } from '../call/call.ts'
@@ -16,9 +18,11 @@ const MAX_MINUTES = 5
 const MAX_SLOW_REQUESTS = 10
 const MAX_KEY_BYTES = 200
 
-/** Of each interval, this many requests are all attributed, of the next as many one in two, and so on. */
+/**
+ * The sampling rate drops after every SAMPLE_STEP requests in an interval: 1, 1/2, 1/3 and so on.
+ */
 const SAMPLE_STEP = 100
-/** Larger writes are always attributed: one of them can outweigh a thousand others. */
+/** Writes above this size are always sampled, because they can dominate the byte totals. */
 const ALWAYS_SAMPLED_BYTES = 16_384
 
 type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
@@ -27,7 +31,9 @@ interface Observed {
   readonly method: string
   readonly footprint: Footprint
   readonly call: Call
-  /** How many requests it stands for by client and prefix, and in latencies and failures. */
+  /**
+   * Sample weights: `loadWeight` for load statistics, and `timeWeight` for latencies and failures.
+   */
   readonly loadWeight: number
   readonly timeWeight: number
 }
@@ -43,7 +49,7 @@ interface Slow {
 interface Minute {
   readonly startedAt: number
   readonly loads: LoadTable
-  /** The slowest first. */
+  /** Sorted by descending duration. */
   slow: readonly Slow[]
 }
 
@@ -53,7 +59,7 @@ export class Activity implements Disposable {
   readonly #stop: () => void
   readonly #reads = new Latencies()
   readonly #writes = new Latencies()
-  /** The newest first, like the minutes. */
+  /** Both lists are ordered newest first. */
   readonly #intervals: wire.ActivityInterval[] = []
   readonly #minutes: [Minute, ...Minute[]]
   #failures = 0
@@ -66,7 +72,7 @@ export class Activity implements Disposable {
     this.#stop = environment.every(INTERVAL_MS, () => this.#endInterval())
   }
 
-  /** Wraps a method to record its calls. Those of this member's own console are left out. */
+  /** Wraps a method to record its calls, excluding calls from the local console. */
   record(rpc: Rpc): Rpc {
     const { method } = rpc.schema
     const toFootprint = FOOTPRINTS[method]
@@ -75,7 +81,8 @@ export class Activity implements Disposable {
       if (isOfOwnConsole(call) || request instanceof EtcdError) return rpc.call(request, call)
       const footprint = toFootprint(request as never)
       const loadWeight = this.#count(footprint)
-      // Small puts are slow or fail together, so a sample tells enough. Any other request can be slow alone.
+      // Small puts have correlated latencies and failures, so sampling is enough. Time all other
+      // requests to catch outliers.
       const timeWeight = method === 'Put' ? loadWeight : 1
       return timeWeight === 0
         ? rpc.call(request, call)
@@ -112,7 +119,7 @@ export class Activity implements Disposable {
     this.#stop()
   }
 
-  /** Returns the number of requests that this one stands for in the sample: 0 if it is not part of it. */
+  /** Counts the request and returns its sample weight, or 0 if it is not sampled. */
   #count({ isWrite, writtenBytes }: Footprint): number {
     this.#chooseLatencies(isWrite).count += 1
     const requests = this.#reads.count + this.#writes.count
@@ -138,7 +145,7 @@ export class Activity implements Disposable {
     }
   }
 
-  /** After the call, when its user is known. */
+  /** Runs after the call completes, when the user has been authenticated. */
   #add({ method, footprint, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
     const { key, isWrite, writtenBytes } = footprint
     const endedAt = this.#environment.now()
@@ -182,7 +189,10 @@ export class Activity implements Disposable {
   }
 }
 
-/** Only a caller in this process is believed, or any client could hide its load. */
+/**
+ * Trusts the console marker only on in-process calls, so that remote clients cannot hide their
+ * load.
+ */
 function isOfOwnConsole(call: Call): boolean {
   return call.peer === undefined && call.metadata(CONSOLE_REMOTE) !== undefined
 }
@@ -191,7 +201,7 @@ function slowest(requests: Slow[]): readonly Slow[] {
   return requests.sort((a, b) => b.ms - a.ms).slice(0, MAX_SLOW_REQUESTS)
 }
 
-/** A copy: a key is a view that would keep its whole request alive. */
+/** Copies the key prefix, because a view would retain the entire request buffer. */
 function copyKeyStart(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1', 0, MAX_KEY_BYTES)
 }

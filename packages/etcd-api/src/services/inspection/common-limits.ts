@@ -1,4 +1,7 @@
-/** The largest transaction that all members take. One that does not expect it would stall, or refuse it as the leader. */
+/**
+ * Computes the minimum transaction limits across all members. A larger transaction could stall a
+ * member or be rejected by the leader.
+ */
 import { codecsOf } from '@coracle/etcd-protocol'
 import type { LimitsResponse } from '@coracle/etcd-protocol/wire'
 import type { NodeId, Peer } from '@coracle/raft-core'
@@ -13,7 +16,10 @@ const PATH = 'coracle.Inspection/Limits'
 const ANSWER_MS = 500
 const MAX_UINT32 = 2 ** 32 - 1
 
-/** A member that does not answer counts as it last did, or not at all: it catches up at its own pace. */
+/**
+ * An unresponsive member's last known limits are used, if any. Otherwise the member is ignored,
+ * since it catches up asynchronously.
+ */
 export function commonLimits(context: ServiceContext, calls: LeaderCalls): Method {
   const { node, forward, environment, limits } = context.options
   const own = toResponse(limits)
@@ -25,11 +31,11 @@ export function commonLimits(context: ServiceContext, calls: LeaderCalls): Metho
     const answer = await forward?.(call).catch(() => null)
     if (!answer) return null
     if ('response' in answer) return codecsOf(PATH).responses.decode(answer.response)
-    // That is how earlier releases refuse a method that they do not know.
+    // Older releases return "not leader" for unknown methods.
     return answer.message === errors.notLeader.message ? toResponse(resolveLimits({})) : null
   }
 
-  /** A response that is too late for this request counts for the next one. */
+  /** Late responses are cached for the next request. */
   const refresh = async (peer: Peer): Promise<void> => {
     const answer = await ask(peer)
     if (answer !== null) known.set(peer.id, answer)

@@ -1,4 +1,4 @@
-/** What a request of the KV service touches, and who sent it. */
+/** Extracts the key, write size and client of a KV request. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
@@ -13,7 +13,7 @@ export interface Footprint {
 
 const NOTHING: Footprint = { key: new Uint8Array(0), isWrite: false, writtenBytes: 0 }
 
-/** By the name of the method. */
+/** Keyed by method name. */
 export const FOOTPRINTS: Readonly<Record<string, (request: never) => Footprint>> = {
   Range: ofRange,
   Put: ofPut,
@@ -45,8 +45,8 @@ function ofDelete({ key }: wire.DeleteRangeRequest): Footprint {
 }
 
 /**
- * A transaction counts once, under the key of its first write. One with a lease gives way to others, since it
- * is mostly bookkeeping, like the key of the process with which every commit of `@coracle/tables` begins.
+ * Attributes a transaction to its first written key. Prefers keys without a lease, because leased
+ * keys are usually bookkeeping, such as the process key in `@coracle/tables` commits.
  */
 function ofTxn({ success, failure }: wire.TxnRequest): Footprint {
   const ofSuccess = ofBranch(success)

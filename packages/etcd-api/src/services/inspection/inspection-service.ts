@@ -1,4 +1,4 @@
-/** coracle.Inspection: what the console shows and etcd does not tell. */
+/** coracle.Inspection: console diagnostics that etcd's API does not provide. */
 import { Code, codecsOf, fromBigInt, type ResponseOf, toUnsigned } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Registry } from 'prom-client'
@@ -18,7 +18,7 @@ import { recentFsyncs } from './recent-fsyncs.ts'
 
 export interface InspectionService extends Disposable {
   readonly methods: Record<string, Method>
-  /** Wraps a method for the statistics, if they are kept. */
+  /** Wraps a method to collect statistics, if enabled. */
   record(rpc: Rpc): Rpc
 }
 
@@ -28,7 +28,9 @@ interface InspectionParts {
   readonly watchSessions: ReadonlySet<WatchSession>
 }
 
-/** Not UNAVAILABLE, which clients would blame on the member that they called. */
+/**
+ * Avoids UNAVAILABLE, which would make clients fail over from the healthy member that they called.
+ */
 const UNREACHABLE = errors.refusal(Code.FAILED_PRECONDITION, 'coracle: the member does not answer')
 const MAX_LAGGING_WATCHERS = 10
 
@@ -75,7 +77,10 @@ export function inspectionService(
   }
 }
 
-/** A method that any member answers for any other, since a browser may reach only one of them. */
+/**
+ * Defines a method that can be proxied to any member, because a browser may only be able to reach
+ * one.
+ */
 function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`>(
   context: ServiceContext,
   calls: LeaderCalls,
@@ -96,7 +101,7 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
     }).catch(() => null)
     if (!answer) throw UNREACHABLE
     if ('response' in answer) return codecsOf(path).responses.decode(answer.response)
-    // That is how earlier releases refuse a method that they do not know.
+    // Older releases return "not leader" for unknown methods.
     if (answer.message === errors.notLeader.message)
       throw errors.unimplemented('coracle.Inspection', path)
     throw new errors.EtcdError(answer.code, answer.message)

@@ -1,4 +1,4 @@
-/** The methods of coracle.Inspection that are about keys. They read what this member has applied. */
+/** Key inspection methods, served from the member's local state. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { KvUsage } from '@coracle/kv-state-machine'

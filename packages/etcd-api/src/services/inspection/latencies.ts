@@ -1,23 +1,23 @@
 import type { RequestSummary } from '@coracle/etcd-protocol/wire'
 
-/** Buckets per doubling: a percentile is off by 5 % at most. */
+/** Buckets per power of two. Limits the percentile error to 5%. */
 const RESOLUTION = 8
-/** From a microsecond to two minutes. */
+/** Covers durations from one microsecond to two minutes. */
 const BUCKETS = 27 * RESOLUTION
 
-/** A histogram of the durations of one interval. */
+/** A latency histogram for one reporting interval. */
 export class Latencies {
-  /** All requests, also those that were not timed. */
+  /** The total request count, including unsampled requests. */
   count = 0
   readonly #counts = new Uint32Array(BUCKETS)
 
-  /** `weight` is the number of requests that this one stands for. */
+  /** Records a duration with the given sample weight. */
   add(ms: number, weight: number): void {
     const bucket = Math.min(Math.round(RESOLUTION * Math.log2(1 + 1_000 * ms)), BUCKETS - 1)
     this.#counts[bucket] = (this.#counts[bucket] as number) + weight
   }
 
-  /** Ends the interval. */
+  /** Returns the interval's summary and resets the histogram. */
   take(): RequestSummary {
     const total = this.#counts.reduce((sum, each) => sum + each, 0)
     const summary = {

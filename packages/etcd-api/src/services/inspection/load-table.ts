@@ -1,9 +1,9 @@
-/** Requests by client and prefix, in bounded memory. */
+/** Counts requests by client and key prefix, using bounded memory. */
 
 export interface Load {
-  /** Empty for clients that were too many to tell apart. */
+  /** Empty for the overflow row that aggregates low-traffic clients. */
   readonly client: string
-  /** One character per byte. */
+  /** The key prefix as a Latin-1 string. */
   readonly prefix: string
   reads: number
   writes: number
@@ -11,14 +11,18 @@ export interface Load {
 }
 
 const MAX_ROWS = 512
-/** As in `/registry/pods/default/`. */
+/** Maximum number of path segments in a prefix, as in `/registry/pods/default/`. */
 const MAX_DEPTH = 3
-/** Writing this much counts like one request, so that rare but large writes keep their rows. */
+/**
+ * Bytes written that weigh as much as one request, so that rows with rare, large writes are not
+ * evicted.
+ */
 const BYTES_PER_REQUEST = 1_024
 
 /**
- * When the table is full, its quieter half is added to shorter prefixes (hierarchical heavy hitters). So
- * sums stay exact, and a million `/users/ID/` show up as a busy `/users/`.
+ * Tracks hierarchical heavy hitters. When the table is full, the least active half of the rows is
+ * merged into parent prefixes. Totals stay exact: for example, many `/users/ID/` rows roll up into
+ * `/users/`.
  */
 export class LoadTable {
   readonly #rows = new Map<string, Load>()
@@ -50,7 +54,7 @@ export class LoadTable {
   }
 }
 
-/** The prefix under which a key is counted; the key itself if it has no parts. */
+/** Truncates a key to its aggregation prefix. Keys without separators are returned unchanged. */
 export function toCountedPrefix(key: string): string {
   let end = 0
   for (let depth = 0; depth < MAX_DEPTH; depth++)

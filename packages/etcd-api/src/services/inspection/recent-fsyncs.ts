@@ -1,4 +1,4 @@
-/** The latency of the disk in the last minute, from the histogram that counts since the start. */
+/** Derives fsync latency over the last minute from the cumulative histogram. */
 import type { Environment } from '@coracle/raft-core'
 import type { Registry } from 'prom-client'
 import { SHORT_SECONDS } from '../metrics/histograms.ts'
@@ -11,7 +11,7 @@ export interface RecentFsyncs extends Disposable {
 const HALF_WINDOW_MS = 30_000
 
 export function recentFsyncs(registry: Registry, environment: Environment): RecentFsyncs {
-  /** Cumulative, with the unbounded bucket last. */
+  /** Returns cumulative bucket counts, ending with +Inf. */
   const counts = async (): Promise<readonly number[]> => {
     const metric = await registry.getSingleMetric('coracle_raft_append_duration_seconds')?.get()
     return metric?.values.filter(({ labels }) => 'le' in labels).map(({ value }) => value) ?? []
@@ -24,7 +24,8 @@ export function recentFsyncs(registry: Registry, environment: Environment): Rece
       const recent = (await counts()).map((count, at) => count - (before[at] ?? 0))
       const total = recent.at(-1) ?? 0
       if (total === 0) return 0
-      // Rounded down, so that one slow write of an idle member is not taken for a slow disk.
+      // Round the rank down, so that a single outlier on an idle member does not indicate a slow
+      // disk.
       const bucket = recent.findIndex((count) => count >= Math.max(Math.floor(0.99 * total), 1))
       return Math.round(1e6 * (SHORT_SECONDS[bucket] ?? Math.max(...SHORT_SECONDS)))
     },

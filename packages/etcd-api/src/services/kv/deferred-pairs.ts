@@ -1,8 +1,13 @@
-/** The pairs that a command returns, such as `prev_kv`: only the member that answers reads them. */
+/**
+ * Lazily loads key-value pairs in command results, such as `prev_kv`, so that only the responding
+ * member reads them.
+ */
 import type { MaybePromise, OperationResult, Pairs, PlannedPairs } from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
 
-/** Fetches the short lists of a result. Long ones stay pinned, and are fetched while they are sent. */
+/**
+ * Loads small result lists eagerly. Large lists are pinned and loaded while the response is sent.
+ */
 export function withPairs<Result extends OperationResult>(
   result: Result,
   call: Pick<Call, 'onceOver'>,
@@ -14,14 +19,14 @@ export function withPairs<Result extends OperationResult>(
   return fetchAll(lists.filter(({ isShort }) => isShort)).then(
     () => result,
     (cause: unknown) => {
-      // Not Unavailable, after which clients repeat a call.
+      // Avoid UNAVAILABLE, which would make clients retry an applied write.
       const message = `the request was applied at revision ${result.revision}, but its pairs cannot be read`
       throw new Error(`${message}: ${String(cause)}`, { cause })
     },
   )
 }
 
-/** The pairs of a result that {@link withPairs} has left on disk. */
+/** Returns the large list that {@link withPairs} did not load, if any. */
 export function findLongPairs({
   deferred,
 }: {
@@ -36,7 +41,7 @@ function collectDeferred(result: OperationResult, lists: PlannedPairs[] = []): P
   return lists
 }
 
-/** Their pins end here, because the call may last for days, as that of a lock does. */
+/** Unpins immediately after loading, because calls such as Lock can stay open for days. */
 async function fetchAll(lists: readonly PlannedPairs[]): Promise<void> {
   const unpin = pinAll(lists)
   try {

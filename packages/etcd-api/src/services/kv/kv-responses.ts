@@ -1,4 +1,4 @@
-/** Converts results of the state machine to etcd's responses. */
+/** Converts state machine results to etcd responses. */
 import type { Init } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
@@ -52,8 +52,8 @@ export function txnResponse(
 }
 
 /**
- * As in etcd, headers inside a transaction have only the revision, and those of nested transactions
- * are empty.
+ * As in etcd, operation headers contain only the revision, and nested transaction headers are
+ * empty.
  */
 function responseOp(result: kv.OperationResult | kv.RangeReading): Init<wire.ResponseOp> {
   const header = { revision: result.revision }

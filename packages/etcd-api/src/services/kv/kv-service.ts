@@ -48,10 +48,7 @@ type Handler<Path extends keyof wire.Methods> = (
   call: Call,
 ) => ResponseOf<Path> | Promise<ResponseOf<Path>>
 
-/**
- * A serializable range reads the state that this member has applied; any other waits for the read
- * barrier.
- */
+/** Serializable reads use local state. Linearizable reads first wait for the read barrier. */
 function range(
   context: ServiceContext,
   store: CooperativeKvStateMachine,
@@ -124,7 +121,7 @@ function deleteRange(context: ServiceContext): Handler<'etcdserverpb.KV/DeleteRa
   }
 }
 
-/** A transaction with only ranges is a read; every other one is replicated through the log. */
+/** Read-only transactions bypass the log. All other transactions are replicated. */
 function txn(
   context: ServiceContext,
   store: CooperativeKvStateMachine,

@@ -1,10 +1,10 @@
-/** The keys of this member as text, for a client in the same process. */
+/** Direct string-based reads for in-process clients. */
 import type { LocalMember, TextPair } from '@coracle/etcd-client/carrier'
 import type { KeyValue, Lookup } from '@coracle/kv-state-machine'
 import type { NodeStatus } from '@coracle/raft-core'
 import { NO_CLIENT, type ServiceContext } from '../context/context.ts'
 
-/** A value loses its byte order mark, as in a pair of the client. */
+/** Strips the byte order mark from values, matching the client's `Pair.text`. */
 const values = new TextDecoder('utf-8', { fatal: true })
 const keys = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const NOT_ASCII = /[\x80-\uffff]/
@@ -12,11 +12,11 @@ const NOT_ASCII = /[\x80-\uffff]/
 export function localMember(context: ServiceContext): LocalMember {
   const { node, stateMachine, environment } = context.options
   const store = stateMachine.cooperative(environment)
-  /** The checks that a request would meet. */
+  /** Allow direct reads only when the RPC interceptors would have nothing to check. */
   const mayRead = (): boolean =>
     context.authorizer.isDisabled && context.initialSync.isDone && !context.isRestricted
   const read = <Result>(lookup: Lookup, convert: (pairs: KeyValue[]) => Result): Result | null => {
-    // A disk that is slow or fails, and bytes that are not UTF-8, are left to the request.
+    // Fall back to an RPC on an asynchronous disk read, a disk error or invalid UTF-8.
     try {
       const pairs = mayRead() ? store.lookUp?.(lookup) : null
       if (pairs instanceof Promise) pairs.catch(() => {})
@@ -58,14 +58,17 @@ export function localMember(context: ServiceContext): LocalMember {
   }
 }
 
-/** Nothing commits without the only voter, so its read index needs no confirmation (thesis 6.4). */
+/**
+ * A sole voter does not need to confirm its read index, because nothing can commit without it
+ * (thesis 6.4).
+ */
 function isAloneAndIdle({ id, role, membership, appliedIndex, lastIndex }: NodeStatus): boolean {
   const { voters, outgoing } = membership
   const isOnlyVoter = voters.length === 1 && voters[0] === id && outgoing.length === 0
   return role === 'leader' && isOnlyVoter && appliedIndex === lastIndex
 }
 
-/** One character for each byte of the UTF-8. */
+/** Returns the UTF-8 bytes as a Latin-1 string. */
 function toBinary(text: string): string {
   return NOT_ASCII.test(text) ? Buffer.from(text).toString('latin1') : text
 }

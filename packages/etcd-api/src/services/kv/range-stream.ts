@@ -1,4 +1,4 @@
-/** Splits the response of RangeStream into messages, which merge into the response of Range. */
+/** Splits a range result into RangeStream messages. */
 import type { Init } from '@coracle/etcd-protocol'
 import type { KeyValue, RangeStreamResponse, ResponseHeader } from '@coracle/etcd-protocol/wire'
 import type { RangeReading, RangeRequest } from '@coracle/kv-state-machine'
@@ -24,10 +24,10 @@ const FIRST_CHUNK_KEYS = 10
 const MAX_CHUNK_KEYS = 1_000
 
 /**
- * The first chunk is small, for a short time to the first response. The number of keys doubles while
- * chunks stay within `chunkBytes`, and halves after one that did not. At twice that size a chunk ends
- * early, since large values may follow small ones. The last chunk has the header, the count and
- * `more`. Pairs are read when their chunk is requested.
+ * Yields adaptively sized chunks, reading pairs lazily. The first chunk is small to reduce latency.
+ * The key count doubles after a chunk under half of `chunkBytes`, and halves after an oversized
+ * chunk. A chunk is flushed early at twice `chunkBytes`. The last chunk carries the header, `count`
+ * and `more`.
  */
 export async function* rangeChunks(
   header: ResponseHeader,

@@ -1,8 +1,8 @@
 /**
- * Group commit of keep-alives: many renewals share one log entry.
+ * Batches keep-alives into shared log entries (group commit).
  *
- * A committed renewal proves that there was a leader with a quorum, can be requested on any member,
- * and reaches every member, so that the next leader knows of it.
+ * Replicating renewals guarantees that a quorum confirmed them, lets any member accept them, and
+ * preserves them across leader changes.
  */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../context/context.ts'
@@ -38,7 +38,7 @@ class LeaseBatches implements KeepAliveBatches {
   readonly #context: ServiceContext
   readonly #maxPerEntry: number
   #batch: PendingRenewal[] = []
-  /** Renewals that are not completed yet. */
+  /** The number of queued and in-flight renewals. */
   #pending = 0
   #stopTimer: (() => void) | null = null
   #isClosed = false

@@ -1,8 +1,8 @@
-/** Lease ids for clients that do not choose one, unlikely to collide between members or requests. */
+/** Generates lease ids that are unlikely to collide across members or requests. */
 import type { EtcdId } from '../../protocol/ids.ts'
 
 export interface LeaseIds {
-  /** A positive number of 63 bits. */
+  /** Returns a positive 63-bit id. */
   next(): bigint
 }
 
@@ -10,8 +10,8 @@ const TIME_AND_COUNT_BITS = 48n
 const POSITIVE = (1n << 63n) - 1n
 
 /**
- * As in etcd: two bytes of the member's id, then a counter of six bytes. etcd starts the counter at
- * the current time; a random start serves as well, because an id in use is not granted twice.
+ * Uses etcd's layout: a 2-byte member id prefix and a 6-byte counter. The counter starts at a
+ * random value instead of a timestamp, which is safe because duplicate ids are rejected.
  */
 export function leaseIds(member: EtcdId, random: () => number): LeaseIds {
   const prefix = (member & 0xffffn) << TIME_AND_COUNT_BITS

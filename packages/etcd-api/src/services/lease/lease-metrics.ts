@@ -1,11 +1,11 @@
-/** Counts of leases, taken when the log is applied, so that all members report the same. */
+/** Lease metrics, updated at apply time so that all members report the same values. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
 import type { LeaseService } from './lease-service.ts'
 import { counter } from '../metrics/collect.ts'
 import { doubling, histogram } from '../metrics/histograms.ts'
 
-/** Counts until the returned function is called. */
+/** Starts collecting lease metrics. Returns a stop function. */
 export function leaseMetrics(
   registry: Registry,
   stateMachine: KvStateMachine,

@@ -22,10 +22,10 @@ import * as errors from '../../protocol/errors.ts'
 import { keepAliveBatches, type KeepAliveBatches } from './keep-alive-batches.ts'
 import { leaseIds, type LeaseIds } from './lease-ids.ts'
 
-/** The service, with lease expiry as long as it is not disposed. */
+/** The lease service. Runs lease expiry until disposed. */
 export interface LeaseService extends Disposable {
   readonly methods: Record<string, Method>
-  /** The number of leases that this member has revoked as the leader because they expired. */
+  /** The number of expired leases that this member revoked as leader. */
   readonly expired: number
 }
 
@@ -76,7 +76,7 @@ function grant(context: ServiceContext, ids: LeaseIds) {
       const id = requestedId === 0n ? ids.next() : requestedId
       const command = encodeCommand({ type: 'lease-grant', request: { id, ttl } })
       const result = await context.propose(command, call)
-      // The id was generated, so another one can be tried.
+      // Retry if a generated id collides with an existing lease.
       const isTaken = result.type === 'failure' && result.code === 'LEASE_EXISTS'
       if (isTaken && requestedId === 0n) continue
       const { revision } = outcome(result, 'lease-grant')
@@ -110,7 +110,7 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
   }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
     const header = context.header(context.options.stateMachine.revision)
     const TTL = await batches.renew(toBigInt(ID))
-    // Only now has this member applied every alarm that precedes the renewal.
+    // Check after the renewal, when all preceding alarms have been applied.
     checkRenewable(context.options.stateMachine)
     return { header, ID, TTL }
   }
@@ -143,14 +143,17 @@ function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
   }
 }
 
-/** In whole seconds, without the grace period after a leader change, which clients must not rely on. */
+/**
+ * Returns the remaining TTL in whole seconds, excluding the grace period added after a leader
+ * change.
+ */
 function remainingSeconds(context: ServiceContext, { lease, deadline }: TimedLease): number {
   if (isLeaseHeld(migrationOf(context.options.stateMachine), lease)) return lease.ttl
   const remaining = Math.trunc((deadline - context.options.environment.now()) / 1_000)
   return Math.min(Math.max(remaining, 0), lease.ttl)
 }
 
-/** The leases that this member has applied, without a read barrier, ordered by deadline. */
+/** Lists leases from local state, ordered by deadline. Not linearizable. */
 function leases(
   context: ServiceContext,
   deadlines: LeaseDeadlines,

@@ -6,10 +6,13 @@ import type { AuditLog } from '../options/request-logs.ts'
 import { type EndedCall, FEW_ITEMS, isDenial, toRecord } from './call-record.ts'
 import { callGuarded } from './guarded.ts'
 
-/** All that a transaction may have by default. A refused one gets few, since anybody can send it. */
+/**
+ * Matches the default transaction operation limit. Denied requests use a lower limit, because
+ * anyone can send them.
+ */
 const MAX_ITEMS = 128
 
-/** Returns the function to call with each call that has ended. It never throws. */
+/** Returns a callback that audits completed calls and never throws. */
 export function auditor(
   log: AuditLog,
   context: ServiceContext,

@@ -1,13 +1,13 @@
 import type { SlowRequestLog } from '../options/request-logs.ts'
 import { callGuarded } from './guarded.ts'
 
-/** When one request is slow, thousands usually are, and the first few tell why. */
+/** Slow requests come in bursts, and the first few are enough for diagnosis. */
 const MAX_PER_WINDOW = 10
 const WINDOW_MS = 10_000
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Warnings of one kind at a bounded rate. Those above it are summed up in one more. */
+/** Rate-limits one type of warning, and logs a summary of suppressed warnings. */
 export class BoundedWarnings {
   readonly #log: SlowRequestLog
   readonly #message: string
@@ -28,7 +28,9 @@ export class BoundedWarnings {
     else this.#longestSuppressedMs = Math.max(this.#longestSuppressedMs, tookMs)
   }
 
-  /** To be called regularly, and with `Infinity` at the end. */
+  /**
+   * Flushes the summary when the window ends. Call periodically, and with `Infinity` on shutdown.
+   */
   advanceTo(now: number): void {
     if (now < this.#windowEnd) return
     const suppressed = this.#count - MAX_PER_WINDOW
@@ -39,7 +41,7 @@ export class BoundedWarnings {
   }
 
   #warn(describe: () => Fields, message: string): void {
-    // If it fails, there is no other log to tell, and the request must not fail for it.
+    // Ignore logger errors: there is nowhere to report them, and they must not fail the request.
     callGuarded(
       () => this.#log.warn(describe(), message),
       () => {},

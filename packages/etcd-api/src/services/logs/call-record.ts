@@ -1,4 +1,4 @@
-/** The record of a call that has ended. */
+/** Builds the log record for a completed call. */
 import { verdictOf } from '@coracle/etcd-client/carrier'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
@@ -10,14 +10,14 @@ import type { CallRecord } from '../options/request-logs.ts'
 import { type Topic, toText } from './subjects.ts'
 
 /**
- * The metadata in which a member's console names the address of the browser. It counts only in a
- * call from this process, so that no client can claim another address.
+ * Metadata key for the console user's address. Trusted only on in-process calls, to prevent
+ * spoofing.
  */
 export const CONSOLE_REMOTE = 'coracle-console-remote'
-/** The same for the common name of the browser's certificate, in base64. */
+/** Metadata key for the base64-encoded common name in the console user's certificate. */
 export const CONSOLE_CERTIFICATE = 'coracle-console-certificate'
 
-/** Enough to tell what a request was, in a line that stays short. */
+/** Enough items to identify a request while keeping the log line short. */
 export const FEW_ITEMS = 8
 
 export interface EndedCall {
@@ -25,7 +25,7 @@ export interface EndedCall {
   readonly topic: Topic
   readonly request: object
   readonly call: Call
-  /** As of the start of the call: a socket that has closed no longer has an address. */
+  /** Captured when the call starts, because a closed socket has no address. */
   readonly peer: string | undefined
   /** The response, or an EtcdError. */
   readonly result: object
@@ -54,7 +54,7 @@ export function toRecord(
   const { method, topic, request, call, peer, result } = ended
   const error = result instanceof EtcdError ? result : null
   const response: { header?: ResponseHeader } | null = error === null ? result : null
-  // Not `findIdentity`, which has forgotten who has just disabled authentication.
+  // Avoid `findIdentity`, which returns null after a successful AuthDisable call.
   const user = authorizer.findCaller(call)?.identity.user
   const browser = peer === undefined ? call.metadata(CONSOLE_REMOTE) : undefined
   const certificate =
@@ -75,7 +75,9 @@ export function toRecord(
   }
 }
 
-/** The client's table decides whether a write may have taken effect, so that both say the same. */
+/**
+ * Reuses the client's error classification, so that the log and the client report the same outcome.
+ */
 function classify(error: EtcdError, { topic, request }: EndedCall): CallRecord['outcome'] {
   if (isDenial(error)) return 'denied'
   const isInDoubt = topic.isAudited(request as never) && verdictOf(error).outcome === 'unknown'

@@ -1,4 +1,4 @@
-/** Calls a log of the user's. It may be an async function, whose rejection would otherwise end the process. */
+/** Calls a user-supplied logger, catching both exceptions and promise rejections. */
 export function callGuarded(write: () => unknown, onFailure: () => void): void {
   try {
     const result = write()

@@ -1,6 +1,6 @@
 /**
- * Shows the calls of clients to the audit log and to the log of slow requests. Calls between services
- * and forwarded ones do not pass here, so only the member that the client has called logs, and once.
+ * Interceptors for the audit log and the slow request log. Internal and forwarded calls bypass
+ * them, so each call is logged once, by the member that received it.
  */
 import type { MethodSchema } from '@coracle/etcd-protocol'
 import type { KvWork } from '@coracle/kv-state-machine'
@@ -18,9 +18,9 @@ import { findTopic, NO_TOPIC } from './subjects.ts'
 export interface RequestLogs extends Disposable {
   /** Wraps a unary method or a server stream. */
   observe(rpc: Rpc): Rpc
-  /** Wraps a duplex method, whose requests are permitted one by one. */
+  /** Wraps a duplex method, whose requests are authorized individually. */
   observePermits(schema: MethodSchema, method: Method | undefined): Method | undefined
-  /** The authorizer's, for a request that is refused before it is decoded. */
+  /** Wraps `Authorizer.checkCaller` to audit requests that are rejected before decoding. */
   readonly checkCaller: (call: Call, schema: MethodSchema) => ReturnType<Authorizer['checkCaller']>
   readonly noteWork: (work: KvWork, ms: number) => void
 }
@@ -29,7 +29,7 @@ type Audit = (ended: EndedCall) => void
 type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
 type StreamRpc = Extract<Rpc, { kind: 'server-stream' }>
 
-/** A log that is off wraps nothing. */
+/** Interceptors are installed only for enabled logs. */
 export function requestLogs(context: ServiceContext, registry: Registry): RequestLogs {
   const { options, authorizer } = context
   const audit = options.audit && auditor(options.audit, context, registry)
@@ -69,7 +69,7 @@ function observeUnary(rpc: UnaryRpc, { audit, slow, now }: Observers): UnaryRpc[
   const { method } = rpc.schema
   const topic = findTopic(method)
   return (request, call) => {
-    // A request that could not be decoded arrives as its refusal, and has asked for nothing.
+    // A malformed request arrives as an EtcdError and has no fields to log.
     if (request instanceof EtcdError) return rpc.call(request, call)
     const { peer } = call
     const startedAt = now()
@@ -91,7 +91,7 @@ function observeUnary(rpc: UnaryRpc, { audit, slow, now }: Observers): UnaryRpc[
   }
 }
 
-/** A stream is recorded when its first message leaves, and when it fails. */
+/** Audits a server stream on its first response and on failure. */
 function auditStream(rpc: StreamRpc, audit: Audit): StreamRpc['call'] {
   const { method } = rpc.schema
   const topic = findTopic(method)
@@ -112,7 +112,7 @@ function auditStream(rpc: StreamRpc, audit: Audit): StreamRpc['call'] {
   }
 }
 
-/** A duplex stream is recorded with its first request that is permitted, and with each that is not. */
+/** Audits a duplex stream's first allowed request and every denied request. */
 function auditPermit(
   permit: Permit<never>,
   { schema, call, audit }: { schema: MethodSchema; call: Call; audit: Audit },

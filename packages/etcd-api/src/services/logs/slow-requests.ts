@@ -1,4 +1,4 @@
-/** Warns of calls and of work of the store that take too long, and says where the time went. */
+/** Logs slow requests and slow store operations with a timing breakdown. */
 import type { KvWork } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
 import type { Cancellable } from '../call/call.ts'
@@ -12,12 +12,15 @@ import { toText } from './subjects.ts'
 
 const REQUEST_MS = 300
 const APPLY_MS = 100
-/** A timer with this interval shows by its delay that the process has stood still. */
+/** Interval of the timer that measures event-loop stalls. */
 const BEAT_MS = 100
-/** Shorter waits explain no slow call, and noting them would cost every call something. */
+/** Waits below this fraction of the slow request threshold are not recorded, to reduce overhead. */
 const NOTED_SHARE = 1 / 20
 
-/** The first two wait for another client. With the others, a console keeps asking a member that is down. */
+/**
+ * Methods that are expected to block. Lock and Campaign wait for other clients, and the rest may
+ * poll an unreachable member.
+ */
 const WAITING = new Set(['Lock', 'Campaign', 'Report', 'Activity', 'Limits'])
 
 export function canBeSlow(method: string): boolean {
@@ -30,7 +33,7 @@ export class SlowRequests implements Disposable {
   readonly #context: ServiceContext
   readonly #requests: BoundedWarnings
   readonly #applies: BoundedWarnings
-  /** For how long each call has waited for the cluster. */
+  /** Time that each call spent waiting for the cluster. */
   readonly #waitedMs = new WeakMap<Cancellable, number>()
   readonly #beats = new LongSpans()
   readonly #stop: () => void
@@ -50,7 +53,7 @@ export class SlowRequests implements Disposable {
     this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
   }
 
-  /** For a call that has taken longer than `requestMs`. */
+  /** Logs a call that exceeded `requestMs`. */
   warnOfCall(ended: EndedCall, startedAt: number): void {
     const { options, leadership, proposals, reads } = this.#context
     const now = options.environment.now()
@@ -63,7 +66,7 @@ export class SlowRequests implements Disposable {
     }))
   }
 
-  /** For all work of the store. */
+  /** Logs a store operation if it exceeded `applyMs`. */
   noteWork(work: KvWork, ms: number): void {
     if (ms <= this.#applyMs) return
     this.#applies.add(this.#context.options.environment.now(), ms, () => ({

@@ -1,6 +1,6 @@
 /**
- * What the logs say of each method's request, and which requests are audited. A field reaches a log
- * only if it is named here, which keeps values, passwords and tokens out.
+ * Defines which requests are audited and which fields are logged. Fields are allowlisted to keep
+ * values, passwords and tokens out of the logs.
  */
 import { formatKey, type Int64, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -9,11 +9,11 @@ import { txnWrites } from '../access/method-permissions.ts'
 
 export type Subject = Readonly<Record<string, unknown>>
 
-/** What a description may read besides the request. */
+/** Context available when describing a request. */
 export interface Circumstances<Response = never> {
-  /** Null if the call has failed. */
+  /** Null if the call failed. */
   readonly response: Response | null
-  /** How many items of a list are named. */
+  /** Maximum number of list items to log. */
   readonly maxItems: number
   readonly auth: Auth
 }
@@ -22,18 +22,21 @@ type Describe = (request: never, circumstances: Circumstances) => Subject | unde
 
 export interface Topic {
   readonly describe: Describe
-  /** Whether the request is audited even if it is not refused. */
+  /** Whether to audit the request when it is allowed. Denied requests are always audited. */
   readonly isAudited: (request: never) => boolean
 }
 
 const MAX_TEXT_BYTES = 256
 const NEEDS_ESCAPE = /[^ -~]|\\/
 
-/** Bounded, and safe for a terminal. No key is written with `\.`, so the mark of a cut is unambiguous. */
+/**
+ * Escapes and truncates text for logging. Escaping never produces `\.`, so the truncation marker is
+ * unambiguous.
+ */
 export function toText(text: Uint8Array | string): string {
   const bytes = typeof text === 'string' ? Buffer.from(text.slice(0, MAX_TEXT_BYTES + 1)) : text
   if (bytes.length > MAX_TEXT_BYTES) return `${formatKey(bytes.subarray(0, MAX_TEXT_BYTES))}\\...`
-  // Most keys need no escape, and this spares them a Buffer.
+  // Fast path that avoids a Buffer allocation when no escaping is needed.
   const plain = Reflect.apply(String.fromCharCode, null, bytes) as string
   return NEEDS_ESCAPE.test(plain) ? formatKey(bytes) : plain
 }
@@ -42,7 +45,7 @@ const nothing: Describe = () => undefined
 const read = (describe: Describe): Topic => ({ describe, isAudited: () => false })
 const audited = (describe: Describe): Topic => ({ describe, isAudited: () => true })
 
-/** By the name of the method. Both methods that are called `MoveLeader` have the same request. */
+/** Keyed by method name. The two `MoveLeader` methods share a request type. */
 const TOPICS: Readonly<Record<string, Topic>> = {
   Range: read(ofRange),
   RangeStream: read(ofInterval),
@@ -79,7 +82,7 @@ const TOPICS: Readonly<Record<string, Topic>> = {
     isAudited: ({ action }: wire.AlarmRequest) => action !== wire.AlarmRequest_AlarmAction.GET,
   },
   Defragment: audited(nothing),
-  // It changes nothing, but hands out all keys and all hashes of passwords.
+  // Read-only, but audited because it exposes all keys and password hashes.
   Snapshot: audited(nothing),
   MoveLeader: audited(({ targetID }: wire.MoveLeaderRequest) => ({ member: toHex(targetID) })),
   Downgrade: audited(({ action, version }: wire.DowngradeRequest) => ({
@@ -127,7 +130,7 @@ const TOPICS: Readonly<Record<string, Topic>> = {
   Resign: audited(ofLeader),
 }
 
-/** For a request of which nothing is said. */
+/** The default for methods with no logged fields. */
 export const NO_TOPIC: Topic = read(nothing)
 
 export function findTopic(method: string): Topic {
@@ -170,7 +173,7 @@ function ofDelete(
 
 type TxnAnswer = Partial<wire.TxnResponse> | null
 
-/** The writes that have run, or the reads if the transaction has no writes. */
+/** Describes the executed writes, or the reads of a read-only transaction. */
 function ofTxn(
   request: wire.TxnRequest,
   { response, maxItems }: Circumstances<TxnAnswer>,
@@ -238,7 +241,7 @@ function ofNewMember(
   return { member, urls: toUrls(peerURLs, maxItems), learner: isLearner }
 }
 
-/** A name that is no user's is left out: it is often a password that was typed into the wrong field. */
+/** Omits unknown user names, which are often passwords typed into the wrong field. */
 function ofLogin(request: wire.AuthenticateRequest, { auth }: Circumstances): Subject | undefined {
   return auth.user(request.name) === null ? undefined : ofUser(request)
 }
@@ -263,7 +266,7 @@ function ofLeader({ leader }: wire.ResignRequest): Subject | undefined {
   return leader ? ofKey(leader) : undefined
 }
 
-/** Without the user and the password that a URL may have. */
+/** Strips credentials from the URLs. */
 function toUrls(urls: readonly string[], maxItems: number): string[] {
   return urls.slice(0, maxItems).map((url) => {
     const scheme = /^\w+:\/\//.exec(url)?.[0] ?? ''
@@ -271,7 +274,7 @@ function toUrls(urls: readonly string[], maxItems: number): string[] {
   })
 }
 
-/** As etcdctl prints an id; undefined for 0, which stands for none. */
+/** Formats an id in hexadecimal, like etcdctl. Returns undefined for 0 (unset). */
 function toHex(id: Int64): string | undefined {
   return toSafeInteger(id) === 0 ? undefined : toUnsigned(id).toString(16)
 }

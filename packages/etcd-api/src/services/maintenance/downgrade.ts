@@ -1,4 +1,4 @@
-/** etcdserverpb.Maintenance/Downgrade: downgrade by one minor version, as far as clients see it. */
+/** etcdserverpb.Maintenance/Downgrade, implemented for client compatibility. */
 import {
   type DowngradeRequest,
   DowngradeRequest_DowngradeAction as Action,
@@ -15,9 +15,8 @@ import { ETCD_STORAGE_VERSION } from '../../protocol/version.ts'
 const CLUSTER_VERSION = ETCD_STORAGE_VERSION
 
 /**
- * As in etcd, except that `enable` is rejected: after it succeeds, an operator would start the
- * earlier version on data that it cannot read. A downgrade that an earlier release of this server
- * accepted can still be canceled.
+ * Unlike etcd, rejects `enable`, because older versions cannot read the data. A downgrade started
+ * by an older release can still be cancelled.
  */
 export async function downgrade(
   context: ServiceContext,

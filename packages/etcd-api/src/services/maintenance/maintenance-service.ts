@@ -105,15 +105,14 @@ async function hashKv(
     header: context.header(result.revision),
     hash: result.hash,
     compact_revision: result.compactRevision,
-    // A negative revision is only echoed, and may be beyond the safe integers.
+    // Echo a negative revision unchanged, because it may be outside the safe integer range.
     hash_revision: result.hashRevision < 0 ? request.revision : result.hashRevision,
   }
 }
 
 /**
- * Defragments memory and disk immediately. Unlike in etcd, requests continue meanwhile, and it is
- * optional: compaction frees memory and files without it. Concurrent calls share one
- * run.
+ * Defragments memory and disk, coalescing concurrent calls. Unlike in etcd, this does not block
+ * requests and is optional, because compaction already frees space.
  */
 function defragment(context: ServiceContext, times: MaintenanceTimes): () => Promise<object> {
   const { stateMachine, environment, defragment: defragmentDisk } = context.options
@@ -121,7 +120,7 @@ function defragment(context: ServiceContext, times: MaintenanceTimes): () => Pro
   const run = async (): Promise<object> => {
     while (stateMachine.tidySome()) await yieldToEventLoop(environment)
     await defragmentDisk()
-    // As in etcd, without a header.
+    // As in etcd, the response has no header.
     return {}
   }
   const begin = (): Promise<object> => {
@@ -153,7 +152,7 @@ async function* snapshot(
   }
 }
 
-/** Responds when the target leads. As in etcd, the response has no header. */
+/** Responds once the target becomes leader. As in etcd, the response has no header. */
 export async function moveLeader(
   context: ServiceContext,
   request: MoveLeaderRequest,

@@ -1,10 +1,10 @@
-/** The time from commit to apply. */
+/** Commit-to-apply latency metrics. */
 import type { Registry } from 'prom-client'
 import { counter } from './collect.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { SHORT_SECONDS } from './histograms.ts'
 
-/** etcd's threshold for slow applies. etcd measures each request; here it is each applied batch. */
+/** etcd's slow apply threshold. It applies per batch here, and per request in etcd. */
 const SLOW_SECONDS = 0.1
 
 /** Returns a function that records a duration in seconds. */

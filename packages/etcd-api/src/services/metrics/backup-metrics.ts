@@ -1,4 +1,4 @@
-/** What the runner of a continuous backup has last written into the cluster. Absent without one. */
+/** Metrics derived from the backup agent's status key. Omitted if there is no continuous backup. */
 import {
   BACKUP_KEYS,
   type BackupStatus,
@@ -18,7 +18,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
       help,
       registers: [registry],
       async collect() {
-        // A disk that fails has metrics of its own, which must still be served.
+        // A disk error must not fail the scrape, which also carries the disk fault metrics.
         const found = await readStatus(context).catch(() => null)
         if (found === null) metric.remove({})
         else metric.set(read(found))
@@ -53,7 +53,8 @@ interface Found {
 async function readStatus({ options }: ServiceContext): Promise<Found | null> {
   const { stateMachine, environment } = options
   const store = stateMachine.cooperative(environment)
-  // Unlike a range, this is not counted among the reads of a cluster that has no backup.
+  // Check for the key first, so that scrapes do not inflate the range counter when there is no
+  // backup.
   const [newest] = store.inspect?.().versions(KEY, stateMachine.revision) ?? []
   if (newest === undefined) return null
   const result = await store.range({ key: KEY })

@@ -3,23 +3,20 @@ import type { Registry } from 'prom-client'
 import type { Call } from '../call/call.ts'
 import { counters, type Sample } from './collect.ts'
 
-/** The calls of one client version. */
+/** Request counters for one client version. */
 interface Requests {
   unary: number
   stream: number
 }
 
 export interface ClientRequests {
-  /** The counts for the call's client. */
+  /** Returns the counters for the caller's API version. */
   of(call: Call): Requests
 }
 
 /** etcd's label for clients that send no version, such as JSON clients. */
 const UNKNOWN = 'unknown'
-/**
- * Bounds the cardinality of the label, since clients can send anything: longer or further versions
- * count as unknown.
- */
+/** Limits on label cardinality. Versions beyond either limit are counted as unknown. */
 const MAX_CHARACTERS = 32
 const MAX_VERSIONS = 100
 
@@ -39,7 +36,7 @@ export function clientRequests(registry: Registry): ClientRequests {
 
 class ByVersion implements ClientRequests {
   readonly #all = new Map<string, Requests>()
-  /** A cache: most calls have the same version as the previous one. */
+  /** Caches the last lookup, because consecutive calls usually have the same version. */
   #version: string | null = null
   #requests: Requests = { unary: 0, stream: 0 }
 

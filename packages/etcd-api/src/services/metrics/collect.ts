@@ -1,4 +1,4 @@
-/** Metrics whose values are plain numbers elsewhere, read at each scrape. */
+/** Helpers for metrics whose values are read from a callback at scrape time. */
 import { Counter, Gauge, type LabelValues, type Registry } from 'prom-client'
 
 export interface Description<Label extends string = string> {
@@ -7,7 +7,7 @@ export interface Description<Label extends string = string> {
   readonly labels?: readonly Label[]
 }
 
-/** A value with its labels, in the order of their declaration. */
+/** A metric value followed by its label values, in declaration order. */
 export type Sample = readonly [value: number, ...labels: string[]]
 
 export function gauge(registry: Registry, description: Description, read: () => number): void {
@@ -18,7 +18,7 @@ export function counter(registry: Registry, description: Description, read: () =
   counters(registry, description, () => [[read()]])
 }
 
-/** Series that `read` no longer returns disappear, such as those of a removed peer. */
+/** Drops series that `read` no longer returns, for example after a peer is removed. */
 export function gauges(
   registry: Registry,
   { name, help, labels = [] }: Description,

@@ -73,7 +73,7 @@ export function countDuplex(
   }
 }
 
-/** The status code is the server's, or CANCELLED if the client left first. */
+/** Records the server's status code, or CANCELLED if the client disconnected first. */
 class CountedCall implements DuplexCall<object, object> {
   readonly #call: DuplexCall<object, object>
   readonly #counts: Counts

@@ -1,4 +1,4 @@
-/** Prometheus metrics of a member, from its storage to its clients. */
+/** Creates a member's Prometheus metrics. */
 import { type Environment, systemEnvironment } from '@coracle/raft-core'
 import { Registry } from 'prom-client'
 import type { EtcdMetrics } from '../options/metrics.ts'

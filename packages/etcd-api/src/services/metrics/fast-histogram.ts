@@ -1,7 +1,6 @@
 /**
- * A histogram for the hot path. The client library's histogram looks up its labels for each
- * observation, which costs a tenth of a put; here each series is a few numbers that its owner updates
- * directly.
+ * A histogram for the hot path. Avoids the Prometheus client's per-observation label lookup, which
+ * would add 10% to the cost of a put.
  */
 import type { Histogram, Registry } from 'prom-client'
 import type { Description } from './collect.ts'
@@ -30,7 +29,7 @@ export class FastHistogram {
     return this.#count
   }
 
-  /** In Prometheus's format, with cumulative buckets. */
+  /** Returns Prometheus samples with cumulative buckets. */
   samples(name: string, labels: Labels): readonly Sample[] {
     let within = 0
     const buckets = this.#counts.map((more, at): Sample => {
@@ -71,6 +70,6 @@ export function fastHistograms(
       return { name, help, type: 'histogram', aggregator: 'sum', values }
     },
   }
-  // The registry uses no other member of a metric.
+  // The cast is safe, because the registry only uses these properties.
   registry.registerMetric(metric as unknown as Histogram)
 }

@@ -3,10 +3,10 @@ import { Histogram, type Registry } from 'prom-client'
 import type { Rpc } from '../context/method.ts'
 import { toRpcLabels, RPC_LABELS } from './rpc-labels.ts'
 
-/** In seconds, as in Prometheus's client for Go. */
+/** The Prometheus Go client's default buckets, in seconds. */
 const BUCKETS: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
-/** Wraps a method to measure its calls until they end; a stream counts as long as it is open. */
+/** Wraps a method to record call durations. Streams are timed until they close. */
 export type Timed = (rpc: Rpc) => Rpc
 
 /** `now` is in milliseconds. */

@@ -1,6 +1,8 @@
-/** Remembers what was slow lately, of something that happens one at a time. Times are in milliseconds. */
+/** Tracks the longest recent durations of a sequential operation, in milliseconds. */
 export class LongSpans {
-  /** Each is longer than all that have ended after it, so the first since some time is the longest. */
+  /**
+   * A monotonic queue: durations decrease, so the first entry after a given time is the maximum.
+   */
   readonly #ended: { readonly endedAt: number; readonly ms: number }[] = []
   #startedAt: number | null = null
 
@@ -15,7 +17,7 @@ export class LongSpans {
     if (this.#ended.push({ endedAt: now, ms }) > MAX_SPANS) this.#ended.shift()
   }
 
-  /** The length of the longest span that reaches into the time from `since`, also if it still runs. */
+  /** Returns the duration of the longest span that ended after `since` or is still running. */
   findLongestMs(since: number, now: number): number {
     const longest = this.#ended.find(({ endedAt }) => endedAt > since)
     return Math.max(longest?.ms ?? 0, this.#findRunningMs(now))

@@ -10,7 +10,7 @@ export interface MaintenanceTimes {
   readonly hash: StartTimer
   readonly hashOfRevision: StartTimer
   readonly defragment: StartTimer
-  /** From the request of a snapshot until it was sent or the client has gone. */
+  /** Times a snapshot until it is fully sent or the client disconnects. */
   readonly snapshot: StartTimer
 }
 

@@ -1,4 +1,4 @@
-/** Wraps a storage to measure its writes. */
+/** Instruments storage writes. */
 import type { Storage } from '@coracle/raft-core'
 import type { LongSpans } from './long-spans.ts'
 

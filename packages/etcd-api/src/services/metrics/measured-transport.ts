@@ -8,11 +8,11 @@ export class Link {
   receivedBytes = 0
   /** The number of times that the peer became unreachable. */
   failures = 0
-  /** The same, but only if the peer had been active since the last time. */
+  /** The number of transitions from active to unreachable. */
   losses = 0
   /** Whether a message arrived from the peer since it was last unreachable. */
   isActive = false
-  /** This member's id, as the peer's messages address it; null before the first one. */
+  /** The local member id, taken from incoming messages. Null until the first message arrives. */
   local: NodeId | null = null
 
   received(local: NodeId): void {
@@ -29,7 +29,7 @@ export class Link {
 
 export interface PeerTraffic {
   link(peer: NodeId): Link
-  /** From a heartbeat to its reply, in seconds. */
+  /** Records a heartbeat round-trip time in seconds. */
   roundTrip(peer: NodeId, seconds: number): void
   readonly sentSnapshots: SnapshotTransfers
   readonly receivedSnapshots: SnapshotTransfers
@@ -43,7 +43,7 @@ export function measuredTransport(
   traffic: PeerTraffic,
   now: () => number,
 ): Transport {
-  /** The time of the first heartbeat per peer that has no reply yet. */
+  /** The send time of each peer's oldest unacknowledged heartbeat. */
   const heartbeatSentAt = new Map<NodeId, number>()
   return {
     start: (handlers) =>

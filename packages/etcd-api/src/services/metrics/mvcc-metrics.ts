@@ -1,4 +1,4 @@
-/** Metrics of the key-value store, with etcd's names. */
+/** Key-value store metrics, using etcd's metric names. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
 import { reportedSize } from '../context/quota.ts'

@@ -39,7 +39,10 @@ export function processMetrics(registry: Registry): void {
   }
 }
 
-/** As in Prometheus's client for Go: Linux does not count by process. */
+/**
+ * Reads network namespace totals, like the Prometheus Go client, because Linux has no per-process
+ * counters.
+ */
 function readTraffic(field: string): readonly Sample[] {
   try {
     const lines = readFileSync('/proc/self/net/netstat', 'utf8').match(/^IpExt:.*/gm) ?? []
@@ -50,7 +53,7 @@ function readTraffic(field: string): readonly Sample[] {
   }
 }
 
-/** Metrics that the operating system does not provide have no value. */
+/** Registers gauges that are omitted if the operating system does not provide a value. */
 function optional(
   registry: Registry,
   names: readonly string[],
@@ -84,12 +87,12 @@ function virtualMemory(): number | null {
   }
 }
 
-/** The position of `vsize`, counted from the process state. */
+/** The index of `vsize`, relative to the `state` field. */
 const VIRTUAL_MEMORY = 20
-/** Reported for "unlimited", as by programs in Go. */
+/** The value that Go programs report for "unlimited". */
 const UNLIMITED = 2 ** 64
 
-/** A soft limit of the process by its name in `/proc`; null if it is unknown. */
+/** Reads a soft limit from `/proc/self/limits`. Returns null if it is unavailable. */
 export function readProcessLimit(name: string): number | null {
   try {
     const limits = readFileSync('/proc/self/limits', 'utf8')

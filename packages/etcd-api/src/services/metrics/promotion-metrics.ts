@@ -1,10 +1,10 @@
-/** Counts the promotions of learners, on the leader. */
+/** Learner promotion metrics, recorded on the leader. */
 import { RaftError } from '@coracle/raft-core'
 import { Counter, type Registry } from 'prom-client'
 import * as errors from '../../protocol/errors.ts'
 
 export interface Promotions {
-  /** Counts the result of a promotion, unless this member turns out not to be the leader. */
+  /** Records a promotion's result. NOT_LEADER errors are ignored. */
   count<Answer>(promotion: Promise<Answer>): Promise<Answer>
 }
 
@@ -37,8 +37,8 @@ export function promotionMetrics(registry: Registry): Promotions {
 }
 
 /**
- * The `Reason` label as in etcd, where it can differ from the client's error. Null: this member does
- * not lead.
+ * Returns etcd's `Reason` label, which can differ from the client-facing error. Returns null if
+ * this member is not the leader.
  */
 function toReasonLabel(error: unknown): string | null {
   if (error === errors.memberNotFound) return 'membership: ID not found'

@@ -1,10 +1,10 @@
-/** Metrics of the Raft node, with names of this project. */
+/** Coracle-specific Raft metrics. */
 import type { MessageType, RaftEvent, Trace } from '@coracle/raft-core'
 import type { Registry } from 'prom-client'
 import type { EtcdNode } from '../options/node.ts'
 import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
 
-/** Counts of trace events. Most events occur with every message, so handling one only increments a number. */
+/** Trace event counters. Plain numbers are used because most events fire on every message. */
 export interface RaftCounts {
   readonly trace: Trace
   readonly sent: Map<MessageType, number>
@@ -19,7 +19,7 @@ export interface RaftCounts {
 
 /** `onApplied` receives the time from commit to apply, in seconds. */
 export function raftCounts(now: () => number, onApplied: (seconds: number) => void): RaftCounts {
-  /** The first commit that is not applied yet, with its time. */
+  /** The index and timestamp of the oldest unapplied commit. */
   let committed: { readonly index: number; readonly at: number } | null = null
   const trace = (event: RaftEvent): void => {
     switch (event.type) {

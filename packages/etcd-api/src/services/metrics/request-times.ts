@@ -29,7 +29,7 @@ export function requestTimes(registry: Registry, now: () => number): (rpc: Rpc) 
     if (type === null || rpc.kind !== 'unary') return rpc
     const usual = observerFor(type)
     const call: typeof rpc.call = (request, context) => {
-      // A request that could not be decoded arrives as its refusal.
+      // A malformed request arrives as an EtcdError.
       if (request instanceof EtcdError) return rpc.call(request, context)
       const observe = type === 'Txn' && onlyReads(request as TxnRequest) ? readOnlyTxns : usual
       const startedAt = now()
@@ -52,7 +52,7 @@ export function requestTimes(registry: Registry, now: () => number): (rpc: Rpc) 
   }
 }
 
-/** etcd's name for the requests of a method; null if it does not measure them. */
+/** Returns etcd's request type label, or null if etcd does not time this method. */
 function toRequestType({ service, method }: MethodSchema): string | null {
   if (service === 'etcdserverpb.Auth') return method.startsWith('Auth') ? method : `Auth${method}`
   if (method === 'Compact') return 'Compaction'

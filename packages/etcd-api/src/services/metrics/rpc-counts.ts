@@ -1,8 +1,8 @@
-/** The counts of a method's calls. */
+/** Per-method RPC counters. */
 import type { Rpc } from '../context/method.ts'
 import { toRpcLabels, RPC_LABELS } from './rpc-labels.ts'
 
-/** Go's names of the gRPC status codes, in the order of the codes. */
+/** Go's gRPC status names, indexed by code. */
 export const CODES: readonly string[] = [
   'OK',
   'Canceled',

@@ -1,4 +1,4 @@
-/** The labels of a method in the metrics of Go's gRPC servers. */
+/** Per-method metric labels, compatible with Go gRPC servers. */
 import type { MethodSchema } from '@coracle/etcd-protocol'
 
 export const RPC_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const

@@ -1,4 +1,4 @@
-/** RPC metrics with the names of Go's gRPC servers and of etcd. */
+/** RPC metrics, named to match etcd and Go gRPC servers. */
 import type { Registry } from 'prom-client'
 import type { Rpc } from '../context/method.ts'
 import { clientRequests } from './client-requests.ts'
@@ -7,7 +7,7 @@ import { countDuplex, countStream, countUnary } from './counted-calls.ts'
 import { CODES, Counts } from './rpc-counts.ts'
 import { RPC_LABELS } from './rpc-labels.ts'
 
-/** Bytes of messages, as protobuf or JSON, without the overhead of the transport. */
+/** Protobuf or JSON payload bytes, excluding transport overhead. */
 export interface Traffic {
   received: number
   sent: number

@@ -1,4 +1,4 @@
-/** Metrics of the member, with etcd's names. */
+/** Server metrics, using etcd's metric names. */
 import type { Registry } from 'prom-client'
 import type { ServiceContext } from '../context/context.ts'
 import { reportedQuota } from '../context/quota.ts'

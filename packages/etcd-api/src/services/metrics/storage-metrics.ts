@@ -1,11 +1,11 @@
-/** The duration and the size of writes to the storage. */
+/** Storage write latency and size metrics. */
 import type { Histogram, Registry } from 'prom-client'
 import { gauge } from './collect.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { histogram, LONG_SECONDS, SHORT_SECONDS } from './histograms.ts'
 import type { StorageTimes } from './measured-storage.ts'
 
-/** The same durations under each of these names. */
+/** Append latency is exported under all of these names. */
 const APPENDS = [
   'etcd_disk_wal_fsync',
   'etcd_disk_wal_write',
@@ -14,9 +14,8 @@ const APPENDS = [
 ]
 
 /**
- * A batch is a single write with fsync. It replaces both the write-ahead log and the backend commit
- * of etcd, so it counts for the metrics of both. Likewise, a snapshot counts as etcd's `.snap` file
- * and its database.
+ * One fsynced append replaces both etcd's WAL write and its backend commit, so it is reported in
+ * both metrics. Likewise, snapshots are reported in both the `.snap` and database metrics.
  */
 export function storageTimes(registry: Registry): StorageTimes {
   const seconds = (name: string, help: string, buckets = SHORT_SECONDS): Histogram =>

@@ -1,4 +1,4 @@
-/** Metrics of watches. */
+/** Watch metrics. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
 import { counter, gauge } from './collect.ts'

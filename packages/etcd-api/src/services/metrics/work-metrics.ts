@@ -35,13 +35,15 @@ const OPERATIONS: Readonly<Record<string, string>> = {
 /** From 0.1 ms to 52 s, as in etcd. */
 const BOUNDS = doubling(0.0001, 20)
 
-/** Operations of one kind, by success. */
+/** Success and failure histograms for one operation type. */
 class Outcomes {
   readonly succeeded: FastHistogram = new FastHistogram(BOUNDS)
   readonly failed: FastHistogram = new FastHistogram(BOUNDS)
 }
 
-/** Measures until the returned function is called. `onWork` gets each duration, too. */
+/**
+ * Starts timing store operations, and passes each duration to `onWork`. Returns a stop function.
+ */
 export function workMetrics(
   registry: Registry,
   { stateMachine, environment, auth }: ResolvedOptions,

@@ -1,4 +1,4 @@
-/** coracle.Migration: the phases of a migration into this cluster, and the changes of its source. */
+/** coracle.Migration: manages migration phases and replays changes from the source cluster. */
 import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import {
@@ -54,12 +54,12 @@ async function transition(
 }
 
 const RENEWALS_PER_ENTRY = 1_000
-/** More than a renewal takes in an entry. */
+/** Upper bound on the encoded size of one renewal. */
 const RENEWAL_BYTES = 16
 
 /**
- * The transition to `finished` renews the leases that are still held, and the writes of clients would wait for all
- * of them. So they are renewed before it, a few in each entry.
+ * Renews held leases in batches ahead of the `finished` transition, which would otherwise renew
+ * them all in one step and block client writes.
  */
 async function renewCopies(context: ServiceContext, epoch: number, call: Call): Promise<void> {
   const { stateMachine, limits } = context.options
@@ -74,7 +74,7 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   }
 }
 
-/** Uses only commands that members of earlier releases know. */
+/** Uses only commands that older releases support. */
 async function follow(
   context: ServiceContext,
   { following }: wire.FollowRequest,

@@ -27,7 +27,7 @@ export function replayStream(
       const { revision } = context.options.stateMachine
       await new Promise<void>((sent) => call.write({ header: context.header(revision) }, sent))
     }
-    // One step at a time, and none after a failure. The client waits meanwhile.
+    // Process requests sequentially with reading paused, and stop at the first failure.
     let last = Promise.resolve()
     const inTurn = (step: () => void | Promise<void>): void => {
       call.pause()

@@ -1,4 +1,4 @@
-/** The options of authentication, and their defaults. */
+/** Authentication options and defaults. */
 import { checkOptional, wrongType } from '@coracle/raft-core/checks'
 import { type AuthEnvironment, systemAuthEnvironment } from './environment.ts'
 import type { JwtOptions } from './jwt.ts'
@@ -6,15 +6,15 @@ import { checkWholeNumber } from './whole-number.ts'
 
 /** How users are authenticated, once authentication is enabled. */
 export interface EtcdAuthOptions {
-  /** The type of tokens: opaque ones that the members keep, or signed ones (JWT). Default `simple`. */
+  /** The token type: opaque server-side tokens (`simple`) or JWT. Default: `simple`. */
   readonly tokens?: 'simple' | JwtOptions
-  /** The time from the last use of a simple token to its expiry, in milliseconds. Default 5 minutes. */
+  /** Idle timeout for simple tokens, in milliseconds. Default: 5 minutes. */
   readonly tokenTtlMs?: number
-  /** The cost of bcrypt, from 4 to 31; each step doubles it. Default 10. */
+  /** The bcrypt cost factor, from 4 to 31. Each increment doubles the hashing time. Default: 10. */
   readonly bcryptCost?: number
   /** Authenticate clients without a token by the common name of their verified certificate. Default false. */
   readonly clientCertificates?: boolean
-  /** Default: wall-clock time and secure random bytes. */
+  /** Source of time and randomness. Default: the system clock and secure random bytes. */
   readonly environment?: AuthEnvironment
 }
 

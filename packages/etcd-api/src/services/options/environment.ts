@@ -2,7 +2,7 @@
 import { getRandomValues } from 'node:crypto'
 
 export interface AuthEnvironment {
-  /** Milliseconds since 1970 by the wall clock, which the expiry times of signed tokens refer to. */
+  /** Unix time in milliseconds, used for token expiry. */
   timeOfDay(): number
   /** Cryptographically secure random bytes. */
   randomBytes(length: number): Uint8Array

@@ -1,11 +1,13 @@
-/** Forwarding to the leader, for calls that a follower received and only the leader can execute. */
+/** Types for forwarding leader-only calls from followers. */
 import type { Peer } from '@coracle/raft-core'
 
 /** A call that is forwarded to the leader. */
 export interface ForwardedCall {
-  /** For `/coracle.Inspection/Report` and `Activity`, any member. */
+  /**
+   * The destination. This is the leader, except for inspection calls, which can target any member.
+   */
   readonly leader: Peer
-  /** As in gRPC: `/etcdserverpb.Cluster/MemberAdd`. */
+  /** The gRPC path, for example `/etcdserverpb.Cluster/MemberAdd`. */
   readonly path: string
   /** The request as a protocol buffer. */
   readonly request: Uint8Array
@@ -17,7 +19,7 @@ export type ForwardedAnswer =
   | { readonly code: number; readonly message: string }
 
 /**
- * Forwards a call to the leader. Null if the leader cannot be reached, so that the call was not
- * executed; rejects if its outcome is unknown.
+ * Forwards a call to the leader. Resolves to null if the leader was unreachable and the call was
+ * not executed. Rejects if the outcome is unknown.
  */
 export type Forward = (call: ForwardedCall) => Promise<ForwardedAnswer | null>

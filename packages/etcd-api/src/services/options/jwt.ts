@@ -1,4 +1,4 @@
-/** The options of signed tokens. */
+/** JWT options. */
 
 /** The signing methods with the kind of key (and curve) that each requires. */
 export const KEYS = {
@@ -19,14 +19,16 @@ export const KEYS = {
 
 export type JwtMethod = keyof typeof KEYS
 
-/** All signing methods, in the order of the standard. */
+/** All supported JWT signing methods. */
 export const JWT_METHODS: readonly JwtMethod[] = Object.keys(KEYS) as JwtMethod[]
 
 export interface JwtOptions {
   readonly method: JwtMethod
-  /** PEM. Default: the public key of `privateKey`. Not for the HS methods. */
+  /** PEM-encoded public key. Derived from `privateKey` by default. Not used with HMAC methods. */
   readonly publicKey?: Uint8Array
-  /** PEM, or the secret of the HS methods. Without it, tokens are verified but not issued. */
+  /**
+   * PEM-encoded private key, or the HMAC secret. If omitted, tokens can be verified but not issued.
+   */
   readonly privateKey?: Uint8Array
   /** Token lifetime in milliseconds, rounded to seconds. Default 5 minutes. */
   readonly ttlMs?: number

@@ -1,12 +1,12 @@
-/** The limits of a member, and their defaults. */
+/** Server limits and defaults. */
 import { checkWholeNumber } from './whole-number.ts'
 
 export interface EtcdLimits {
   /** The maximum request size in bytes, as etcd's `--max-request-bytes`. Default 1.5 MiB. */
   readonly maxRequestBytes: number
   /**
-   * The maximum number of comparisons or operations in a list of a transaction, as etcd's
-   * `--max-txn-ops`. Default 128.
+   * The maximum number of comparisons, or operations per branch, in a transaction (etcd's
+   * `--max-txn-ops`). Default: 128.
    */
   readonly maxTxnOps: number
   /**
@@ -14,24 +14,30 @@ export interface EtcdLimits {
    * are rejected. 0 for no quota. Default 2 GiB.
    */
   readonly quotaBackendBytes: number
-  /** The request timeout in milliseconds. Default 7000: etcd's 5 s and two election timeouts. */
+  /**
+   * The request timeout in milliseconds. Default: 7000 (5 s plus two election timeouts, as in
+   * etcd).
+   */
   readonly requestTimeoutMs: number
-  /** The maximum number of pending requests; further ones are rejected. Default 50000. */
+  /** The maximum number of pending requests. Excess requests are rejected. Default: 50000. */
   readonly maxPendingRequests: number
-  /** The maximum size of all pending commands in bytes; further ones are rejected. Default 256 MiB. */
+  /**
+   * The maximum total size of pending commands in bytes. Excess commands are rejected. Default: 256
+   * MiB.
+   */
   readonly maxPendingBytes: number
   /**
-   * The maximum send queue of a watch stream in bytes; beyond it, backpressure applies, and the watch
-   * catches up from history. Default 1 MiB.
+   * Send queue limit per watch stream, in bytes. When it is reached, the stream's watchers pause
+   * and later catch up from history. Default: 1 MiB.
    */
   readonly maxWatchQueueBytes: number
   /**
-   * The interval of progress notifications for idle watchers that request them, in milliseconds, as
-   * etcd's `--watch-progress-notify-interval`; each stream adds up to a tenth as jitter. At least
-   * 100. Default 10 minutes.
+   * Progress notification interval for idle watchers, in milliseconds (etcd's
+   * `--watch-progress-notify-interval`). Each stream adds up to 10% jitter. Minimum: 100. Default:
+   * 10 minutes.
    */
   readonly watchProgressIntervalMs: number
-  /** @deprecated Use the option `electionTimeoutMs` beside `limits`, which takes precedence. */
+  /** @deprecated Use the top-level `electionTimeoutMs` option, which takes precedence. */
   readonly electionTimeoutMs: number
 }
 

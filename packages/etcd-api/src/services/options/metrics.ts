@@ -16,24 +16,25 @@ import type { Registry } from 'prom-client'
  * await using server = await etcdServer({ node, stateMachine, metrics, ...options })
  */
 export interface EtcdMetrics {
-  /** All metrics. More can be added, and the registry can be merged into another one. */
+  /** The Prometheus registry. You can add metrics to it or merge it into another registry. */
   readonly registry: Registry
-  /** Counts the events of the node. */
+  /** Trace callback that counts Raft events. */
   readonly trace: Trace
-  /** Wraps a storage to measure its writes. */
+  /** Wraps the storage to record write metrics. */
   measureStorage(storage: Storage): Storage
   /** Wraps a durable state machine to measure its snapshots, which are not in the storage. */
   measureStateMachine<Result>(machine: DurableStateMachine<Result>): DurableStateMachine<Result>
   /** Wraps a transport to measure bytes and round trips per peer. */
   measureTransport(transport: Transport): Transport
   /**
-   * The longest write of the log that has ended after `since` on the environment's clock, or still runs.
+   * Returns the duration of the longest log append that is in flight or ended after `since` (an
+   * `Environment.now` timestamp).
    *
    * @internal
    */
   findLongestAppendMs?(since: number): number
   /**
-   * Makes the text of `/metrics` from that of the registry. Never rejects.
+   * Adds extra metrics to the registry's rendered output. Never rejects.
    *
    * @internal
    */

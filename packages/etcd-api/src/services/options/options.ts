@@ -1,4 +1,4 @@
-/** The options of the services, and their defaults. */
+/** Service options and defaults. */
 import type { AutoCompaction, KvStateMachine } from '@coracle/kv-state-machine'
 import { checkAutoCompaction } from '@coracle/kv-state-machine/maintenance'
 import { type Environment, type Peer, systemEnvironment } from '@coracle/raft-core'
@@ -19,7 +19,7 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   readonly cluster: {
     readonly id: EtcdId
     /**
-     * Takes the place of `id` once it returns one.
+     * Overrides `id` once it returns a non-null value.
      *
      * @internal
      */
@@ -40,7 +40,7 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   }
   readonly member: { readonly id: EtcdId }
   readonly limits?: Partial<EtcdLimits>
-  /** The metrics to update. Default: new ones, without those of storage and peers. */
+  /** The metrics to update. Default: a new instance, without storage or peer instrumentation. */
   readonly metrics?: EtcdMetrics
   /**
    * `extensive` also measures the duration of calls per method, as etcd's `--metrics=extensive`, at a
@@ -48,9 +48,11 @@ export interface EtcdServicesOptions extends RequestLogOptions {
    */
   readonly metricsDetail?: 'basic' | 'extensive'
   /**
-   * The node's election timeout, in milliseconds. Leases last at least 1.5 times as long, and are
-   * extended by it when the leader changes. Streams that require a leader end after three election
-   * timeouts without one; other calls that do are still taken for one while an election runs. Default 1000.
+   * The node's election timeout, in milliseconds. Default: 1000.
+   *
+   * The minimum lease TTL is 1.5 timeouts, and a leader change extends leases by one timeout.
+   * Streams that require a leader close after three timeouts without a leader. Other calls that
+   * require a leader are accepted for up to one timeout during an election.
    */
   readonly electionTimeoutMs?: number
   /**
@@ -58,11 +60,11 @@ export interface EtcdServicesOptions extends RequestLogOptions {
    * memory. Default false.
    */
   readonly statistics?: boolean
-  /** The version of the program, which `coracle.Inspection` reports. Default: none. */
+  /** The server version reported by `coracle.Inspection`. Default: none. */
   readonly serverVersion?: string
   /**
-   * The length of the node's tick, in milliseconds. With it, `coracle.Inspection` reports for how long each
-   * member has been silent. Default: none.
+   * The node's tick interval, in milliseconds. If set, `coracle.Inspection` reports the time since
+   * each member last responded. Default: none.
    */
   readonly tickMs?: number
   readonly auth?: EtcdAuthOptions
@@ -73,30 +75,27 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   /** Defragments this member's storage when a client requests it. Default: no effect. */
   readonly defragment?: () => Promise<void>
   /**
-   * While this returns true, the member rejects puts and reports NOSPACE, as with that alarm. Other
-   * members are not affected. Default: never.
+   * While this returns true, the member rejects puts and reports NOSPACE. Other members are not
+   * affected. Default: always false.
    */
   readonly isDiskFull?: () => boolean
   /**
-   * While this returns true, `Status` has an error that says so, since its revision may be far older
-   * than clients have seen. Default: never.
+   * While this returns true, `Status` reports a "catching up" error to warn that its revision may
+   * be stale. Default: always false.
    */
   readonly isCatchingUp?: () => boolean
   /**
-   * Lifts etcd's rule that a learner refuses nearly all calls, for a member whose callers have no
-   * other. Its node forwards proposals and reads as that of a follower does. Default false.
+   * Lets a learner serve all calls by forwarding proposals and reads like a follower. Intended for
+   * clients that cannot fail over. Default: false.
    *
    * @internal
    */
   readonly servesAsLearner?: boolean
-  /** Default: real time. */
+  /** Source of time and randomness. Default: the system environment. */
   readonly environment?: Environment
 }
 
-/**
- * What every service finds in `context.options`: all options as they were given, and in place of
- * those that have a default, or beside them, the value that applies.
- */
+/** Service options with defaults applied, available as `context.options`. */
 export interface ResolvedOptions extends Omit<EtcdServicesOptions, 'forward'> {
   readonly clusterId: EtcdId
   readonly memberId: EtcdId

@@ -1,38 +1,41 @@
-/** The options of the audit log and of the log of slow requests, and what both say of a call. */
+/** Options and record types for the audit log and the slow request log. */
 import { checkMethods } from '@coracle/raft-core/checks'
 import { checkWholeNumber } from './whole-number.ts'
 
 /**
- * Who has asked for what, and with which outcome. It never has a value, a password or a token. In keys
- * and names, a backslash is doubled, and a byte that is invisible or not UTF-8 is `\xNN`. They are cut
- * after 256 bytes, and then end with `\...`.
+ * A log record describing a call's user, target and outcome. Never contains values, passwords or
+ * tokens. In keys and names, backslashes are doubled, and non-printable or invalid UTF-8 bytes are
+ * escaped as `\xNN`. Keys and names over 256 bytes are truncated and end with `\...`.
  */
 export interface CallRecord {
-  /** Such as `Put` or `UserAdd`. */
+  /** The method name, such as `Put` or `UserAdd`. */
   readonly method: string
-  /** The user that the caller has proved to be. Absent without authentication. */
+  /** The authenticated user, if any. */
   readonly user?: string | undefined
   /** The common name of the caller's certificate. */
   readonly certificate?: string | undefined
   /** The caller's `host:port`, or `in-process`. */
   readonly remote: string
   readonly via?: 'console' | undefined
-  /** What the call was about, such as `{ key }`. */
+  /** The target of the call, such as `{ key }`. */
   readonly subject?: Readonly<Record<string, unknown>> | undefined
   /**
-   * `denied`: the caller is no user, or lacks the permission. `failed`: the call has changed nothing for
-   * another reason. `unknown`: it has failed, but may have taken effect, or may still do so.
+   * The result of the call.
+   *
+   * - `denied`: authentication or authorization failed.
+   * - `failed`: the call failed for another reason and had no effect.
+   * - `unknown`: the call failed, but may have been applied or may be applied later.
    */
   readonly outcome: 'ok' | 'denied' | 'failed' | 'unknown'
-  /** The text that the caller has got, unless the outcome is `ok`. */
+  /** The error message returned to the caller. Absent on success. */
   readonly error?: string | undefined
   /** The revision of the store in the response. */
   readonly revision?: number | undefined
 }
 
 /**
- * Gets a record of each write, login, refusal, and change of users or members that a client asks this
- * member for. Calls that another member forwards are recorded there.
+ * Receives a record for each write, login, denied request, and user or membership change. Forwarded
+ * calls are logged only by the member that the client contacted.
  */
 export interface AuditLog {
   /**
@@ -40,24 +43,33 @@ export interface AuditLog {
    * affected, and the record counts in `coracle_audit_records_lost_total`.
    */
   write(record: CallRecord): void
-  /** How much waits to be written, for `coracle_audit_pending_bytes`. Default 0. */
+  /** Bytes buffered for writing, exported as `coracle_audit_pending_bytes`. Default: 0. */
   readonly pendingBytes?: number
 }
 
-/** Warnings about what is slow: at most ten in ten seconds of each kind, and then a count of the rest. */
+/**
+ * Receives slow request warnings. Each type is limited to ten per ten seconds, followed by a count
+ * of suppressed warnings.
+ */
 export interface SlowRequestLog {
-  /** Takes the arguments of a method of pino. If it throws or rejects, that warning is lost. */
+  /** Logs a warning, using pino's signature. If it throws or rejects, the warning is dropped. */
   warn(fields: Readonly<Record<string, unknown>>, message: string): void
-  /** For a unary call, in milliseconds, as etcd's `--warning-unary-request-duration`. Default 300. */
+  /**
+   * Slow unary request threshold in milliseconds (etcd's `--warning-unary-request-duration`).
+   * Default: 300.
+   */
   readonly requestMs?: number
-  /** For the store's work on one request, as etcd's `--warning-apply-duration`. Default 100. */
+  /**
+   * Slow store operation threshold in milliseconds (etcd's `--warning-apply-duration`). Default:
+   * 100.
+   */
   readonly applyMs?: number
 }
 
 export interface RequestLogOptions {
-  /** Default: none. */
+  /** The audit log. Disabled by default. */
   readonly audit?: AuditLog | undefined
-  /** Default: none. */
+  /** The slow request log. Disabled by default. */
   readonly slowRequests?: SlowRequestLog | undefined
 }
 

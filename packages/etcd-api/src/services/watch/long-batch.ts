@@ -4,7 +4,7 @@ import type { WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
 /** Batches up to this size are encoded without yielding to the event loop. */
 const FEW_EVENTS = 1_000
 const FEW_BYTES = 1024 * 1024
-/** The size of a part of a larger batch. */
+/** Chunk size limits for large batches. */
 const EVENTS_PER_PART = 200
 const PART_BYTES = 32 * 1024
 /** An upper bound for the encoded size of an event without its keys and values. */
@@ -19,7 +19,7 @@ export function isLong({ events }: WatchBatch): boolean {
   return bytes > FEW_BYTES
 }
 
-/** The parts to encode one at a time. Each is smaller than `maxBytes`, unless a single event is larger. */
+/** Splits a batch into chunks of at most `maxBytes`, unless a single event is larger. */
 export function* splitBatch(
   { events }: WatchBatch,
   maxBytes: number = Infinity,

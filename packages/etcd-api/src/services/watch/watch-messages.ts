@@ -17,16 +17,18 @@ const responses = codecOf('etcdserverpb.WatchResponse')
  */
 export class WatchMessages {
   readonly #context: ServiceContext
-  /** The batch encoded last. Watchers of the same keys receive it one right after the other. */
+  /**
+   * The most recently encoded batch, cached because it is delivered to its watchers consecutively.
+   */
   #batch: WatchBatch | null = null
   #header: Uint8Array = new Uint8Array(0)
   #events: readonly Uint8Array[] = []
   /**
-   * Events of that batch's revision: batches of other watchers may contain some of them. Weak, because
-   * each watcher that starts at this revision reads its own, for as long as nothing is written.
+   * Encoded events of the current revision, shared across batches. A WeakMap prevents unbounded
+   * growth on an idle store, where each new watcher loads its own copy of the events.
    */
   #encoded = new WeakMap<WatchEvent, Uint8Array>()
-  /** Encoded parts of large batches, by their first event, until that event is garbage-collected. */
+  /** Cache of encoded chunks, weakly keyed by their first event. */
   readonly #parts = new WeakMap<WatchEvent, EncodedPart>()
 
   constructor(context: ServiceContext) {
@@ -43,13 +45,13 @@ export class WatchMessages {
     return responses.encode({ header: this.#context.header(revision), ...response })
   }
 
-  /** All the events of a batch, for the watcher with this {@link id}. */
+  /** Encodes a batch for the watcher with the given {@link id}. */
   events(id: Uint8Array, batch: WatchBatch): Encoded {
     if (batch !== this.#batch) this.#encode(batch)
     return [this.#header, id, ...this.#events]
   }
 
-  /** The same, fragmented to stay below the request size limit. */
+  /** Encodes a batch as fragments below the request size limit. */
   *pieces(id: bigint, batch: WatchBatch): Generator<Uint8Array> {
     const whole: Init<wire.WatchResponse> = {
       header: this.#context.header(batch.revision),
@@ -61,8 +63,8 @@ export class WatchMessages {
   }
 
   /**
-   * Encodes a large batch in steps, as one message or, with `fragment`, as the messages that
-   * {@link pieces} would make. Watchers of the same keys share the parts.
+   * Encodes a large batch incrementally, fragmenting it like {@link pieces} if requested. Encoded
+   * chunks are shared between watchers.
    */
   *long(id: Uint8Array, batch: WatchBatch, fragment: boolean): Task<readonly Encoded[]> {
     const { maxRequestBytes } = this.#context.options.limits
@@ -100,14 +102,14 @@ export class WatchMessages {
     this.#batch = batch
     this.#header = responses.encode({ header: this.#context.header(batch.revision) })
     const { events, revision } = batch
-    // Other watchers rarely get the same part of the history.
+    // Skip the cache for historical events, which are rarely shared between watchers.
     const isHistory = events[0]?.kv.modRevision !== revision
     this.#events = isHistory
       ? [encodeEvents(events)]
       : events.map((event) => this.#encodedEvent(event))
   }
 
-  /** The event as a response of its own, ready to be concatenated. */
+  /** Encodes one event as a standalone response that can be concatenated. */
   #encodedEvent(event: WatchEvent): Uint8Array {
     const known = this.#encoded.get(event)
     if (known !== undefined) return known
@@ -122,7 +124,7 @@ interface EncodedPart {
   readonly bytes: Uint8Array
 }
 
-/** Says that more fragments follow. */
+/** Suffix indicating that more fragments follow. */
 const MORE = responses.encode({ fragment: true })
 
 const { PUT, DELETE } = wire.Event_EventType

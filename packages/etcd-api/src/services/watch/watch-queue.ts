@@ -9,17 +9,19 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import { type Encoded, countBytes } from '../../protocol/encoded.ts'
 import { unexpected } from '../../protocol/errors.ts'
 
-/** An estimate of the memory for each queued message, without its bytes. */
+/** Estimated memory overhead per queued message. */
 const MESSAGE_BYTES = 256
 
 export interface WatchQueueOptions {
   readonly maxBytes: number
   readonly counts: EventCounts
-  /** Encodes large messages in steps, between which other work runs. */
+  /** Encodes large messages incrementally, yielding to the event loop. */
   readonly scheduler: TaskScheduler
-  /** The queue is full: only responses that cannot be delayed should follow. */
+  /**
+   * Called when the queue is full. Only responses that cannot be delayed should be sent afterwards.
+   */
   readonly pause: () => void
-  /** Half of the queue has been sent. */
+  /** Called when the queue drains to half its limit. */
   readonly resume: () => void
 }
 
@@ -31,8 +33,8 @@ export class WatchQueue {
   #isPaused = false
   #isClosed = false
   /**
-   * Several messages are being written that nothing may come between. The transport may take each one
-   * within `write`, and resuming then would answer the client's next request at once.
+   * Set while writing messages that must be contiguous. `write` can complete synchronously, and
+   * resuming at that point would interleave another response.
    */
   #isInSequence = false
   /** Sends that must follow a large message that is still being encoded. Null if there is none. */
@@ -43,7 +45,7 @@ export class WatchQueue {
     this.#options = options
   }
 
-  /** `events` is the number of events to count. */
+  /** Queues a message. `events` is its event count, for metrics. */
   send(message: Encoded, events: number): void {
     if (this.#deferred !== null) {
       this.#deferred.push(() => this.send(message, events))
@@ -58,8 +60,8 @@ export class WatchQueue {
   }
 
   /**
-   * Sends the fragments of a response, with nothing between them: etcd's Go client forgets the
-   * fragments that it has when any other response arrives.
+   * Sends fragments contiguously, because etcd's Go client discards buffered fragments when any
+   * other response arrives.
    */
   sendFragments(fragments: Iterable<Encoded>, events: number): void {
     this.#inSequence(() => this.#sendEach(fragments, events))
@@ -67,14 +69,14 @@ export class WatchQueue {
 
   /** Encodes and sends large messages. Later sends wait for them, and the watchers are paused. */
   sendLong(messages: Task<readonly Encoded[]>, events: number): void {
-    // A second one would replace the list of what waits for the first, and those responses would be lost.
+    // A concurrent call would overwrite `#deferred` and lose the queued responses.
     assert(this.#deferred === null, 'watchers are paused while a large message is encoded')
     this.#deferred = []
     this.#pause()
     this.#make(messages, events).catch((error: unknown) => this.#call.end(unexpected(error)))
   }
 
-  /** The stream has ended. */
+  /** Called when the stream ends. */
   close(): void {
     this.#isClosed = true
     this.#options.counts.pending -= this.#events
@@ -101,7 +103,7 @@ export class WatchQueue {
     this.#maybeResume()
   }
 
-  /** The first fragment counts for the events of all. */
+  /** Attributes all events to the first fragment for metrics. */
   #sendEach(fragments: Iterable<Encoded>, events: number): void {
     let uncounted = events
     for (const fragment of fragments) {

@@ -33,14 +33,14 @@ interface Shared {
   readonly messages: WatchMessages
   readonly counts: EventCounts
   readonly sessions: Set<WatchSession>
-  /** Encodes large messages in steps, between which other work runs. */
+  /** Encodes large messages incrementally, yielding to the event loop. */
   readonly scheduler: TaskScheduler
 }
 
 /**
- * When the send queue is full, the session stops reading events from the store, which keeps them
- * anyway, and requests from the client, since each needs a response. Both resume when half of the queue
- * has been sent. A half-closed stream stays open.
+ * Serves a watch stream. When the send queue is full, pauses both event delivery and request
+ * reading until it drains to half its limit. The store retains the undelivered events. A half-close
+ * does not end the stream.
  */
 function serve(
   context: ServiceContext,
@@ -125,7 +125,7 @@ function inOrder(
     reading.resume()
   }
   return (request) => {
-    // Canceling a watch and asking for progress need no permission.
+    // Cancel and progress requests need no authorization.
     const refusal = request.create_request ? permit(request) : null
     if (pending === 0 && refusal === null) return next(request, null)
     pending += 1

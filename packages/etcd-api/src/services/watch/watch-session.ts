@@ -1,6 +1,6 @@
 /**
- * One client's watch stream over any transport. Responses have etcd's order: the response to a create
- * comes before any event of that watch, and events come before a response that refers to them.
+ * A transport-independent watch stream. As in etcd, a watch's create response precedes its events,
+ * and events precede any response that refers to them.
  */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -25,11 +25,11 @@ import type { WatchMessages } from './watch-messages.ts'
 import type { WatchQueue } from './watch-queue.ts'
 
 export interface WatchSession extends Disposable {
-  /** `refusal` is the error of the authorization, or null if the request is permitted. */
+  /** Handles a request. `refusal` is the authorization error, or null if it is allowed. */
   handle(request: wire.WatchRequest, refusal?: EtcdError | null): void
   /** Backpressure: until `resume`, only responses to requests are sent. */
   pause(): void
-  /** Sends the events held back since `pause`. */
+  /** Resumes event delivery from where it was paused. */
   resume(): void
   /** The watchers that are behind. */
   lagging(): readonly Lag[]
@@ -46,7 +46,7 @@ export interface WatchOutlet {
   readonly messages: WatchMessages
   readonly counts: Pick<EventCounts, 'previous'>
   readonly queue: Pick<WatchQueue, 'send' | 'sendFragments' | 'sendLong'>
-  /** Ends the stream with an error after which clients reopen it. */
+  /** Closes the stream with a retryable error. */
   readonly end: (error: EtcdError) => void
 }
 
@@ -59,7 +59,7 @@ export function watchSession(
 }
 
 const { NOPUT, NODELETE } = wire.WatchCreateRequest_FilterType
-/** The watch id of failed creates, and of progress responses for all watchers. */
+/** The watch id used for failed create requests and stream-wide progress responses. */
 const NO_ID = -1
 
 class Session implements WatchSession {
@@ -83,7 +83,7 @@ class Session implements WatchSession {
     this.#stopChecking = context.streamPermissions.onAuthChange(() => this.#checkPermissions())
   }
 
-  /** As in etcd, a request of an unknown kind is ignored: it may be of a newer client. */
+  /** As in etcd, unknown request types are ignored for forward compatibility. */
   handle(request: wire.WatchRequest, refusal: EtcdError | null = null): void {
     if (this.#isOver) return
     if (request.create_request) this.#create(request.create_request, refusal)
@@ -119,8 +119,8 @@ class Session implements WatchSession {
   }
 
   /**
-   * A permission was revoked. The whole stream ends; when the client reopens it, each watch is
-   * authorized anew.
+   * Closes the stream after a permission is revoked. Each watch is reauthorized when the client
+   * reconnects.
    */
   interrupt(): void {
     this[Symbol.dispose]()
@@ -160,7 +160,8 @@ class Session implements WatchSession {
       },
       subscription,
     )
-    // The store calls no sink before `watch` returns, so this precedes even the events of the past.
+    // `watch` never delivers events synchronously, so this response precedes all events, including
+    // historical events.
     this.respond(revision, { watch_id: fromBigInt(id), created: true })
     if (request.progress_notify) this.#report()
   }
@@ -172,7 +173,7 @@ class Session implements WatchSession {
     return id !== 0n && this.#subscriptions.has(id) ? errors.duplicateWatchId : null
   }
 
-  /** A requested id of 0 selects the next free one, counted from 0. */
+  /** Assigns the next free id if the requested id is 0. */
   #takeId(asked: bigint): bigint {
     if (asked !== 0n) return asked
     while (this.#subscriptions.has(this.#nextId)) this.#nextId += 1n
@@ -193,7 +194,7 @@ class Session implements WatchSession {
     this.respond(revision, { watch_id: fromBigInt(id), canceled: true })
   }
 
-  /** Sends nothing while a watcher of the stream is behind: clients ask again. */
+  /** Sends nothing if any watcher is lagging. Clients retry the progress request. */
   #sendProgress(): void {
     const stream = this.#stream
     const send = (bookmark: number): void => this.respond(bookmark, { watch_id: NO_ID })
@@ -221,7 +222,7 @@ interface Granted {
   readonly request: wire.WatchCreateRequest
 }
 
-/** A watcher of a session under its id. */
+/** A single watch within a session. */
 class Subscription implements WatchSink {
   watcher: Watcher | null = null
   readonly key: Uint8Array
@@ -279,7 +280,9 @@ class Subscription implements WatchSink {
     this.#session.respond(0, { watch_id: fromBigInt(this.#id), ...end })
   }
 
-  /** The client reopens the stream, and may reach a member with a sound disk. */
+  /**
+   * Closes the stream with a retryable error, so that the client can fail over to a healthy member.
+   */
   failed(error: unknown): void {
     this.#session[Symbol.dispose]()
     this.#session.outlet.end(errors.retryable(error))
@@ -288,7 +291,7 @@ class Subscription implements WatchSink {
   notifyProgress(): void {
     const wasIdle = this.#isIdle
     this.#isIdle = true
-    // A watcher that is catching up has none: its client would resume beyond events that it has not had.
+    // Lagging watchers have no bookmark, because resuming from one would skip undelivered events.
     const bookmark = this.watcher?.bookmark ?? null
     if (!this.#progressNotify || !wasIdle || bookmark === null) return
     this.#session.respond(bookmark, { watch_id: fromBigInt(this.#id) })
@@ -309,7 +312,7 @@ function toWatchedKey(request: wire.WatchCreateRequest): Uint8Array {
   return request.key.length === 0 ? ZERO : request.key
 }
 
-/** An empty end selects a single key, an end of one zero byte all keys from `key` on. */
+/** An empty `end` selects a single key, and a single zero byte means an unbounded range. */
 function isEmptyRange(key: Uint8Array, end: Uint8Array): boolean {
   if (end.length === 0 || (end.length === 1 && end[0] === 0)) return false
   for (let at = 0; at < key.length && at < end.length; at++) {
