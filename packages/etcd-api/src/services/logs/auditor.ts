@@ -25,8 +25,16 @@ export function auditor(
   }
   const metric = (name: string, help: string) => ({ name: `coracle_audit_${name}`, help })
   counter(registry, metric('records_total', 'Calls that were audited.'), () => records)
-  counter(registry, metric('records_lost_total', 'Records that the log refused.'), () => lost)
-  gauge(registry, metric('pending_bytes', 'Records not written yet.'), () => log.pendingBytes ?? 0)
+  counter(
+    registry,
+    metric('records_lost_total', 'Audit records that could not be written.'),
+    () => lost,
+  )
+  gauge(
+    registry,
+    metric('pending_bytes', 'Bytes of audit records waiting to be written.'),
+    () => log.pendingBytes ?? 0,
+  )
   return (ended) => {
     const isDenied = isDenial(ended.result)
     if (!isDenied && !ended.topic.isAudited(ended.request as never)) return

@@ -27,7 +27,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
   }
   gauge(
     'coracle_backup_age_seconds',
-    'For how long writes may have gone without a continuous backup.',
+    'Continuous backup lag in seconds.',
     ({ status, isLastWrite }) => {
       const now = context.options.auth.environment.timeOfDay()
       return measureBackupAge(status, { isLastWrite, now }) / 1_000
@@ -35,7 +35,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
   )
   gauge(
     'coracle_backup_gap_timestamp_seconds',
-    'When the continuous backup last had a gap, since 1970; 0 if never.',
+    'Unix time of the last continuous backup gap, or 0 if there was none.',
     ({ status }) => status.gapTime / 1_000,
   )
   gauge(

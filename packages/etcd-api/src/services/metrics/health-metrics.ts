@@ -12,8 +12,8 @@ export function healthMetrics(registry: Registry): HealthCounts {
   const registers = [registry]
   const counter = (name: string, help: string): Counter =>
     new Counter({ name: `etcd_server_${name}`, help, registers })
-  const successes = counter('health_success', 'Successful requests of /health.')
-  const failures = counter('health_failures', 'Failed requests of /health.')
+  const successes = counter('health_success', 'Successful /health requests.')
+  const failures = counter('health_failures', 'Failed /health requests.')
   const last = new Gauge({
     name: 'etcd_server_healthcheck',
     help: 'The last result of each check.',

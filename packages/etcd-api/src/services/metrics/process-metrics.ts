@@ -13,7 +13,7 @@ export function processMetrics(registry: Registry): void {
   })
   const memory = { name: 'process_resident_memory_bytes', help: 'Resident memory in bytes.' }
   gauge(registry, memory, () => process.memoryUsage.rss())
-  const heap = { name: 'nodejs_heap_size_used_bytes', help: 'Used heap of JavaScript in bytes.' }
+  const heap = { name: 'nodejs_heap_size_used_bytes', help: 'JavaScript heap usage in bytes.' }
   gauge(registry, heap, () => process.memoryUsage().heapUsed)
   gauge(
     registry,

@@ -36,7 +36,7 @@ function membership(registry: Registry, context: ServiceContext): void {
   const { node, memberId } = context.options
   const flag = (name: string, help: string, read: () => boolean): void =>
     gauge(registry, { name: `etcd_server_${name}`, help }, () => Number(read()))
-  flag('has_leader', '1 if this member knows a leader.', () => node.status().leader !== null)
+  flag('has_leader', '1 if this member has a leader.', () => node.status().leader !== null)
   flag('is_leader', '1 if this member is the leader.', () => node.status().role === 'leader')
   flag('is_learner', '1 if this member is a learner.', () => context.leadership.learner)
   counter(

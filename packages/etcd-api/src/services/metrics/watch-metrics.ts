@@ -18,11 +18,7 @@ export function watchMetrics(registry: Registry, store: KvStateMachine): EventCo
   const numbers: readonly [name: string, help: string, read: () => number][] = [
     ['watch_stream_total', 'Open watch streams.', () => store.watchCounts().streams],
     ['watcher_total', 'Active watchers.', () => store.watchCounts().watchers],
-    [
-      'slow_watcher_total',
-      'Watchers that are behind and catch up.',
-      () => store.watchCounts().behind,
-    ],
+    ['slow_watcher_total', 'Watchers that are catching up.', () => store.watchCounts().behind],
     ['pending_events_total', 'Queued events.', () => events.pending],
   ]
   for (const [name, help, read] of numbers)
