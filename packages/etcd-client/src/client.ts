@@ -12,7 +12,7 @@ import { type CallOptions, type ClientOptions, resolveClient } from './call/opti
 import { type RawCalls, rawCalls } from './call/raw.ts'
 import type { Keys } from './kv/keys.ts'
 import { type Kv, kv } from './kv/kv.ts'
-import { keptLease, type Lease } from './lease/keep-alive.ts'
+import { grantWithKeepAlive, type Lease } from './lease/keep-alive.ts'
 import { type Leases, leases } from './lease/leases.ts'
 import type { WatchBatch, WatchedEvent } from './watch/cursor.ts'
 import { type Mirror, type MirrorOptions, startMirror } from './watch/mirror.ts'
@@ -84,7 +84,7 @@ export function clientOver(carrier: Carrier, options: CarriedClientOptions = {})
     watch: (keys, given = {}) => watchEvents(caller, keys, given),
     watchBatches: (keys, given = {}) => watchBatches(caller, keys, given),
     mirror: (keys, given = {}) => startMirror(caller, keys, given),
-    lease: (ttl, given = {}) => keptLease(caller, ttl, given),
+    lease: (ttl, given = {}) => grantWithKeepAlive(caller, ttl, given),
     leases: leases(caller),
     members: members(caller),
     auth: auth(caller),

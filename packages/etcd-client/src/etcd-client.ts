@@ -2,7 +2,7 @@
 import { checkNames } from './arguments.ts'
 import { CLIENT_OPTIONS, type ClientOptions } from './call/options.ts'
 import { clientOver, type EtcdClient } from './client.ts'
-import { NetworkCarrier } from './network/network-carrier.ts'
+import { NetworkTransport } from './network/network-carrier.ts'
 import { NETWORK_OPTIONS, type NetworkOptions, resolveNetwork } from './network/options.ts'
 
 export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}
@@ -17,5 +17,5 @@ export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}
  */
 export function etcdClient(options: EtcdClientOptions = {}): EtcdClient {
   checkNames('options', options, [...NETWORK_OPTIONS, ...CLIENT_OPTIONS])
-  return clientOver(new NetworkCarrier(resolveNetwork(options)), options)
+  return clientOver(new NetworkTransport(resolveNetwork(options)), options)
 }

@@ -8,7 +8,7 @@ import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../protocol/errors.ts'
 import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
-import { MovableClock } from './movable-clock.ts'
+import { AdjustableClock } from './movable-clock.ts'
 
 /** A stable reference to a member across restarts. */
 export interface MemberSlot {
@@ -18,12 +18,12 @@ export interface MemberSlot {
 }
 
 export class Clients {
-  readonly #clock: MovableClock
+  readonly #clock: AdjustableClock
   readonly #ended = new AbortController()
   readonly #keepAlives = new Set<Promise<unknown>>()
 
   constructor(environment: Environment) {
-    this.#clock = new MovableClock(environment)
+    this.#clock = new AdjustableClock(environment)
   }
 
   connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {

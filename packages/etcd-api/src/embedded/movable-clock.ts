@@ -8,7 +8,7 @@ interface Timer {
 }
 
 /** A running clock that can also be advanced manually. */
-export class MovableClock implements Environment {
+export class AdjustableClock implements Environment {
   readonly #base: Environment
   readonly #timers = new Set<Timer>()
   #aheadMs = 0

@@ -13,9 +13,9 @@ import {
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import { checkArray, checkOptional } from '@coracle/raft-core/checks'
-import { CallsUnderWay } from './in-process/calls-under-way.ts'
+import { InFlightCalls } from './in-process/calls-under-way.ts'
 import { type InProcessClient, inProcessClient } from './in-process/client.ts'
-import { InProcessCarrier } from './in-process/in-process-carrier.ts'
+import { InProcessTransport } from './in-process/in-process-carrier.ts'
 import { releasedClient } from './in-process/released-client.ts'
 import type { EtcdClient } from '../deprecated.ts'
 import { type Gateway, jsonGateway } from './gateway/gateway.ts'
@@ -162,14 +162,14 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const limits = grpcLimits(options, resolved)
   const servers: GrpcServer[] = []
   const ended = new AbortController()
-  const underWay = new CallsUnderWay(environment, options.shutdownTimeoutMs ?? SHUTDOWN_TIMEOUT_MS)
-  const carrier = new InProcessCarrier(services, scheduler, underWay, ended.signal)
+  const inFlight = new InFlightCalls(environment, options.shutdownTimeoutMs ?? SHUTDOWN_TIMEOUT_MS)
+  const carrier = new InProcessTransport(services, scheduler, inFlight, ended.signal)
   let stopped: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     services.endStreams()
     for (const server of [http, endpointsOnly]) server.close()
     await Promise.all([
-      underWay.drain().then(() => ended.abort(serverStopped)),
+      inFlight.drain().then(() => ended.abort(serverStopped)),
       ...servers.map((server) => server[Symbol.asyncDispose]()),
     ])
     await services[Symbol.asyncDispose]()
@@ -221,7 +221,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
       answerForwarded: (path, request) => services.answerForwarded(path, request),
       raiseAlarm: (type, about) => services.raiseAlarm(type, about),
       endInitialSync: () => services.endInitialSync(),
-      drain: () => underWay.drain(),
+      drain: () => inFlight.drain(),
       setSecureContext(tls) {
         for (const server of servers) server.setSecureContext(tls)
       },

@@ -1,9 +1,9 @@
 /** AbortSignal helpers. */
 
 /** Calls share one listener per signal, to avoid Node's MaxListenersExceededWarning. */
-const audiences = new WeakMap<AbortSignal, Audience>()
+const listenersBySignal = new WeakMap<AbortSignal, AbortListeners>()
 
-class Audience extends Set<() => void> {
+class AbortListeners extends Set<() => void> {
   handleEvent(): void {
     for (const listener of this) listener()
   }
@@ -15,15 +15,15 @@ class Audience extends Set<() => void> {
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener()
   if (!signal || signal.aborted) return () => {}
-  const audience = audiences.get(signal) ?? new Audience()
-  if (audience.size === 0) {
-    audiences.set(signal, audience)
-    signal.addEventListener('abort', audience)
+  const listeners = listenersBySignal.get(signal) ?? new AbortListeners()
+  if (listeners.size === 0) {
+    listenersBySignal.set(signal, listeners)
+    signal.addEventListener('abort', listeners)
   }
-  audience.add(listener)
+  listeners.add(listener)
   return () => {
-    audience.delete(listener)
-    if (audience.size === 0) signal.removeEventListener('abort', audience)
+    listeners.delete(listener)
+    if (listeners.size === 0) signal.removeEventListener('abort', listeners)
   }
 }
 

@@ -112,7 +112,7 @@ export class Attempts implements Disposable {
           response = this.wait(pending.response)
           return pending
         })
-        return namespace.shorten(method.responseType, (await response) as Response<P>)
+        return namespace.stripPrefix(method.responseType, (await response) as Response<P>)
       } catch (error) {
         await this.recover(error)
       }
@@ -140,7 +140,7 @@ export class Attempts implements Disposable {
     if (first !== undefined) send(first)
     const next = async (): Promise<Response<P> | null> => {
       const response = (await this.wait(stream.next())) as Response<P> | null
-      return response && namespace.shorten(method.responseType, response)
+      return response && namespace.stripPrefix(method.responseType, response)
     }
     return { ...route, send, next }
   }

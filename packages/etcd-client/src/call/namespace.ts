@@ -13,7 +13,7 @@ export interface Namespace {
   /** Prepends the prefix to all keys. Throws a TypeError if the request cannot be namespaced. */
   qualify<Message extends object>(type: string, request: Message): Message
   /** Strips the prefix from all keys. */
-  shorten<Message extends object>(type: string, response: Message): Message
+  stripPrefix<Message extends object>(type: string, response: Message): Message
 }
 
 /** Message fields that contain keys. */
@@ -31,14 +31,14 @@ const NONE = new Uint8Array()
 
 export const WHOLE_KEY_SPACE: Namespace = {
   qualify: (_, request) => request,
-  shorten: (_, response) => response,
+  stripPrefix: (_, response) => response,
 }
 
 export function namespace(prefix: Uint8Array): Namespace {
   const [requests, responses] = [requestRules(prefix), responseRules(prefix)]
   return {
     qualify: (type, request) => translate(type, request, requests),
-    shorten: (type, response) => translate(type, response, responses),
+    stripPrefix: (type, response) => translate(type, response, responses),
   }
 }
 
@@ -79,16 +79,19 @@ function requestRules(prefix: Uint8Array): Rules {
 }
 
 function responseRules(prefix: Uint8Array): Rules {
-  const shorten = (key: Uint8Array = NONE): Uint8Array => key.subarray(prefix.length)
+  const stripPrefix = (key: Uint8Array = NONE): Uint8Array => key.subarray(prefix.length)
   const isInside = (key: Uint8Array): boolean =>
     key.length > prefix.length && Buffer.compare(key.subarray(0, prefix.length), prefix) === 0
   return {
-    'mvccpb.KeyValue': ({ key }) => ({ key: shorten(key) }),
-    'v3lockpb.LockResponse': ({ key }) => ({ key: shorten(key) }),
-    'v3electionpb.LeaderKey': ({ name, key }) => ({ name: shorten(name), key: shorten(key) }),
+    'mvccpb.KeyValue': ({ key }) => ({ key: stripPrefix(key) }),
+    'v3lockpb.LockResponse': ({ key }) => ({ key: stripPrefix(key) }),
+    'v3electionpb.LeaderKey': ({ name, key }) => ({
+      name: stripPrefix(name),
+      key: stripPrefix(key),
+    }),
     // Omit attached keys that are outside the namespace.
     'etcdserverpb.LeaseTimeToLiveResponse': ({ keys = [] }) => ({
-      keys: keys.filter(isInside).map((key) => shorten(key)),
+      keys: keys.filter(isInside).map((key) => stripPrefix(key)),
     }),
   }
 }

@@ -36,18 +36,22 @@ export interface Lease extends GrantedLease, AsyncDisposable {
  * out.
  */
 const RENEW_AFTER = 1 / 3
-const ANSWER_WITHIN = 1 / 4
+const RESPONSE_TIMEOUT_FRACTION = 1 / 4
 /** Leaves a safety margin for timer delays and clock drift. */
 const VALID_FOR = 0.95
 
-export async function keptLease(caller: Caller, ttl: number, options: CallOptions): Promise<Lease> {
+export async function grantWithKeepAlive(
+  caller: Caller,
+  ttl: number,
+  options: CallOptions,
+): Promise<Lease> {
   using attempts = caller.begin(options)
   for (;;) {
     const granted = await grant(attempts, ttl)
     const used = (caller.environment.now() - attempts.sentAt) / (granted.ttl * 1_000)
     // If a slow grant (for example, during an election) left no time for a keep-alive, let that
     // lease expire and grant another.
-    if (used + ANSWER_WITHIN <= VALID_FOR)
+    if (used + RESPONSE_TIMEOUT_FRACTION <= VALID_FOR)
       return keepAlive(caller, granted, attempts.sentAt, options.metadata)
   }
 }
@@ -90,7 +94,7 @@ function keepAlive(
   }
 
   async function renewNow(): Promise<void> {
-    const timeoutMs = ttlMs * ANSWER_WITHIN
+    const timeoutMs = ttlMs * RESPONSE_TIMEOUT_FRACTION
     using attempts = caller.begin({ signal, metadata, timeoutMs, waitForReady: true })
     attempts.onOverdue = (call) => overdue.add(call, attempts.sentAt)
     try {

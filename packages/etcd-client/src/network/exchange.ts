@@ -17,7 +17,7 @@ export interface ExchangeOwner {
 export abstract class Exchange {
   readonly id: number
   /** Whether the stream stays open until the client closes it. */
-  abstract readonly isEndless: boolean
+  abstract readonly isLongLived: boolean
   protected readonly stream: ClientHttp2Stream
   readonly #method: Method
   readonly #owner: ExchangeOwner
@@ -112,7 +112,7 @@ export abstract class Exchange {
  * response arrives, because etcd's gRPC proxy treats a half-close as cancellation.
  */
 export class UnaryExchange extends Exchange implements PendingCall {
-  readonly isEndless = false
+  readonly isLongLived = false
   readonly response: Promise<object>
   readonly #isDuplex: boolean
   #message: object | null = null
@@ -149,7 +149,7 @@ export class UnaryExchange extends Exchange implements PendingCall {
 const MAX_UNSENT_BYTES = 16 << 20
 
 export class StreamExchange extends Exchange implements Stream {
-  readonly isEndless: boolean
+  readonly isLongLived: boolean
   /** Holds at most one chunk's messages, because the stream is paused until they are consumed. */
   readonly #messages: object[] = []
   #result: Status
@@ -162,7 +162,7 @@ export class StreamExchange extends Exchange implements Stream {
     split: Split | null,
   ) {
     super(stream, method, owner, split)
-    this.isEndless = method.kind === 'duplex'
+    this.isLongLived = method.kind === 'duplex'
   }
 
   send(request: Uint8Array): void {
@@ -175,7 +175,7 @@ export class StreamExchange extends Exchange implements Stream {
           `over ${MAX_UNSENT_BYTES} bytes of requests are unsent`,
         ),
       )
-    else if (this.isEndless) stream.write(framed(request))
+    else if (this.isLongLived) stream.write(framed(request))
     else stream.end(framed(request))
   }
 

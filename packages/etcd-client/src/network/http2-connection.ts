@@ -30,7 +30,7 @@ const MAX_REQUESTS = 2 ** 29
 export class Http2Connection implements Connection, ExchangeOwner {
   readonly endpoint: string
   /** Whether the connection is draining: it accepts no new calls and closes once idle. */
-  isRetired = false
+  isDraining = false
   readonly #authority: string
   readonly #session: ClientHttp2Session
   readonly #socket: Socket
@@ -60,9 +60,9 @@ export class Http2Connection implements Connection, ExchangeOwner {
     socket.unref()
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     const session = this.#session
-    if (this.isRetired || session.closed || session.destroyed) return false
+    if (this.isDraining || session.closed || session.destroyed) return false
     return this.#exchanges.size < (session.remoteSettings.maxConcurrentStreams ?? Infinity)
   }
 
@@ -76,11 +76,11 @@ export class Http2Connection implements Connection, ExchangeOwner {
   }
 
   abandon(): void {
-    if (!this.isRetired) this.#listener.failed()
+    if (!this.isDraining) this.#listener.failed()
   }
 
   retire(): void {
-    this.isRetired = true
+    this.isDraining = true
     // Deferred, because destroying a session inside one of its callbacks is unsafe.
     if (this.#exchanges.size === 0) setImmediate(() => this.#destroy())
   }
@@ -100,7 +100,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
     this.#unanswered.delete(exchange)
     if (this.#exchanges.size > 0) return
     this.#socket.unref()
-    if (this.isRetired) this.retire()
+    if (this.isDraining) this.retire()
   }
 
   #request({ route }: Method, metadata: Metadata): ClientHttp2Stream {
@@ -140,7 +140,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
     if (this.#session.closed) {
       // Node cannot send PINGs after GOAWAY, so force long-lived streams to reconnect.
       for (const exchange of this.#exchanges)
-        if (exchange.isEndless) exchange.finish(this.#lost('unresponsive after GOAWAY'))
+        if (exchange.isLongLived) exchange.finish(this.#lost('unresponsive after GOAWAY'))
     } else if (step === 'dead') this.#lose('keepalive PING timed out')
     // No callback is needed, because any received data proves liveness.
     else this.#session.ping(() => {})

@@ -15,14 +15,14 @@ const MAX_CONNECTIONS = 128
 /** How long calls fail with the cached error after all endpoints have failed. */
 const REDIAL_PAUSE_MS = 20
 
-interface Place {
+interface DialTarget {
   readonly endpoint: Endpoint
   readonly addresses: Addresses
   /** The remote IP address, set once connected. */
   address?: string | undefined
 }
 
-export class NetworkCarrier implements Carrier {
+export class NetworkTransport implements Carrier {
   readonly #settings: NetworkSettings
   /** All open connections, including draining connections. */
   readonly #connections = new Set<Http2Connection>()
@@ -42,12 +42,12 @@ export class NetworkCarrier implements Carrier {
   }
 
   ready(): Connection | null {
-    for (const connection of this.#connections) if (connection.hasRoom) return connection
+    for (const connection of this.#connections) if (connection.hasCapacity) return connection
     return null
   }
 
   connect(): Promise<void> {
-    return (this.#dialing ??= detached(() => this.#dialInTurn()).finally(() => {
+    return (this.#dialing ??= detached(() => this.#dialEndpoints()).finally(() => {
       this.#dialing = null
     }))
   }
@@ -58,9 +58,9 @@ export class NetworkCarrier implements Carrier {
     await Promise.all([...this.#connections].map((connection) => connection.close()))
   }
 
-  async #dialInTurn(): Promise<void> {
+  async #dialEndpoints(): Promise<void> {
     if (this.#failure !== null && performance.now() < this.#failure.until) throw this.#failure.error
-    if ([...this.#connections].filter(({ isRetired }) => !isRetired).length >= MAX_CONNECTIONS)
+    if ([...this.#connections].filter(({ isDraining }) => !isDraining).length >= MAX_CONNECTIONS)
       throw new NotSentError(`all streams of ${MAX_CONNECTIONS} connections are in use`)
     const { endpoints } = this.#settings
     const reasons: string[] = []
@@ -68,16 +68,16 @@ export class NetworkCarrier implements Carrier {
     // the end.
     let turns = endpoints.length + (this.#addresses.hasFailures ? 1 : 0)
     while (turns > 0 && !this.#closed.signal.aborted) {
-      const place: Place = {
+      const target: DialTarget = {
         endpoint: endpoints[this.#current] as Endpoint,
         addresses: this.#addresses,
       }
       try {
-        return await this.#add(place)
+        return await this.#add(target)
       } catch (error) {
-        reasons.push(`${formatPlace(place)} (${reasonOf(error)})`)
-        this.#leave(place)
-        if (this.#addresses !== place.addresses) turns -= 1
+        reasons.push(`${formatTarget(target)} (${reasonOf(error)})`)
+        this.#failOver(target)
+        if (this.#addresses !== target.addresses) turns -= 1
       }
     }
     const error = new NotSentError(`cannot connect to ${[...new Set(reasons)].join(', ')}`)
@@ -85,25 +85,25 @@ export class NetworkCarrier implements Carrier {
     throw error
   }
 
-  async #add(place: Place): Promise<void> {
-    const { endpoint, addresses } = place
+  async #add(target: DialTarget): Promise<void> {
+    const { endpoint, addresses } = target
     const route: Route = {
       lookup: addresses.lookup,
-      reached: (address) => (place.address = address),
+      reached: (address) => (target.address = address),
     }
     const dialed = await dial(endpoint, route, this.#settings, this.#closed.signal)
     const connection: Http2Connection = new Http2Connection(endpoint, dialed, this.#settings, {
-      failed: () => this.#leave(place),
+      failed: () => this.#failOver(target),
       closed: () => this.#connections.delete(connection),
     })
     this.#connections.add(connection)
-    if (!connection.hasRoom) throw new Error('the server is not accepting streams')
+    if (!connection.hasCapacity) throw new Error('the server is not accepting streams')
   }
 
   /**
    * Reconnects even if there is only one address, because a load balancer may pick another member.
    */
-  #leave({ endpoint, addresses, address }: Place): void {
+  #failOver({ endpoint, addresses, address }: DialTarget): void {
     if (addresses === this.#addresses && !addresses.leave(address)) {
       this.#current = (this.#current + 1) % this.#settings.endpoints.length
       this.#addresses = new Addresses()
@@ -114,6 +114,6 @@ export class NetworkCarrier implements Carrier {
 }
 
 /** Appends the IP address unless the endpoint name already contains it. */
-function formatPlace({ endpoint: { name }, address }: Place): string {
+function formatTarget({ endpoint: { name }, address }: DialTarget): string {
   return address === undefined || name.includes(address) ? name : `${name} at ${address}`
 }

@@ -33,8 +33,8 @@ export class IdleWatches {
 
   /** Requests progress periodically. Returns a cancel function. */
   add(stream: WatchStream, intervalMs: number | undefined): () => void {
-    if (intervalMs !== undefined) return this.#askEvery(intervalMs, stream)
-    if (this.#dueAt.size === 0) detached(() => this.#askAfter(INTERVAL_MS))
+    if (intervalMs !== undefined) return this.#requestEvery(intervalMs, stream)
+    if (this.#dueAt.size === 0) detached(() => this.#requestAfter(INTERVAL_MS))
     this.#dueAt.set(stream, this.#environment.now() + INTERVAL_MS)
     return () => {
       this.#dueAt.delete(stream)
@@ -42,19 +42,19 @@ export class IdleWatches {
     }
   }
 
-  #askEvery(intervalMs: number, stream: WatchStream): () => void {
+  #requestEvery(intervalMs: number, stream: WatchStream): () => void {
     let stop = after(this.#environment, intervalMs, () => {
-      stop = this.#askEvery(intervalMs, stream)
+      stop = this.#requestEvery(intervalMs, stream)
       requestProgress(stream)
     })
     return () => stop()
   }
 
-  #askAfter(delayMs: number): void {
-    this.#stopTimer = after(this.#environment, delayMs, () => this.#askThoseDue())
+  #requestAfter(delayMs: number): void {
+    this.#stopTimer = after(this.#environment, delayMs, () => this.#requestDue())
   }
 
-  #askThoseDue(): void {
+  #requestDue(): void {
     const now = this.#environment.now()
     const due: WatchStream[] = []
     for (const [stream, dueAt] of this.#dueAt)
@@ -64,7 +64,7 @@ export class IdleWatches {
       this.#dueAt.set(stream, now + INTERVAL_MS)
     }
     const [next = now] = this.#dueAt.values()
-    this.#askAfter(Math.max(next - now, (due.length * INTERVAL_MS) / MAX_REQUESTS))
+    this.#requestAfter(Math.max(next - now, (due.length * INTERVAL_MS) / MAX_REQUESTS))
     for (const stream of due) requestProgress(stream)
   }
 }
@@ -79,7 +79,7 @@ function requestProgress(stream: WatchStream): void {
   if (trusted.get(connection)) stream.send({ progress_request: {} })
   if (trusted.has(connection)) return
   trusted.set(connection, false)
-  isTrustworthy(stream).then(
+  supportsProgress(stream).then(
     (answer) => {
       trusted.set(connection, answer)
       return requestProgress(stream)
@@ -89,7 +89,7 @@ function requestProgress(stream: WatchStream): void {
   )
 }
 
-async function isTrustworthy({ connection, metadata }: WatchStream): Promise<boolean> {
+async function supportsProgress({ connection, metadata }: WatchStream): Promise<boolean> {
   try {
     const { response } = connection.call(
       methodOf('etcdserverpb.Maintenance/Status'),

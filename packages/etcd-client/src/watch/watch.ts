@@ -179,12 +179,12 @@ class Watch {
   async #checkHistory(created: WatchResponse, attempts: Attempts): Promise<void> {
     // When etcd's gRPC proxy coalesces watches, it synthesizes a header with the requested revision
     // and no cluster id.
-    const isMadeUp = toUnsigned(created.header?.cluster_id) === 0n
-    if (!isMadeUp) this.#checkCluster(created)
+    const isSynthetic = toUnsigned(created.header?.cluster_id) === 0n
+    if (!isSynthetic) this.#checkCluster(created)
     // Use a linearizable read to distinguish a lagging member from a restored cluster.
-    const needsRead = isMadeUp || revisionOf(created) < this.#seen
+    const needsRead = isSynthetic || revisionOf(created) < this.#seen
     const latest = needsRead ? await this.#read(attempts) : created
-    if (isMadeUp) this.#checkCluster(latest)
+    if (isSynthetic) this.#checkCluster(latest)
     const revision = revisionOf(latest)
     if (revision < this.#seen)
       throw historyChanged(`the cluster went back from revision ${this.#seen} to ${revision}`)

@@ -57,7 +57,7 @@ export function textBytesFor(maxMessageBytes: number): number {
  * JSON below this fraction of the limit always fits as protobuf. In the worst case, `-1,` expands
  * to ten bytes.
  */
-const JSON_UNDERHEAD = 1 / 4
+const MIN_JSON_RATIO = 1 / 4
 
 /**
  * Maximum request size decoded without authentication. Large enough for logins, and for returning
@@ -95,7 +95,7 @@ export function jsonCodec(
     decode(text) {
       traffic.received += text.length
       const request = decode(text.trim() === '' ? {} : parseJson(text, limits))
-      if (text.length > JSON_UNDERHEAD * maxMessageBytes) {
+      if (text.length > MIN_JSON_RATIO * maxMessageBytes) {
         const { length } = requests.encode(request)
         if (length > maxMessageBytes) throw tooLarge(length)
       }

@@ -12,7 +12,7 @@ export interface TextCall extends DuplexCall<object, object> {
 }
 
 /** Input buffered while authentication is pending. */
-interface Held {
+interface BufferedInput {
   readonly texts: string[]
   length: number
   isFinished: boolean
@@ -26,7 +26,7 @@ export class JsonRequests {
   readonly #splitter: JsonSplitter
   #isCallerKnown = false
   /** Non-null while authentication is pending. */
-  #held: Held | null = null
+  #held: BufferedInput | null = null
 
   constructor(call: TextCall, codec: JsonCodec, receiver: Receiver<object>) {
     this.#call = call
@@ -61,7 +61,7 @@ export class JsonRequests {
   #maybeCheckCaller(text: string): void {
     const check = this.#codec.admit(this.#splitter.rest.length + text.length, this.#call)
     if (check === null) return
-    const held: Held = { texts: [], length: 0, isFinished: false }
+    const held: BufferedInput = { texts: [], length: 0, isFinished: false }
     this.#held = held
     check.then(
       () => this.#release(held),
@@ -69,7 +69,7 @@ export class JsonRequests {
     )
   }
 
-  #release({ texts, isFinished }: Held): void {
+  #release({ texts, isFinished }: BufferedInput): void {
     this.#isCallerKnown = true
     this.#held = null
     for (const text of texts) this.push(text)

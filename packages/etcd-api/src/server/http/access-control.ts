@@ -45,8 +45,8 @@ export interface AccessControl {
   allowsHost(request: HttpRequest): boolean
 }
 
-type Refusal = readonly [status: number, reason: string]
-type Rule = (request: HttpRequest) => Refusal | null
+type Rejection = readonly [status: number, reason: string]
+type Rule = (request: HttpRequest) => Rejection | null
 
 export function checkAccessOptions(options: AccessOptions): void {
   for (const name of ['corsOrigins', 'browserHosts', 'hostWhitelist'] as const) {
@@ -68,12 +68,12 @@ export function accessControl(options: AccessOptions): AccessControl {
   const origins = setOrAny(options.corsOrigins)
   const checkHost = hostRule(options)
   const checkOrigin = originRule(origins)
-  const findRefusal: Rule = (request) => checkHost(request) ?? checkOrigin(request)
+  const findRejection: Rule = (request) => checkHost(request) ?? checkOrigin(request)
   return {
-    allows: (request) => findRefusal(request) === null,
+    allows: (request) => findRejection(request) === null,
     allowsHost: (request) => checkHost(request) === null,
     handled(request, response) {
-      const [status, reason] = findRefusal(request) ?? []
+      const [status, reason] = findRejection(request) ?? []
       if (status !== undefined) {
         response.writeHead(status, { 'Content-Type': 'text/plain; charset=utf-8' })
         response.end(`${reason}; the request was not executed\n`)
@@ -105,7 +105,7 @@ function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): 
     if (isEncrypted(request.socket)) return null
     const { origin } = request.headers
     const host = hostName(request.headers.host ?? '')
-    const refusal = (list: string): Refusal => [
+    const refusal = (list: string): Rejection => [
       421,
       `the host ${JSON.stringify(host)} is not in ${list}`,
     ]

@@ -3,7 +3,7 @@ import { NotSentError } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../../protocol/errors.ts'
 
-export class CallsUnderWay {
+export class InFlightCalls {
   readonly #environment: Environment
   readonly #timeoutMs: number
   readonly #onIdle = new Set<() => void>()

@@ -16,7 +16,7 @@ import type { MemberServices } from '../../services/services.ts'
 import { isEncoded } from '../../protocol/encoded.ts'
 import { canceled, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
-import type { CallsUnderWay } from './calls-under-way.ts'
+import type { InFlightCalls } from './calls-under-way.ts'
 import { InProcessCall, InProcessStream } from './in-process-call.ts'
 import { copyOfLong } from './long-copy.ts'
 
@@ -24,23 +24,23 @@ import { copyOfLong } from './long-copy.ts'
  * Acts as both transport and connection. Copies responses, because they reference the store's
  * buffers.
  */
-export class InProcessCarrier implements Carrier, Connection {
+export class InProcessTransport implements Carrier, Connection {
   readonly endpoint = 'in-process'
   readonly ended: AbortSignal
   readonly #rpcs: ReadonlyMap<string, Rpc>
   readonly #member: LocalMember
   readonly #scheduler: IoScheduler
-  readonly #underWay: CallsUnderWay
+  readonly #inFlight: InFlightCalls
   /** Isolates the services from the caller's async context. */
   readonly #inServer = captureContext()
 
   constructor(
     { rpcs, localMember }: Pick<MemberServices, 'rpcs' | 'localMember'>,
     scheduler: IoScheduler,
-    underWay: CallsUnderWay,
+    inFlight: InFlightCalls,
     ended: AbortSignal,
   ) {
-    this.#underWay = underWay
+    this.#inFlight = inFlight
     this.#rpcs = rpcs
     this.#member = localMember
     this.#scheduler = scheduler
@@ -52,7 +52,7 @@ export class InProcessCarrier implements Carrier, Connection {
   }
 
   findLocalMember(): LocalMember | null {
-    return this.#underWay.isOpen ? this.#member : null
+    return this.#inFlight.isOpen ? this.#member : null
   }
 
   async connect(): Promise<void> {}
@@ -64,14 +64,14 @@ export class InProcessCarrier implements Carrier, Connection {
   call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
     const rpc = this.#findRpc(method)
     if (rpc.kind !== 'unary') return firstResponse(this.open(method, metadata), request)
-    this.#underWay.checkOpen()
+    this.#inFlight.checkOpen()
     const call = new InProcessCall(metadata)
     const respond = async (): Promise<object> =>
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
     const cancel = (): void => call.finish()
     const response = this.#inServer(respond).catch(rethrow).finally(cancel)
     // Release only after the response settles, so that shutdown cannot race with its delivery.
-    const release = this.#underWay.add()
+    const release = this.#inFlight.add()
     response.then(release, release)
     return {
       response,
@@ -84,11 +84,11 @@ export class InProcessCarrier implements Carrier, Connection {
 
   open(method: Method, metadata: Metadata): Stream {
     const rpc = this.#findRpc(method)
-    this.#underWay.checkOpen()
+    this.#inFlight.checkOpen()
     const stream = new InProcessStream(metadata)
     // Server streams are released when the client cancels after the last message. Bidirectional
     // streams never finish, so they are not drained.
-    const release = rpc.kind === 'server-stream' ? this.#underWay.add() : null
+    const release = rpc.kind === 'server-stream' ? this.#inFlight.add() : null
     if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))
     const next = (): Promise<object | null> =>

@@ -26,19 +26,19 @@ export function releasedClient(
 ): InProcessClient {
   const client = connect(ONE_MEMBER)
   const range: InProcessClient['range'] = (keys, options) =>
-    client.range(toReadKeys(keys), tolerated(withWholeLimit(options)))
+    client.range(toReadKeys(keys), stripRejectedOptions(withWholeLimit(options)))
   return {
     ...client,
-    call: (method, request, options) => client.call(method, request, tolerated(options)),
+    call: (method, request, options) => client.call(method, request, stripRejectedOptions(options)),
     get: async (key, options) => (await range(key, options)).pairs[0] ?? null,
     range,
-    put: (key, value, options) => client.put(key, value, tolerated(options)),
-    delete: (keys, options) => client.delete(prefixFirst(keys), tolerated(options)),
-    txn: (txn, options) => client.txn(txn, tolerated(options)),
-    lease: (ttl, options) => client.lease(truncated(ttl), tolerated(options)),
+    put: (key, value, options) => client.put(key, value, stripRejectedOptions(options)),
+    delete: (keys, options) => client.delete(prefixFirst(keys), stripRejectedOptions(options)),
+    txn: (txn, options) => client.txn(txn, stripRejectedOptions(options)),
+    lease: (ttl, options) => client.lease(truncated(ttl), stripRejectedOptions(options)),
     watch: (keys, options) =>
       canceledIfRefused(
-        client.watch(toReadKeys(keys), { startRevision: 0, ...tolerated(options) }),
+        client.watch(toReadKeys(keys), { startRevision: 0, ...stripRejectedOptions(options) }),
       ),
   }
 }
@@ -47,7 +47,7 @@ export function releasedClient(
  * Strips option names that the client would reject, to support calls like
  * `lease(session.ttl, session)`.
  */
-function tolerated<Options extends CallOptions>(options?: Options): Options | undefined {
+function stripRejectedOptions<Options extends CallOptions>(options?: Options): Options | undefined {
   const given = Object.entries(options ?? {})
   const kept = given.filter(([name]) => !MISTAKEN_OPTIONS.has(name))
   return kept.length === given.length ? options : (Object.fromEntries(kept) as Options)

@@ -122,7 +122,7 @@ class CallAuthorizer implements Authorizer {
     const { check } = rule
     return (request) => {
       if (this.isDisabled) return null
-      return this.#confirmRefusal(check, request, call).catch((error: unknown) => {
+      return this.#confirmDenial(check, request, call).catch((error: unknown) => {
         throw errors.retryable(error)
       })
     }
@@ -133,11 +133,11 @@ class CallAuthorizer implements Authorizer {
   }
 
   async #checkUser(call: Call): Promise<void> {
-    const refusal = await this.#confirmRefusal((access) => access.user(), {}, call)
+    const refusal = await this.#confirmDenial((access) => access.user(), {}, call)
     if (refusal !== null) throw refusal
   }
 
-  async #confirmRefusal(check: Check, request: object, call: Call): Promise<EtcdError | null> {
+  async #confirmDenial(check: Check, request: object, call: Call): Promise<EtcdError | null> {
     if (typeof (await this.#decide(check, request, call)) === 'number') return null
     await this.#context.readBarrier(call)
     const confirmed = await this.#decide(check, request, call)

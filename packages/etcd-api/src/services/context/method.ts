@@ -133,7 +133,7 @@ function unaryCall(
 ): Extract<Rpc, { kind: 'unary' }>['call'] {
   const { initialSync, authorizer } = context
   const execute = (request: object, call: Call): object | Promise<object> => {
-    const refused = findRefusal(request, call, onLearner, context)
+    const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
     try {
       const answer = authorizer.isDisabled
@@ -162,7 +162,7 @@ function streamCall(
   const { initialSync, authorizer } = context
   return async function* messages(request, call) {
     if (!beforeInitialSync && !initialSync.isDone) await initialSync.wait(call)
-    const refused = findRefusal(request, call, onLearner, context)
+    const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
     try {
       yield* authorizer.isDisabled
@@ -196,7 +196,7 @@ function duplexCall(
 ): Extract<Rpc, { kind: 'duplex' }>['call'] {
   const { initialSync, streams, authorizer } = context
   return (call) => {
-    const refused = findRefusal(null, call, () => false, context)
+    const refused = findRejection(null, call, () => false, context)
     if (refused !== null) return call.end(refused)
     const permit = authorizer.createPermit(rule, call)
     handle(call, initialSync.isDone ? permit : afterInitialSync(initialSync, permit, call))
@@ -222,7 +222,7 @@ function afterInitialSync(
 }
 
 /** Runs etcd's interceptor checks before the request reaches a handler. */
-function findRefusal(
+function findRejection(
   request: object | null,
   call: Call,
   onLearner: LearnerRule,

@@ -7,7 +7,7 @@ import type { Call } from '../call/call.ts'
 import type { Rpc } from '../context/method.ts'
 import { CONSOLE_REMOTE } from '../logs/call-record.ts'
 import { EtcdError } from '../../protocol/errors.ts'
-import { type Footprint, FOOTPRINTS } from './footprint.ts'
+import { type RequestInfo, REQUEST_INFO } from './footprint.ts'
 import { Latencies } from './latencies.ts'
 import { LoadTable, toCountedPrefix } from './load-table.ts'
 
@@ -29,7 +29,7 @@ type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
 
 interface Observed {
   readonly method: string
-  readonly footprint: Footprint
+  readonly info: RequestInfo
   readonly call: Call
   /**
    * Sample weights: `loadWeight` for load statistics, and `timeWeight` for latencies and failures.
@@ -75,18 +75,18 @@ export class Activity implements Disposable {
   /** Wraps a method to record its calls, excluding calls from the local console. */
   record(rpc: Rpc): Rpc {
     const { method } = rpc.schema
-    const toFootprint = FOOTPRINTS[method]
-    if (rpc.kind !== 'unary' || toFootprint === undefined) return rpc
+    const toRequestInfo = REQUEST_INFO[method]
+    if (rpc.kind !== 'unary' || toRequestInfo === undefined) return rpc
     const recorded = (request: object, call: Call): object | Promise<object> => {
       if (isOfOwnConsole(call) || request instanceof EtcdError) return rpc.call(request, call)
-      const footprint = toFootprint(request as never)
-      const loadWeight = this.#count(footprint)
+      const info = toRequestInfo(request as never)
+      const loadWeight = this.#count(info)
       // Small puts have correlated latencies and failures, so sampling is enough. Time all other
       // requests to catch outliers.
       const timeWeight = method === 'Put' ? loadWeight : 1
       return timeWeight === 0
         ? rpc.call(request, call)
-        : this.#timed(rpc, request, { method, footprint, call, loadWeight, timeWeight })
+        : this.#timed(rpc, request, { method, info, call, loadWeight, timeWeight })
     }
     return { ...rpc, call: recorded }
   }
@@ -120,7 +120,7 @@ export class Activity implements Disposable {
   }
 
   /** Counts the request and returns its sample weight, or 0 if it is not sampled. */
-  #count({ isWrite, writtenBytes }: Footprint): number {
+  #count({ isWrite, writtenBytes }: RequestInfo): number {
     this.#chooseLatencies(isWrite).count += 1
     const requests = this.#reads.count + this.#writes.count
     const weight = writtenBytes > ALWAYS_SAMPLED_BYTES ? 1 : Math.ceil(requests / SAMPLE_STEP)
@@ -146,8 +146,8 @@ export class Activity implements Disposable {
   }
 
   /** Runs after the call completes, when the user has been authenticated. */
-  #add({ method, footprint, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
-    const { key, isWrite, writtenBytes } = footprint
+  #add({ method, info, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
+    const { key, isWrite, writtenBytes } = info
     const endedAt = this.#environment.now()
     const ms = endedAt - startedAt
     const minute = this.#minutes[0]

@@ -4,17 +4,17 @@ import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 
-export interface Footprint {
+export interface RequestInfo {
   readonly key: Uint8Array
   readonly isWrite: boolean
   readonly writtenBytes: number
   readonly hasLease?: boolean
 }
 
-const NOTHING: Footprint = { key: new Uint8Array(0), isWrite: false, writtenBytes: 0 }
+const NOTHING: RequestInfo = { key: new Uint8Array(0), isWrite: false, writtenBytes: 0 }
 
 /** Keyed by method name. */
-export const FOOTPRINTS: Readonly<Record<string, (request: never) => Footprint>> = {
+export const REQUEST_INFO: Readonly<Record<string, (request: never) => RequestInfo>> = {
   Range: ofRange,
   Put: ofPut,
   DeleteRange: ofDelete,
@@ -31,16 +31,16 @@ export function formatClient(
   return user === undefined ? host : `${user}@${host}`
 }
 
-function ofRange({ key }: wire.RangeRequest): Footprint {
+function ofRange({ key }: wire.RangeRequest): RequestInfo {
   return { key, isWrite: false, writtenBytes: 0 }
 }
 
-function ofPut({ key, value, lease }: wire.PutRequest): Footprint {
+function ofPut({ key, value, lease }: wire.PutRequest): RequestInfo {
   const hasLease = toSafeInteger(lease) !== 0
   return { key, isWrite: true, writtenBytes: key.length + value.length, hasLease }
 }
 
-function ofDelete({ key }: wire.DeleteRangeRequest): Footprint {
+function ofDelete({ key }: wire.DeleteRangeRequest): RequestInfo {
   return { key, isWrite: true, writtenBytes: 0 }
 }
 
@@ -48,21 +48,21 @@ function ofDelete({ key }: wire.DeleteRangeRequest): Footprint {
  * Attributes a transaction to its first written key. Prefers keys without a lease, because leased
  * keys are usually bookkeeping, such as the process key in `@coracle/tables` commits.
  */
-function ofTxn({ success, failure }: wire.TxnRequest): Footprint {
+function ofTxn({ success, failure }: wire.TxnRequest): RequestInfo {
   const ofSuccess = ofBranch(success)
   if (ofSuccess.isWrite) return ofSuccess
   const ofFailure = ofBranch(failure)
   return ofFailure.isWrite || success.length === 0 ? ofFailure : ofSuccess
 }
 
-function ofBranch(operations: readonly wire.RequestOp[]): Footprint {
+function ofBranch(operations: readonly wire.RequestOp[]): RequestInfo {
   const all = operations.map(ofOperation)
   const writes = all.filter((each) => each.isWrite)
   const { key, isWrite } = writes.find((each) => !each.hasLease) ?? writes[0] ?? all[0] ?? NOTHING
   return { key, isWrite, writtenBytes: all.reduce((sum, each) => sum + each.writtenBytes, 0) }
 }
 
-function ofOperation(operation: wire.RequestOp): Footprint {
+function ofOperation(operation: wire.RequestOp): RequestInfo {
   if (operation.request_put) return ofPut(operation.request_put)
   if (operation.request_range) return ofRange(operation.request_range)
   if (operation.request_delete_range) return ofDelete(operation.request_delete_range)

@@ -42,7 +42,7 @@ interface Lag {
 }
 
 /** Where a session sends its responses. Messages and counts are shared by all sessions. */
-export interface WatchOutlet {
+export interface WatchOutput {
   readonly messages: WatchMessages
   readonly counts: Pick<EventCounts, 'previous'>
   readonly queue: Pick<WatchQueue, 'send' | 'sendFragments' | 'sendLong'>
@@ -53,7 +53,7 @@ export interface WatchOutlet {
 export function watchSession(
   context: ServiceContext,
   call: Call,
-  outlet: WatchOutlet,
+  outlet: WatchOutput,
 ): WatchSession {
   return new Session(context, call, outlet)
 }
@@ -65,7 +65,7 @@ const NO_ID = -1
 class Session implements WatchSession {
   readonly #context: ServiceContext
   readonly #call: Call
-  readonly outlet: WatchOutlet
+  readonly outlet: WatchOutput
   readonly #stream: WatchStream
   readonly #subscriptions = new Map<bigint, Subscription>()
   #nextId = 0n
@@ -74,7 +74,7 @@ class Session implements WatchSession {
   readonly #stopChecking: () => void
   #isOver = false
 
-  constructor(context: ServiceContext, call: Call, outlet: WatchOutlet) {
+  constructor(context: ServiceContext, call: Call, outlet: WatchOutput) {
     const { stateMachine, environment } = context.options
     this.#context = context
     this.#call = call
@@ -138,7 +138,7 @@ class Session implements WatchSession {
   }
 
   #create(request: wire.WatchCreateRequest, refused: EtcdError | null): void {
-    const reason = refused === null ? this.#findRefusal(request) : errors.asReason(refused)
+    const reason = refused === null ? this.#findRejection(request) : errors.asReason(refused)
     const { revision } = this.#context.options.stateMachine
     if (reason !== null) {
       const refusal = { created: true, canceled: true, cancel_reason: reason }
@@ -166,7 +166,7 @@ class Session implements WatchSession {
     if (request.progress_notify) this.#report()
   }
 
-  #findRefusal(request: wire.WatchCreateRequest): string | null {
+  #findRejection(request: wire.WatchCreateRequest): string | null {
     if (isEmptyRange(toWatchedKey(request), request.range_end)) return errors.emptyWatcherRange
     if (toBigInt(request.start_revision) < 0n) return errors.compacted.message
     const id = toBigInt(request.watch_id)
@@ -216,7 +216,7 @@ class Session implements WatchSession {
 }
 
 /** A create request that was accepted. */
-interface Granted {
+interface AcceptedWatch {
   readonly id: bigint
   readonly permission: StreamPermission
   readonly request: wire.WatchCreateRequest
@@ -237,7 +237,7 @@ class Subscription implements WatchSink {
   /** No event was sent since the last progress notification. */
   #isIdle = true
 
-  constructor(session: Session, { id, permission, request }: Granted) {
+  constructor(session: Session, { id, permission, request }: AcceptedWatch) {
     this.#session = session
     this.permission = permission
     this.key = request.key.slice()
