@@ -28,7 +28,7 @@ const forRoot = (method: string, request: object = {}): Row => [method, request,
 /** Keys with read and write, read, write, and no permission for `ann`. */
 const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), text('z')]
 const OPEN = Uint8Array.of(0)
-/** Leases with a key of `ann`, with a key of root, and without keys. */
+/** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */
 const [HERS, HIDDEN, BARE] = [11, 12, 13]
 /** Leases that are used only for locks and elections under `k/`, and under `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
@@ -209,7 +209,7 @@ function schemaOf(name: string): MethodSchema {
   return found
 }
 
-/** The response of a failed watch creation has the reason in Go's format. */
+/** Failed watch creations report the status name in Go's format. */
 const GO_NAMES: Readonly<Record<string, number>> = {
   InvalidArgument: 3,
   PermissionDenied: 7,

@@ -1,4 +1,4 @@
-/** With users enabled, a caller without a token causes little work. */
+/** Unauthenticated requests must be cheap to reject when authentication is enabled. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type Guarded, outcomeOf, startGuarded } from './guarded.ts'
 import { text } from './harness.ts'

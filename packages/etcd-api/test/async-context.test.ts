@@ -1,4 +1,4 @@
-/** The `AsyncLocalStorage` context of a client in the same process does not reach the server. */
+/** An in-process client's `AsyncLocalStorage` context must not leak into the server. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Environment, systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
@@ -12,7 +12,7 @@ test('the timers of a server have the context of its start', async () => {
   const environment: Environment = {
     ...system,
     every(intervalMs, beat) {
-      // The others are the deadlines of the client.
+      // Longer timers are client deadlines.
       if (intervalMs < 1_000) seen.add(user.getStore())
       return system.every(intervalMs, beat)
     },

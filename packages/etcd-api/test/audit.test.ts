@@ -1,4 +1,4 @@
-/** The audit log: which calls it records, and what it says of them. */
+/** Tests which calls are audited and which fields are recorded. */
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { request } from 'node:https'
@@ -15,7 +15,7 @@ import { base64, post } from './http-client.ts'
 import { samplesAt } from './scrape.ts'
 import { webSocket } from './web-socket-client.ts'
 
-/** `take` returns the records since its last call, as they are in JSON. */
+/** `take` drains the collected records in their JSON form. */
 function recorder(): AuditLog & { take(): CallRecord[] } {
   const records: CallRecord[] = []
   return {

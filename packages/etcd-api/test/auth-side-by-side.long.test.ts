@@ -4,7 +4,7 @@ import { FAST, type Outcome, refusalIn } from './guarded.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
-/** A user and a request. All users but `nobody` have the token of their last login. */
+/** A user and a request. Every user except `nobody` sends their most recent token. */
 type Step = readonly [who: string, method: string, request?: object]
 
 const OPEN = Uint8Array.of(0)
@@ -24,8 +24,8 @@ const login = (name: string, password: string = name): Step => [
 ]
 
 /**
- * Only behaviour that etcd 3.4 shares with current releases. Different there: the root role's
- * permissions in RoleGet, and who may compact, hash, read the status and list leases.
+ * Covers only behaviour shared by etcd 3.4 and current releases. Excludes RoleGet for root, and the
+ * permissions for compaction, hashing, status and listing leases.
  */
 const STORY: Readonly<Record<string, readonly Step[]>> = {
   'before authentication is enabled': [
@@ -183,7 +183,7 @@ class Side {
     this.#client = client
   }
 
-  /** Without values that differ between clusters and logins. */
+  /** Omits values that vary between clusters and logins. */
   async take([who, method, request = {}]: Step): Promise<Outcome | object> {
     const token = method === 'Auth/Authenticate' ? undefined : this.#tokens.get(who)
     const metadata = token === undefined ? {} : { token }

@@ -42,7 +42,7 @@ function asRoot(revision: number, request: AuthRequest): Uint8Array {
   return attributeCommand(encodeCommand({ type: 'auth', request }), { user: 'root', revision })
 }
 
-/** Committed by another member. */
+/** Simulates an auth change committed through another member. */
 function change(stateMachine: Harness['stateMachine'], request: AuthRequest): void {
   const data = asRoot(stateMachine.auth.revision, request)
   stateMachine.apply([{ index: 90, term: 2, data }])

@@ -29,7 +29,7 @@ const leaderOf = (answer: Answer): object => {
   return { name: text(name ?? ''), key: text(key ?? ''), ...rest }
 }
 
-/** Resolves with the keys when there are that many. */
+/** Waits until there are `count` keys, and returns them. */
 function keys(count: number): Promise<readonly string[]> {
   return until(`there are ${count} keys`, async () => {
     const all = { key: text('\0'), range_end: text('\0') }
@@ -39,7 +39,7 @@ function keys(count: number): Promise<readonly string[]> {
   })
 }
 
-/** Waits until so many calls watch their predecessor, and expects this one to be unanswered. */
+/** Waits until `waiters` calls are blocked, and asserts that `call` is still pending. */
 async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<void> {
   const watchers = () => valuesAt(harness.address, 'etcd_debugging_mvcc_watcher_total')
   const waiting = until(`${waiters} calls wait`, async () => (await watchers())[0] === waiters)
@@ -72,7 +72,7 @@ describe('a lock', () => {
     await unlock('l/1')
     expect(await second).toMatchObject({ key: 'l/2' })
     await expectWaiting(third, 1)
-    // The expiry of a lease does the same.
+    // Revoking the lease is equivalent to letting it expire.
     await harness.client.call('Lease/LeaseRevoke', { ID: b })
     expect(await third).toMatchObject({ key: 'l/3' })
   })
@@ -134,10 +134,10 @@ describe('a lock', () => {
     await harness.node.holding(1)
     calls[0]?.cancel()
     await expect(second).rejects.toMatchObject({ code: 1 })
-    // Messages of a connection arrive in order.
+    // Acts as a barrier, because messages on a connection arrive in order.
     await harness.client.call('Health/Check')
     harness.node.release()
-    // All consequences were proposed before this.
+    // Any cleanup is proposed before this grant.
     await grant(2)
     expect(await keys(1)).toEqual(['l/1'])
   })
@@ -190,7 +190,7 @@ describe('an election', () => {
 
   test('campaigning again with the same lease updates the value', async () => {
     await campaign(await grant(1), 'one')
-    // As in etcd, the header is of the time when the call joined the queue.
+    // As in etcd, the header has the revision at which the call joined the queue.
     expect(await campaign(1, 'uno')).toMatchObject({
       header: { revision: 2 },
       leader: { key: 'e/1', rev: 2 },

@@ -2,7 +2,7 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { startCluster } from '../src/index.ts'
 
-/** As in the time before the member notices that it has no leader. */
+/** Simulates the window before the member detects leader loss. */
 const UNAWARE = { timeoutMs: 100, metadata: { hasleader: 'false' } }
 const UNANSWERED = {
   code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),

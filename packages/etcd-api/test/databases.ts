@@ -1,4 +1,4 @@
-/** Databases in memory, and a state with something of everything that they hold. */
+/** In-memory databases and a fixture that covers every record type. */
 import { type AuthRequest, encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import type { EtcdDatabaseFile } from '../src/index.ts'
 import { text } from './harness.ts'
@@ -18,7 +18,7 @@ export function inMemory(bytes: Uint8Array): EtcdDatabaseFile {
 
 type Command = Parameters<typeof encodeCommand>[0]
 
-/** A command, and an operation of a transaction. */
+/** Usable as a standalone command or a transaction operation. */
 export function put(key: string, value: string, lease = 0n): Extract<Command, { type: 'put' }> {
   const request = { key: text(key), value: text(value), lease }
   return { type: 'put', request } as const

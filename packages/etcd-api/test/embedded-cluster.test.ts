@@ -1,4 +1,4 @@
-/** What users' tests do to an embedded server or cluster. */
+/** Tests the test controls of embedded servers and clusters. */
 import { Code, etcdClient } from '@coracle/etcd-client'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import {

@@ -13,7 +13,7 @@ test('every file that the rules page links exists', () => {
 })
 
 test('every test that the rules page names exists', () => {
-  // Links in the text refer to files.
+  // Skip links that cite a file instead of a test.
   const cited = links
     .filter(({ title }) => title !== 'differential tests')
     .filter(({ to }) => to.endsWith('.test.ts'))

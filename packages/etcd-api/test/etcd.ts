@@ -1,4 +1,4 @@
-/** The same requests to etcd itself, if it is installed. The responses must be equal. */
+/** Compares gateway responses with those of a real etcd, if it is installed. */
 import { isEtcdAtLeast } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
@@ -104,7 +104,7 @@ const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
   ['/election/leader', { name: base64('e') }],
 ]
 
-/** Malformed requests, whose error texts in etcd are those of its parser. */
+/** Malformed requests. etcd's error messages for these are parser-specific. */
 const NONSENSE: readonly string[] = [
   '{"key":',
   '[]',
@@ -142,9 +142,9 @@ export function etcdTests(): void {
         const [theirs, own] = await Promise.all(
           [etcd.address, address].map((to) => http(to, `/v3${path}`, { body: text })),
         )
-        // For older clients, this server also gives the field `error`, which etcd 3.6 has dropped.
+        // Strip the `error` field, which this server keeps for older clients but etcd 3.6 removed.
         const body36 = own?.body.replace(/^\{"error":".*?",(?="code")/, '{')
-        // The embedded server has the name that etcd has without --name.
+        // The embedded server uses etcd's default member name.
         const unnamed = theirs?.body.replace(`"name":"${etcd.name}"`, '"name":"default"')
         expect(comparable(isNew ? body36 : own?.body)).toEqual(comparable(unnamed))
         expect(own?.headers['content-type']).toBe(theirs?.headers['content-type'])
@@ -198,7 +198,7 @@ export function etcdTests(): void {
   })
 }
 
-/** Without values that differ between clusters, but with their fields. */
+/** Masks cluster-specific values while keeping their fields. */
 function comparable(body: string | undefined): unknown {
   const lines = (body ?? '').trimEnd().split('\n')
   return lines.map(
@@ -206,7 +206,7 @@ function comparable(body: string | undefined): unknown {
       JSON.parse(line, (name, value: unknown) => {
         if (['cluster_id', 'member_id', 'raft_term'].includes(name)) return typeof value
         if (['clientURLs', 'peerURLs'].includes(name)) return (value as string[]).length
-        // etcd sorts them by the time that remains, which it reads anew for each comparison.
+        // etcd's lease order is unstable, because it recomputes remaining TTLs while sorting.
         if (name === 'leases') return new Set(value as object[])
         if (name === 'members') return (value as object[]).map((each) => ({ ...each, ID: 'any' }))
         return value

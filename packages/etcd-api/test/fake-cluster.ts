@@ -29,7 +29,7 @@ export interface FakeCluster extends AsyncDisposable {
   pass(ms: number): Promise<void>
   /** Simulates a pause: no timer runs until it is over. */
   freeze(ms: number): Promise<void>
-  /** The same, but timers that are due run only at the next advance. */
+  /** Advances the clock without running timers until the next advance. */
   jump(ms: number): void
   /** Holds proposals until they are released. */
   hold(): void
@@ -127,7 +127,7 @@ class Cluster implements FakeCluster {
     await settle()
   }
 
-  /** A change of leader loses the proposals that are held: only those still wanted are repeated. */
+  /** A leader change drops held proposals. Only uncancelled proposals are retried. */
   async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
     const { term } = this
     this.inFlight += 1

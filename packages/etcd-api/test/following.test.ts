@@ -1,4 +1,4 @@
-/** A cluster that follows another one until clients move. */
+/** Write restrictions on a migration target. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { startGuarded } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'

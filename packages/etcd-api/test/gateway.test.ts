@@ -351,7 +351,7 @@ test('backpressure on a stream stops reading its body', () => {
 })
 
 describe('every method of etcd has a path', () => {
-  // Pages of any origin may call the gateway, so what the console shows has no path.
+  // Inspection methods have no route, because the gateway may be open to any origin.
   const etcd = METHODS.filter(({ service }) => !/^grpc\.|\.Inspection$/.test(service))
   const paths = gatewayPaths()
 

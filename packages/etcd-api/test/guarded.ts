@@ -10,7 +10,7 @@ export type Outcome = 'answered' | { readonly code: number; readonly details: st
 export interface Guarded extends Harness {
   /** The tokens of `root` and of `ann`, who may read and write `k` to `l`, read `r` and write `w`. */
   readonly tokens: { readonly root: string; readonly ann: string }
-  /** As root. */
+  /** Calls a method as root. */
   manage(method: string, request?: object): Promise<Record<string, unknown>>
 }
 
@@ -29,7 +29,7 @@ export async function startGuarded(options: Partial<EtcdServerOptions> = {}): Pr
   }
 }
 
-/** Each user's password is the name. */
+/** Each user's password equals their user name. */
 export async function enable(client: RawClient): Promise<void> {
   for (const name of ['root', 'ann']) {
     await client.call('Auth/UserAdd', { name, password: name })

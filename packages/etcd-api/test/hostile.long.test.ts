@@ -1,4 +1,4 @@
-/** Arbitrary bytes over gRPC and HTTP to a live server. */
+/** Fuzzes a live server over gRPC and HTTP. */
 import { Agent, request } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
@@ -10,7 +10,7 @@ import { gatewayPaths } from '../src/server/gateway/paths.ts'
 import { rawClient, type RawClient, wireId } from './harness.ts'
 import { randomRequests } from './random-requests.ts'
 
-/** `.ci/nightly` sends more. */
+/** `.ci/nightly` uses a higher count. */
 const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 4_000)
 const AT_ONCE = 32
 /** The retention of auto-compaction, so that stored data does not count as a leak. */
@@ -53,7 +53,7 @@ test(
       await sendMany(dice, answers)
       sizes.push(await sizeAfterwards())
     }
-    // Both occur: valid and malformed requests.
+    // The inputs must include both valid and malformed requests.
     expect(answers.taken).toBeGreaterThan(INPUTS / 20)
     expect(answers.refused).toBeGreaterThan(INPUTS / 20)
     // The first batch is the warm-up.
@@ -110,7 +110,7 @@ function post(path: string, body: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const asking = request(`http://${address}${path}`, { method: 'POST', agent })
     asking.once('error', (error: NodeJS.ErrnoException) => {
-      // An idle connection may be closed just when it is used again.
+      // Retry if the server closed an idle connection just as it was reused.
       if (asking.reusedSocket && error.code === 'ECONNRESET') resolve(post(path, body))
       else reject(error)
     })
@@ -131,7 +131,7 @@ async function sizeAfterwards(): Promise<number> {
   expect(await client.call('Health/Check')).toEqual({ status: 1 })
   const { header } = await client.call('KV/Range', { key: Uint8Array.of(1) })
   const { revision } = header as { revision: number }
-  // The arbitrary bytes may have had the same effect.
+  // A fuzzed request may have already compacted this revision.
   await client.call('KV/Compact', { revision }).catch(() => {})
   await client.call('Maintenance/Defragment')
   const { leases = [] } = await client.call('Lease/LeaseLeases')

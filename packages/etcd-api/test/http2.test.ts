@@ -61,7 +61,7 @@ async function ask(
   return { headers, body: Buffer.concat(chunks).toString() }
 }
 
-/** Without headers that depend on the time or on HTTP/1.1. */
+/** Omits time-dependent and HTTP/1.1-specific headers. */
 function lasting(headers: IncomingHttpHeaders): object {
   const passing = ['date', 'connection', 'keep-alive']
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !passing.includes(name)))

@@ -1,4 +1,4 @@
-/** Intended differences from etcd 3.4 and 3.7, where this server behaves as etcd 3.6. */
+/** Intentional differences from etcd 3.4 and 3.7, where this server follows etcd 3.6. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Step } from './random-requests.ts'
 
@@ -10,7 +10,7 @@ export interface Difference {
 const COMPACTED = { code: 11, details: 'etcdserver: mvcc: required revision has been compacted' }
 
 const HASH = 'Maintenance/HashKV'
-/** Of a store without keys. */
+/** The hash of an empty store. */
 const EMPTY_HASH = '1084519789'
 const NO_LEASE = 'etcdserver: requested lease not found'
 const NO_KEY = 'etcdserver: key not found'

@@ -1,11 +1,14 @@
-/** Keys only are encoded from the index; whole pairs, which they must match, are sent from their records. */
+/**
+ * Keys-only results come from the index and must match full results, which come from stored
+ * records.
+ */
 import { codecsOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
 
 const KEYS = 5_000
-/** Revisions grow from five bytes to six while the keys are put. */
+/** Chosen so that the revision varint grows from five to six bytes during the test. */
 const FIRST_REVISION = 2 ** 35 - 100
 const LONG_PREFIX = 'p'.repeat(20_000)
 

@@ -79,7 +79,7 @@ test('watches from the revision of the list, with previous values and progress r
     header: expect.objectContaining({ revision: 4 }),
     watch_id: -1,
   })
-  // It requests progress only from versions that it knows to report it correctly.
+  // kube-apiserver sends progress requests only to etcd versions that handle them correctly.
   const { version } = await call('Maintenance/Status')
   const [major = 0, minor = 0, patch = 0] = String(version).split('.').map(Number)
   expect(major * 1e6 + minor * 1e3 + patch).toBeGreaterThanOrEqual(3_005_013)

@@ -141,7 +141,7 @@ describe('a canceled change', () => {
     const request = { peerURLs: ['http://d:1'] }
     const given = client.call('Cluster/MemberAdd', request, { onCall })
     const kept = client.call('Cluster/MemberAdd', request)
-    // Messages of a connection arrive in order.
+    // Acts as a barrier, because messages on a connection arrive in order.
     await client.call('Health/Check')
     cancel()
     await expect(given).rejects.toMatchObject({ code: 1 })

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { followLeadership } from '../src/services/call/leadership.ts'
 import { fakeNode } from './fake-node.ts'
 
-/** Two sources report the status: a request, and a watch whose events may arrive later. */
+/** Status updates come from both requests and a watch, so they can arrive out of order. */
 test('a delayed status of an earlier term changes neither the term nor the leader', async () => {
   const membership = bootstrapMembership(['a', 'b'].map((id) => ({ id, address: '' })))
   const node = fakeNode(kvStateMachine(), 'a', membership)

@@ -307,7 +307,7 @@ describe('a checkpoint of the remaining time is written', () => {
     await grant(cluster, 1, 86_400)
     await cluster.freeze(0)
     for (let minute = 0; minute < 31; minute++) {
-      // Half an hour has many checks.
+      // Advance in coarse steps to avoid running every expiry check.
       for (let at = 0; at < 60; at++) await cluster.freeze(1_000)
     }
     expect(countOf(cluster, 'lease-checkpoint')).toBe(6)

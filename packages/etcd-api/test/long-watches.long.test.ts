@@ -1,4 +1,4 @@
-/** What ends a watch: after a temporary error the client resumes, after a revocation it does not. */
+/** Watch termination: clients resume after a transient error, but not after losing permission. */
 import { RaftError } from '@coracle/raft-core'
 import { afterEach, describe, expect, test } from 'vitest'
 import { enable, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'

@@ -25,7 +25,7 @@ async function snapshotOf({ rpcs }: Pick<Harness, 'rpcs'>): Promise<readonly Sna
   return messages.map((bytes) => codec.decode(bytes))
 }
 
-/** The messages without the checksum, which is the last one. */
+/** Concatenates the snapshot chunks, excluding the trailing checksum. */
 function databaseIn(messages: readonly SnapshotResponse[]): Uint8Array {
   return new Uint8Array(Buffer.concat(messages.slice(0, -1).map(({ blob }) => blob)))
 }
@@ -103,7 +103,7 @@ describe('defragmentation', () => {
       both.client.call('Maintenance/Defragment'),
       both.client.call('Maintenance/Defragment'),
     ])
-    // As in etcd, without a header.
+    // As in etcd, the response has no header.
     expect(answers).toEqual([{}, {}])
     expect(asked).toBe(1)
     await both.client.call('Maintenance/Defragment')

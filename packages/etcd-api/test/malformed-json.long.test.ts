@@ -1,4 +1,4 @@
-/** Every path of the gateway refuses malformed bodies, for little work. */
+/** Every gateway route must reject malformed bodies cheaply. */
 import { enumOf, type FieldSchema, fieldsOf, METHODS } from '@coracle/etcd-protocol'
 import { COSTLY_JSON, countAllocatedBytes } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
@@ -11,7 +11,10 @@ import { webSocket } from './web-socket-client.ts'
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 3)
 const LENGTH = 1_500_000
-/** Carrying a body takes up to ten times its length. Parsing one of many values would add twenty. */
+/**
+ * Receiving a body allocates up to 10 times its size. Parsing a body with many values would add
+ * another 20 times.
+ */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 const INVALID_ARGUMENT = 3
 
@@ -29,14 +32,17 @@ function kindOf({ type, repeated }: FieldSchema): string {
   return type.includes('.') && enumOf(type) === null ? 'object' : 'scalar'
 }
 
-/** Whether a value is of the right kind, so that it might be valid. */
+/** Whether the value has the expected JSON type. */
 function isOfKind(kind: string, value: unknown): boolean {
   if (value === null) return true
   if (Array.isArray(value)) return kind === 'array'
   return kind === (['string', 'number'].includes(typeof value) ? 'scalar' : typeof value)
 }
 
-/** A field, or the whole request, with the wrong kind of value or a costly one, which is given by its name. */
+/**
+ * Generates requests with a mistyped or expensive value in a field or at the top level. Expensive
+ * values are referenced by name.
+ */
 function malformed(requestType: string) {
   const places = [
     { name: null, kind: 'object' },

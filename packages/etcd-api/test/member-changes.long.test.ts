@@ -22,7 +22,7 @@ async function started(size: number, strictReconfigCheck = true): Promise<RealCl
   return cluster
 }
 
-/** That many followers have failed, and no election timeout has passed since. */
+/** Stops `gone` followers and returns before an election timeout elapses. */
 async function without(cluster: RealCluster, gone: number): Promise<RealMember> {
   for (const { id } of cluster.followers.slice(0, gone)) await cluster.stop(id)
   return cluster.leader
@@ -45,7 +45,7 @@ async function expectWrites({ client }: RealMember): Promise<void> {
   await client.call('KV/Put', { key: text('a'), value: text('1') })
 }
 
-// A rejection takes two election timeouts of waiting.
+// Run concurrently, because each rejection takes two election timeouts.
 describe.concurrent('adding a voter needs a quorum without it', () => {
   test.each([
     [3, 1],
@@ -169,7 +169,7 @@ describe.concurrent('a learner that was added with promotion', () => {
   })
 })
 
-/** And the leader knows that. */
+/** Waits until the leader reports the learner as caught up. */
 function caughtUp({ node }: RealMember, learner: RealMember): Promise<unknown> {
   return until(() => {
     const { peers, lastIndex } = node.status()

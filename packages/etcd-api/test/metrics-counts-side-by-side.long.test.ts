@@ -88,7 +88,7 @@ test.runIf(isInstalled('etcd'))('the same requests have the same counts as in et
   await using etcd = await startRealEtcd()
   const both = [ours, etcd] as const
   const before = await Promise.all(both.map(({ address }) => countsAt(address)))
-  // etcd 3.6 has dropped the second names of these counters.
+  // etcd 3.6 removed these counter aliases.
   const isDropped = (name: string): boolean =>
     /^etcd_debugging_mvcc_(?:put|delete|range|txn)_total$/.test(name) && !before[1]?.has(name)
   const growth = async (side: 0 | 1): Promise<Record<string, number>> => {

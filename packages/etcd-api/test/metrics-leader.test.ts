@@ -1,4 +1,4 @@
-/** Metrics of the leader, and of slow operations. */
+/** Leader and slow operation metrics. */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { bootstrapMembership, RaftError } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -97,7 +97,7 @@ describe('promotions', () => {
     const asked = promote(7).finally(() => {
       isOver = true
     })
-    // It waits before it looks for the new leader.
+    // The member waits before retrying with the new leader.
     const isOverLater = (): boolean => {
       time.advance(20)
       return isOver

@@ -1,4 +1,4 @@
-/** Metrics with etcd's names have etcd's types, labels and buckets, if etcd is installed. */
+/** Compares metric types, labels and buckets with a real etcd, if it is installed. */
 import { isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { startHarness } from './harness.ts'
@@ -7,13 +7,13 @@ import { startRealEtcd } from './real-etcd.ts'
 
 interface Metric {
   readonly type: string
-  /** By name, in no particular order. */
+  /** Label names. */
   readonly labels: Set<string>
   /** The upper bounds of a histogram. */
   readonly bounds: Set<number>
 }
 
-/** By name. Metrics without values have no labels. */
+/** Parses metrics into a map keyed by name. Metrics without samples have no labels. */
 function metricsOf(body: string): ReadonlyMap<string, Metric> {
   const metrics = new Map<string, Metric>()
   for (const [, name = '', type = ''] of body.matchAll(/^# TYPE (\S+) (\S+)$/gm))
@@ -28,7 +28,10 @@ function metricsOf(body: string): ReadonlyMap<string, Metric> {
   return metrics
 }
 
-/** Without a meaning here: the proxy, Go, bbolt, v2, `.snap` files, feature gates and the goroutine of a watch. */
+/**
+ * Metrics that do not apply to Coracle: proxy, Go runtime, bbolt, v2, `.snap` files, feature gates
+ * and watch goroutines.
+ */
 const MEANINGLESS = new RegExp(
   [
     '^(?:go|promhttp|etcd_grpc_proxy|etcd_debugging_store)_',

@@ -1,6 +1,6 @@
 /**
- * Locks with random cancellations, repeated calls, expired leases, foreign unlocks and delayed
- * responses of the cluster.
+ * Randomized lock tests with cancellations, retries, lease expiry, unlocks by other clients and
+ * delayed responses.
  */
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { afterEach, expect, test } from 'vitest'
@@ -12,7 +12,7 @@ const LEASES = [1, 2, 3, 4]
 
 let harness: Harness
 afterEach(() => {
-  // A shutdown waits for the calls under way, and its timeout would be on the staged time.
+  // Release in-flight calls, because the shutdown timeout never fires in virtual time.
   harness.node.release()
   return harness[Symbol.asyncDispose]()
 })

@@ -1,4 +1,4 @@
-/** The requests that Patroni sends to etcd, in its order and form. It uses only the gateway. */
+/** Replays Patroni's request sequence, which uses only the JSON gateway. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
 import { base64, http, post, stream } from './http-client.ts'

@@ -28,7 +28,7 @@ test('a put within one member’s quota raises the alarm of members with a small
   for (const member of cluster.members) expect(await activeAlarms(member)).toEqual(alarmed)
   await expect(put(client)).rejects.toMatchObject(FULL)
 
-  // Clearing one alarm leaves the other; without freed space, cleared alarms return with the next put.
+  // Alarms are cleared individually, and are raised again on the next put unless space is freed.
   await client.call('Maintenance/Alarm', { action: 2, ...alarmed[0] })
   await expect(put(client)).rejects.toMatchObject(FULL)
   await client.call('Maintenance/Alarm', { action: 2, ...alarmed[1] })

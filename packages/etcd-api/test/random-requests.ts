@@ -11,7 +11,7 @@ export interface Step {
 export const WATCH = 'Watch/Watch'
 export const KEEP_ALIVE = 'Lease/LeaseKeepAlive'
 
-/** Lease ids of the sequences: ordinary, negative, and beyond the precision of doubles. */
+/** Lease ids covering small, negative and unsafe integer values. */
 export const LEASES = [1n, 7n, -5n, 9_007_199_254_740_993n, 0x7fff_ffff_ffff_fff0n] as const
 
 const NOTHING = new Uint8Array(0)
@@ -147,7 +147,7 @@ const TARGETS = ['version', 'create_revision', 'mod_revision', 'value', 'lease']
 
 function compare(random: Random, revision: number): object {
   const target = random(chance(random, 15) ? 7 : 5)
-  // Sometimes a different union member than that of the target.
+  // Occasionally set a oneof field that does not match the target.
   const member = TARGETS[chance(random, 10) ? random(5) : target] ?? 'version'
   const values = {
     version: () => random(4),
@@ -171,7 +171,7 @@ function compaction(random: Random, revision: number): object {
   return { revision: near, physical: true }
 }
 
-/** No TTLs that expire during a sequence: the servers have different clocks. */
+/** Uses TTLs that outlast the test, because the servers have independent clocks. */
 function grant(random: Random): object {
   const TTL = chance(random, 10)
     ? pick(random, [9_000_000_000, 9_000_000_001])

@@ -5,13 +5,13 @@ import { type RawClient, rawClient } from './harness.ts'
 export interface RealEtcd extends AsyncDisposable {
   readonly client: RawClient
   readonly name: string
-  /** Its client address. */
+  /** The client address. */
   readonly address: string
 }
 
 /** A single member on free ports, with a temporary data directory. */
 export async function startRealEtcd(flags: readonly string[] = []): Promise<RealEtcd> {
-  // These tests compare answers, and need not wait for the disk.
+  // Disable fsync, because these tests only compare responses.
   const cluster = await startCluster(etcd(), { size: 1, flags: ['--unsafe-no-fsync', ...flags] })
   const [{ plan, address }] = cluster.members as [Member]
   const client = rawClient(address)

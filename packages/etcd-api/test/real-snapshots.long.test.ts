@@ -1,4 +1,4 @@
-/** etcd's own programs report, restore and serve a snapshot of this server, if they are installed. */
+/** Checks that etcd's tools, if installed, can inspect, restore and serve a Coracle snapshot. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -59,7 +59,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     const [ours, theirs] = await Promise.all([ask(own.client), ask(etcd.client)])
     expect(theirs).toEqual(ours)
   }
-  /** Without the header, which names the cluster. */
+  /** Omit the header, which is cluster-specific. */
   const answer = (method: string, request: object) => async (client: RawClient) => {
     const { header: _, ...rest } = await client.call(method, request)
     return rest
@@ -74,7 +74,8 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
 
   test('is compacted, written and opened again by etcd', async () => {
     await using source = await startHarness()
-    // Three values fill a leaf and 123 leaves a branch, so one leaf is left over: the compaction shrinks it.
+    // With 3 values per leaf and 123 leaves per branch, this creates one extra leaf, which the
+    // compaction shrinks.
     for (let index = 1; index <= 372; index++) {
       const data = encodeCommand(put(`k${Math.min(index, 370)}`, 'x'.repeat(1_100)))
       source.stateMachine.apply([{ term: 1, index, data }])

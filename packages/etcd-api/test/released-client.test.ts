@@ -1,4 +1,4 @@
-/** What programs that were written for the first `server.client` rely on. */
+/** Backward compatibility tests for `server.client`. */
 import type { Connection } from '@coracle/etcd-client/carrier'
 import { Code, fromBigInt } from '@coracle/etcd-protocol'
 import { noLeader } from '@coracle/etcd-protocol/errors'

@@ -8,13 +8,15 @@ import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.
 import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
 
-/** `.ci/nightly` compares more. */
+/** `.ci/nightly` uses a higher count. */
 const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 60)
 const FIRST_SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const STEPS = 25
-/** One of this many sequences has watches, which are slow: etcd reads past events ten times per second. */
+/**
+ * Only every Nth sequence uses watches, which are slow because etcd syncs watchers every 100 ms.
+ */
 const WATCHES = 5
-/** Comparisons that run concurrently: most of the time is waiting. */
+/** The number of concurrent comparisons. They are mostly I/O-bound. */
 const PAIRS = 3
 
 const key = text('k')
@@ -23,7 +25,7 @@ const puts = (count: number): object[] => Array.from({ length: count }, (_, i) =
 const nested = (depth: number, innermost: object): object =>
   depth === 0 ? innermost : { request_txn: { success: [nested(depth - 1, innermost)] } }
 
-/** Requests of a size or depth that random ones never reach. */
+/** Boundary cases that the random generator does not produce. */
 const LIMITS: Readonly<Record<string, Step>> = {
   'a value of a megabyte': {
     method: 'KV/Put',
@@ -157,7 +159,7 @@ async function compareSequence(sides: Sides, seed: number): Promise<void> {
   if (isWatching) await expectSameStories(sides, seed, steps)
 }
 
-/** Whether watchers get pending events before these requests is not determined. */
+/** These requests race with the delivery of pending watch events. */
 function cutsStoriesShort({ method, request }: Step): boolean {
   return method === 'KV/Compact' || (method === WATCH && 'cancel_request' in request)
 }

@@ -1,4 +1,4 @@
-/** One of two servers that get the same requests, and the part of its responses that must be equal. */
+/** Drives one server in a differential test and normalizes its responses. */
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
 import { until } from '@coracle/tooling-test-support'
 import { type RawClient, type RawDuplex, text, wireId } from './harness.ts'
@@ -25,7 +25,7 @@ export interface Side extends Disposable {
 export interface Watched {
   /** The responses to creates and cancels, in order. */
   readonly answers: readonly object[]
-  /** The events and the end of each watcher, in order. */
+  /** Each watcher's events and cancellation, in order. */
   readonly told: Readonly<Record<string, readonly object[]>>
 }
 
@@ -43,10 +43,7 @@ class TheSide implements Side {
     this.#client = client
   }
 
-  /**
-   * Without deletions at exactly the compacted revision: etcd 3.4.36 and later send them to watchers
-   * that start there; earlier versions have removed them.
-   */
+  /** Excludes deletes at the compaction revision, which etcd delivers only from 3.4.36 onwards. */
   get watched(): Watched {
     const { answers, told } = this.#stream?.watched ?? { answers: [], told: {} }
     const isForgotten = (event: object): boolean => {
@@ -82,8 +79,8 @@ class TheSide implements Side {
   }
 
   /**
-   * etcd lets all watchers of past events read in rounds. When the newest watcher has had two rounds,
-   * all others have had at least one complete round.
+   * etcd syncs lagging watchers in rounds. Two rounds for the newest watcher guarantee one complete
+   * round for all others.
    */
   async settle(): Promise<void> {
     if (this.#stream === null) return
@@ -153,7 +150,7 @@ class WatchStream implements Disposable {
     })
   }
 
-  /** Resolves with the response, if there will be one. */
+  /** Sends a request and waits for the response, if one is expected. */
   async ask(request: object): Promise<void> {
     const { cancel_request } = request as { cancel_request?: { watch_id: number } }
     const isAnswered =
@@ -194,8 +191,7 @@ class WatchStream implements Disposable {
     else if (events !== undefined) this.#tell(id, message)
     else if (message.created || message.canceled) {
       const answer = { ...message, header: header.revision }
-      // When a watcher is canceled by a compaction depends on the server's schedule, so these messages
-      // are compared separately.
+      // Compaction cancellations have nondeterministic timing, so compare them separately.
       if ('compact_revision' in message) (this.watched.told[id] ??= []).push(answer)
       else this.#answer(id, message, answer)
       if (message.canceled) this.#live.delete(id)
@@ -212,7 +208,7 @@ class WatchStream implements Disposable {
     this.#answers += 1
   }
 
-  /** Servers may combine revisions in messages differently, but must not split one. */
+  /** Servers may batch revisions differently, but must not split a revision across messages. */
   #tell(id: number, { header, fragment, events = [] }: WatchMessage): void {
     const story = (this.watched.told[id] ??= [])
     const revisions = events.map(({ kv }) => kv.mod_revision)
@@ -234,7 +230,7 @@ function comparable(method: string, answer: unknown): unknown {
   }
   const same = { ...rest, header: header?.revision }
   if (method !== 'Lease/LeaseTimeToLive') return same
-  // The servers count down by their own clocks, and etcd returns the keys of a lease in no order.
+  // The remaining TTL depends on each server's clock, and etcd returns lease keys unordered.
   const { TTL, grantedTTL, keys } = rest
   const elapsed = Number(grantedTTL) - Number(TTL)
   const isRecent = Number(TTL) > 0 && elapsed >= 0 && elapsed < 60

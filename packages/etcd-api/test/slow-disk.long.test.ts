@@ -1,4 +1,4 @@
-/** The API over a store whose values are all on a disk that is slow, or fails. */
+/** Tests the API with all values on a slow or failing disk. */
 import { setImmediate } from 'node:timers/promises'
 import { codecsOf } from '@coracle/etcd-protocol'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
 
-/** From the 128th and the 16,384th change of a revision on, a record has a longer header. */
+/** Covers the record header size increases at 128 and 16,384 changes per revision. */
 const KEYS = 16_500
 const PAIRS = Array.from({ length: KEYS }, (_, at) => ({
   key: `${10_000 + at}`,
@@ -23,7 +23,7 @@ const stateMachine = durableKvStateMachine(files, {
 })
 let harness: Harness
 let isBroken = false
-/** Reads wait for it. */
+/** Disk reads block on this promise. */
 let stall = Promise.resolve()
 
 beforeAll(async () => {

@@ -1,4 +1,4 @@
-/** The log of slow requests, on virtual time. */
+/** Tests the slow request log using virtual time. */
 import { memoryStorage } from '@coracle/storage-memory'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
@@ -15,11 +15,11 @@ async function start(options: Partial<EtcdServerOptions> = {}, environment = sta
   const harness = await startHarness({ environment, slowRequests: { warn }, ...options })
   const { node, client } = harness
   await client.call('KV/Put', { key: text('first') })
-  /** The process runs all the while. */
+  /** Advances time without simulating a stall. */
   const pass = (ms: number): void => {
     for (let passed = 0; passed < ms; passed += 50) environment.advance(50)
   }
-  /** Puts that the cluster commits after `meanwhile`. */
+  /** Sends puts and runs `meanwhile` before they commit. */
   const putWhile = async (meanwhile: () => void, count = 1): Promise<void> => {
     node.hold()
     const request = { key: text('a'), value: text('secret') }

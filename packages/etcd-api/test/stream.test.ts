@@ -8,7 +8,7 @@ import { createEtcdServices } from '../src/index.ts'
 import { toGrpcHandler } from '../src/server/grpc/grpc-adapter.ts'
 import { startHarness, text } from './harness.ts'
 
-/** A client with room for a single message. */
+/** A client that buffers only one message. */
 class SlowCall extends EventEmitter {
   readonly cancelled = false
   written = 0

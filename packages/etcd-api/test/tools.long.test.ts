@@ -1,4 +1,4 @@
-/** What the tools around etcd look for. */
+/** Compatibility with etcd ecosystem tools. */
 import { expect, test } from 'vitest'
 import { startHarness, text } from './harness.ts'
 import { http } from './http-client.ts'

@@ -9,13 +9,13 @@ import { type StagedTime, stagedTime } from './staged-time.ts'
 const put = { key: text('a'), value: text('1') }
 const range = { key: text('a') }
 
-/** A put of another member. */
+/** Simulates a put committed through another member. */
 function putAt(index: number, name: string): Command {
   const request = { key: text(name), value: text('1') }
   return { index, term: 1, data: encodeCommand({ type: 'put', request }) }
 }
 
-/** All errors within a test follow from virtual time, not from the real clock. */
+/** Uses virtual time, so that timeouts are deterministic. */
 async function staged(limits: object = {}): Promise<Harness & { time: StagedTime }> {
   const time = stagedTime()
   const harness = await startHarness({ environment: time, limits, shutdownTimeoutMs: 1 })
@@ -32,7 +32,7 @@ const refused = (code: number, details: string): object => ({ code, details })
 const timedOut = refused(14, 'etcdserver: request timed out')
 const tooMany = refused(8, 'etcdserver: too many requests')
 
-/** A node without contact to the cluster, which holds all requests. */
+/** Starts a disconnected node on which all requests block. */
 async function newcomer(): Promise<Harness> {
   return startHarness({}, (node) => {
     node.changeStatus({ appliedIndex: 0 })

@@ -1,4 +1,4 @@
-/** A watch that is megabytes behind catches up on every carrier, whatever the size of the values. */
+/** A watch must catch up on a multi-megabyte backlog for every transport and value size. */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { put } from './databases.ts'

@@ -17,7 +17,7 @@ interface Message {
   readonly events: { readonly kv: { readonly key: string }; readonly prev_kv?: object }[]
 }
 
-// Fan-out: events for many watchers are neither stored nor encoded for each one.
+// Fan-out must not copy or re-encode events per watcher.
 test('watchers of the same change share the encoded bytes, each with its own id', async () => {
   await using harness = await startHarness()
   await using services = createEtcdServices({

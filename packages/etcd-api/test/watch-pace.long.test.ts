@@ -9,7 +9,7 @@ import { type Harness, plain, type RawDuplex, startHarness, text } from './harne
 const requests = codecOf('etcdserverpb.WatchRequest')
 const responses = codecOf('etcdserverpb.WatchResponse')
 
-/** A watch client that reads messages when the test says so. */
+/** A watch client whose reads are controlled by the test. */
 class SlowClient {
   readonly call = new FakeCall<object, object>()
   readonly messages: Record<string, unknown>[] = []
@@ -80,7 +80,7 @@ function putDirectly(stateMachine: KvStateMachine, key: string, bytes: number): 
   stateMachine.apply([{ index: 1, term: 1, data }])
 }
 
-/** Reads messages, and lets the server continue when there are none, until all have arrived. */
+/** Reads until `isDone`, yielding to the server whenever the queue is empty. */
 async function readUntil(call: SlowClient, isDone: () => boolean): Promise<void> {
   while (!isDone()) {
     if (!call.take()) await new Promise(setImmediate)

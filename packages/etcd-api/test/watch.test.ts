@@ -53,7 +53,7 @@ async function create(request: object, on: RawDuplex = stream): Promise<Message>
   return await on.next()
 }
 
-/** All messages until now: the response to a later create marks the end and is excluded. */
+/** Returns all messages sent so far, using an extra create request as a barrier. */
 async function settled(on: RawDuplex = stream): Promise<Message[]> {
   on.send({ create_request: { key: text('b'), range_end: text('a') } })
   const messages: Message[] = []
@@ -264,8 +264,7 @@ describe('a batch above the request size limit', () => {
     await create({ ...watchA, fragment: true })
     for (let at = 0; at < 3; at++) await put('a', large)
     await create({ ...watchA, fragment: true, start_revision: 2 })
-    // The response and the three events of the first watcher, and the same events in fragments for the
-    // second one, whose response was already read.
+    // Read the first watcher's create response and events, and the second watcher's fragments.
     for (let at = 0; at < 6; at++) await stream.next()
     await create({ ...watchAll, fragment: true, start_revision: 2 })
     const pieces = [await stream.next(), await stream.next(), await stream.next()]
@@ -324,7 +323,7 @@ describe('progress', () => {
     expect(await settled()).toEqual([])
   })
 
-  // etcd #15220: a bookmark ahead of the events.
+  // etcd #15220: a progress notification arrived before earlier events.
   test('is not sent while a watcher reads past events', async () => {
     await put('a')
     const turns: (() => void)[] = []
@@ -339,7 +338,7 @@ describe('progress', () => {
     expect(await settled()).toMatchObject([{ watch_id: 1, events: [{}] }, { watch_id: -1 }])
   })
 
-  // etcd #20221: a bookmark below what was asked for.
+  // etcd #20221: a progress notification reported a revision below the start revision.
   test('is not sent while a watcher waits for a future revision', async () => {
     await create({ ...watchA, start_revision: 3, progress_notify: true })
     stream.send(progress)

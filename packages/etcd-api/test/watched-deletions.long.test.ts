@@ -1,4 +1,4 @@
-/** The events of a deletion with many keys. */
+/** Watch events for large range deletes. */
 import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
@@ -47,7 +47,7 @@ beforeEach(async () => {
     environment: {
       ...systemEnvironment(),
       schedule: (turn) => void turns.push(turn),
-      // Each part takes a turn of the event loop.
+      // Force a yield to the event loop after each chunk.
       now: () => (nowMs += 1_000),
     },
   })
@@ -97,7 +97,7 @@ class Client {
   }
 }
 
-/** Runs all turns and returns the number of pairs encoded in each. */
+/** Runs all scheduled tasks and returns the number of pairs that each task encoded. */
 async function takeTurns(): Promise<number[]> {
   const made: number[] = []
   for (let quiet = 0; quiet < 20; quiet++) {
@@ -176,7 +176,8 @@ test('has nothing between its fragments, also if the transport takes each at onc
   )
   const { call } = client
   const messages: Message[] = []
-  // As gRPC does when flow control has room: the request that waited is delivered within `resume`.
+  // Mimic gRPC with an open flow-control window, which delivers a pending request synchronously in
+  // `resume`.
   const write = call.write.bind(call)
   call.write = (message, taken) => {
     write(message)

@@ -241,7 +241,7 @@ describe('graceful shutdown', () => {
 })
 
 describe('other requests', () => {
-  /** The status and the rest of the server's response to these bytes until it closes the connection. */
+  /** Sends a raw HTTP request and returns the raw response. */
   async function answerTo(lines: readonly string[], body = ''): Promise<string> {
     const [host = '', port = ''] = harness.address.split(':')
     const socket = connect(Number(port), host)
@@ -250,7 +250,7 @@ describe('other requests', () => {
     let answer = ''
     for await (const chunk of socket) {
       answer += String(chunk)
-      // An open connection serves further requests.
+      // Stop reading, because a keep-alive connection stays open.
       if (/\r\n\r\n[^]/.test(answer)) break
     }
     return answer
@@ -278,9 +278,10 @@ describe('other requests', () => {
 
 test.runIf(isInstalled('etcd'))('the same as in etcd', async () => {
   const etcd = await startRealEtcd()
-  // Also after a timeout, which `await using` would not see.
+  // Unlike `await using`, this also cleans up after a test timeout.
   onTestFinished(async () => etcd[Symbol.asyncDispose]())
-  // Since 3.6, etcd answers a single request only at the end of its body, which a WebSocket never has.
+  // Since 3.6, etcd responds to a unary request only when the body ends, which never happens on a
+  // WebSocket.
   const isStreamsOnly = isEtcdAtLeast('etcd', '3.6')
   const questions: readonly (readonly [path: string, ...messages: string[]])[] = [
     ['/v3/watch', creating('w'), '{"cancel_request":{"watch_id":0}}'],
