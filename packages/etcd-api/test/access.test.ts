@@ -243,7 +243,7 @@ function expectOutcome(outcome: Outcome, wanted: Outcome): void {
   for (const refusal of [NOBODY, DENIED, BAD_TOKEN]) expect(outcome).not.toEqual(refusal)
 }
 
-describe('every method of etcd', () => {
+describe('every etcd method', () => {
   const names = METHODS.map(({ service, method }) => `${service}/${method}`)
 
   test('has a permission rule', () => {
@@ -251,7 +251,7 @@ describe('every method of etcd', () => {
     expect(() => findRule({ ...schemaOf('KV/Put'), method: 'New' })).toThrow(TypeError)
   })
 
-  test('is in the table below', () => {
+  test('is covered by the permission test cases', () => {
     const covered = new Set(TABLE.map(([name]) => names.indexOf(fullName(name))))
     expect(names.filter((_, at) => !covered.has(at))).toEqual([])
   })
@@ -266,7 +266,7 @@ describe.each([
   ['without a token', (): string | null => null, 2],
   ['as a user with few permissions', (): string | null => guarded.tokens.ann, 3],
 ] as const)('%s', (_, token, column) => {
-  test.each(TABLE.map((row) => [...row]))('%s %j', async (...row) => {
+  test.each(TABLE.map((row) => [...row]))('enforces permissions for %s %j', async (...row) => {
     const [name, request] = row
     const revision = guarded.stateMachine.auth.revision
     expectOutcome(await ask(name, request, token()), row[column])
@@ -274,7 +274,7 @@ describe.each([
   })
 })
 
-test('a long transaction is not looked into before its caller is known', async () => {
+test('authenticates the caller before validating a large transaction', async () => {
   const success = Array.from({ length: 2_001 }, () => ({ request_put: put(both) }))
   expect(await ask('KV/Txn', { success }, null)).toEqual(NOBODY)
   expect(await ask('KV/Txn', { success }, guarded.tokens.ann)).toMatchObject({
@@ -285,14 +285,17 @@ test('a long transaction is not looked into before its caller is known', async (
 describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
-  test.each(once.map((row) => [...row]))('%s %j', async (name, request, nobody) => {
-    const outcome = await ask(name, request, 'abcdefghijklmnop.1')
-    expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
-  })
+  test.each(once.map((row) => [...row]))(
+    'checks the token for %s %j',
+    async (name, request, nobody) => {
+      const outcome = await ask(name, request, 'abcdefghijklmnop.1')
+      expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
+    },
+  )
 })
 
 describe('as root', () => {
-  test.each(TABLE.map((row) => [...row]))('%s %j', async (name, request) => {
+  test.each(TABLE.map((row) => [...row]))('allows %s %j', async (name, request) => {
     expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
   })
 })

@@ -22,7 +22,7 @@ function recording() {
   return { time, activity, put }
 }
 
-test('an interval has counts, failures and percentiles, and the slowest request is named', async () => {
+test('reports counts, failures, percentiles and the slowest request per interval', async () => {
   const { time, activity, put } = recording()
   for (const ms of [2, 2, 2, 300]) await put(`k${ms}`, async () => time.advance(ms))
   await expect(put('k', () => Promise.reject(new Error('refused')))).rejects.toThrow('refused')
@@ -40,7 +40,7 @@ test('an interval has counts, failures and percentiles, and the slowest request 
   })
 })
 
-test('the calls of a service in the process count under its rows, and those of the own console do not', async () => {
+test('records in-process calls but excludes the local console', async () => {
   const activity = new Activity({ ...stagedTime(), random: () => 0 }, ({ peer }) => peer ?? 'own')
   const schema = METHODS.find(({ method }) => method === 'Txn')!
   const rpc = activity.record({ kind: 'unary', schema, call: () => ({}) })
@@ -57,7 +57,7 @@ test('the calls of a service in the process count under its rows, and those of t
   ])
 })
 
-test('a sample estimates the load, which is forgotten after minutes, and the rates after an hour', async () => {
+test('samples load, and retains load data for minutes and throughput data for an hour', async () => {
   const { time, activity, put } = recording()
   for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
   expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 5_000))).toEqual([
@@ -80,7 +80,7 @@ test.each([
     { client: 'c', prefix: '/users/' },
   ],
   ['clients', (i: number) => ({ client: `c${i}`, prefix: '/a/' }), { client: '' }],
-])('countless %s are summed up, and a busy row stays', (_, nameOf, sum) => {
+])('aggregates high-cardinality %s without evicting a busy row', (_, nameOf, sum) => {
   const table = new LoadTable()
   const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
   table.add(busy)
@@ -91,7 +91,7 @@ test.each([
   expect(table.rows).toContainEqual(busy)
 })
 
-test('keys are counted by their first three parts', () => {
+test('groups keys by their first three path segments', () => {
   expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(toCountedPrefix)).toEqual([
     '/a/b/c/',
     'a/',

@@ -23,18 +23,21 @@ test.each([
   ['KV/Compact', { revision: 1 }],
   ['Lease/LeaseGrant', { TTL: 5 }],
   ['Lease/LeaseRevoke', { ID: 5 }],
-])('%s reaches neither the log nor the quota', async (method, request) => {
-  using propose = vi.spyOn(server.node, 'propose')
-  expect(await outcomeOf(server.client.call(method, request))).toMatchObject({ details: NO_USER })
-  expect(propose).not.toHaveBeenCalled()
-})
+])(
+  'rejects an unauthenticated %s before the quota check and the proposal',
+  async (method, request) => {
+    using propose = vi.spyOn(server.node, 'propose')
+    expect(await outcomeOf(server.client.call(method, request))).toMatchObject({ details: NO_USER })
+    expect(propose).not.toHaveBeenCalled()
+  },
+)
 
-test('a short request that is invalid gets the error for that, as in etcd', async () => {
+test('returns the validation error for a small invalid request, as etcd does', async () => {
   const { json } = await post(server.address, '/v3/kv/put', {})
   expect(json['message']).toBe('etcdserver: key is not provided')
 })
 
-describe('a long text at the gateway is decoded only for a user', () => {
+describe('the gateway requires authentication before decoding a large request', () => {
   const CARRIERS: Record<string, (body: string, token?: string) => Promise<unknown>> = {
     async 'as a request'(body, token) {
       const headers = token === undefined ? {} : { authorization: token }

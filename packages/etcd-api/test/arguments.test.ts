@@ -25,7 +25,7 @@ test.each<[string, object]>([
   ['auth must be an object', { auth: true }],
   ['auth.tokens must be', { auth: { tokens: 'jwt' } }],
   ['autoCompaction.mode must be', { autoCompaction: { mode: 'hours', retention: 1 } }],
-])('a malformed option starts nothing: %s', async (message, options) => {
+])('rejects an invalid option before starting: %s', async (message, options) => {
   const used = vi.fn<() => never>()
   const starting = etcdServer({
     node: {
@@ -47,7 +47,7 @@ test.each<[string, object]>([
   expect(used).not.toHaveBeenCalled()
 })
 
-test('a wrong type gives no id, instead of another one', () => {
+test('id functions throw on arguments of the wrong type', () => {
   expect(() => memberId('http://localhost:2380' as never, 'token')).toThrow(TypeError)
   expect(() => memberId(['http://localhost:2380'], undefined as never)).toThrow(TypeError)
   expect(() => clusterId(['10'] as never)).toThrow(TypeError)
@@ -55,7 +55,7 @@ test('a wrong type gives no id, instead of another one', () => {
   expect(() => memberIdOf(10n as never)).toThrow(TypeError)
 })
 
-test('the functions for snapshots name a malformed argument', async () => {
+test('snapshot functions identify the invalid argument in their errors', async () => {
   expect(() => decodeSnapshotInfo(new ArrayBuffer(512) as never)).toThrow(
     'block must be a Uint8Array',
   )

@@ -6,7 +6,7 @@ import { startServer } from '../src/index.ts'
 
 const user = new AsyncLocalStorage<string>()
 
-test('the timers of a server have the context of its start', async () => {
+test('runs server timers in the async context in which the server was started', async () => {
   const seen = new Set<unknown>()
   const system = systemEnvironment()
   const environment: Environment = {

@@ -27,7 +27,7 @@ function recorder(): AuditLog & { take(): CallRecord[] } {
 const remote: unknown = expect.stringMatching(/^127\.0\.0\.1:\d+$/)
 const put = (key: string): object => ({ request_put: { key: text(key), value: text('secret') } })
 
-test('a write is recorded once on every way in, and a read is not', async () => {
+test('audits writes exactly once on every transport, and skips reads', async () => {
   const audit = recorder()
   await using harness = await startGuarded({ audit })
   const { client, address, server, tokens } = harness
@@ -51,7 +51,7 @@ test('a write is recorded once on every way in, and a read is not', async () => 
   ])
 })
 
-test('a write over HTTPS has its address and certificate, also with HTTP/2 and at the console', async () => {
+test('records the client address and certificate for HTTPS, HTTP/2 and console writes', async () => {
   const audit = recorder()
   const own = certify('zoë', '127.0.0.1')
   const tls = { ...own, ca: own.cert }
@@ -82,14 +82,14 @@ test('a write over HTTPS has its address and certificate, also with HTTP/2 and a
   expect(audit.take()).toMatchObject([caller, caller, atConsole, atConsole])
 })
 
-test('a lease has the 16 digits that etcdctl prints', async () => {
+test('formats lease ids as 16 hex digits, like etcdctl', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   await harness.client.call('Lease/LeaseGrant', { ID: 255, TTL: 60 })
   expect(audit.take()).toMatchObject([{ subject: { lease: '00000000000000ff' } }])
 })
 
-test('a lock is one record, without the calls that it makes itself', async () => {
+test('audits a Lock call once, excluding its internal calls', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   const { key } = await harness.client.call('Lock/Lock', { name: text('door') })
@@ -100,7 +100,7 @@ test('a lock is one record, without the calls that it makes itself', async () =>
   ])
 })
 
-test('every refusal is recorded: of reads, of streams, and of a body that was not decoded', async () => {
+test('audits denied reads, streams and undecoded requests', async () => {
   const audit = recorder()
   await using harness = await startGuarded({ audit })
   const { client, address, tokens } = harness
@@ -129,7 +129,7 @@ test('every refusal is recorded: of reads, of streams, and of a body that was no
   ])
 })
 
-test('logins and changes of users are recorded, without passwords and tokens', async () => {
+test('audits logins and user changes without passwords or tokens', async () => {
   const audit = recorder()
   await using harness = await startGuarded({ audit })
   const { client, tokens } = harness
@@ -161,7 +161,7 @@ test('logins and changes of users are recorded, without passwords and tokens', a
     expect(JSON.stringify(records)).not.toContain(hidden)
 })
 
-test('a transaction names the writes that ran, and all that may have run if nobody knows', async () => {
+test("logs a transaction's executed writes, or both branches if the outcome is unknown", async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   const txn = {
@@ -189,7 +189,7 @@ test('a transaction names the writes that ran, and all that may have run if nobo
   ])
 })
 
-test('a write is recorded as unknown if its client leaves, or the server stops', async () => {
+test('records an unknown outcome if the client disconnects or the server stops', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit, limits: { requestTimeoutMs: 20_000 } })
   harness.node.hold()
@@ -208,7 +208,7 @@ test('a write is recorded as unknown if its client leaves, or the server stops',
   await Promise.all(asked)
 })
 
-test('keys stay text from which their bytes can be told, and a record is bounded', async () => {
+test('escapes keys losslessly and limits the record size', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit, limits: { maxTxnOps: 1_000 } })
   const keys = [
@@ -230,7 +230,7 @@ test('keys stay text from which their bytes can be told, and a record is bounded
   expect(audit.take()).toMatchObject([{ subject: { operations: { length: 128 }, omitted: 872 } }])
 })
 
-test('a client cannot claim to be the console of another address', async () => {
+test('ignores spoofed console metadata from remote clients', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   const metadata = { 'coracle-console-remote': 'elsewhere:1' }
@@ -239,7 +239,7 @@ test('a client cannot claim to be the console of another address', async () => {
   expect([record?.remote, record?.via]).toEqual([remote, undefined])
 })
 
-test('a replay of another cluster’s history is one record', async () => {
+test('audits a migration replay stream once', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   using replay = harness.client.duplex('Migration/Replay')
@@ -255,7 +255,7 @@ const throwFull = (): never => {
 test.for<[string, () => unknown]>([
   ['throws', throwFull],
   ['rejects', () => Promise.reject(new Error('full'))],
-])('a log that %s fails no call, and its losses are counted', async ([, write]) => {
+])('counts lost records without failing calls when the logger %s', async ([, write]) => {
   await using harness = await startHarness({ audit: { write, pendingBytes: 7 } })
   await harness.client.call('KV/Put', { key: text('a') })
   const samples = await samplesAt(harness.address)
@@ -263,14 +263,14 @@ test.for<[string, () => unknown]>([
   expect(names.map((name) => samples.get(`coracle_audit_${name}`))).toEqual([1, 1, 7])
 })
 
-test('a new method must get a topic, unless it only reads and names nothing', () => {
+test('defines log fields for every method except an allowlist of read-only methods', () => {
   const names = METHODS.map(({ method }) => method).filter((name) => findTopic(name) === NO_TOPIC)
   expect([...new Set(names)].sort().join(' ')).toBe(
     'Activity AuthStatus Check Hash HashKV LeaseLeases Limits MemberList Report RoleList ServerReflectionInfo State Status UserList',
   )
 })
 
-test('wrong options are refused by name', async () => {
+test('rejects invalid log options', async () => {
   await expect(startServer({ audit: {} as never })).rejects.toThrow('audit.write')
   const slowRequests = { warn() {}, requestMs: 0 }
   await expect(startServer({ slowRequests })).rejects.toThrow('slowRequests.requestMs')

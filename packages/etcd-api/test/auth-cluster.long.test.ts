@@ -31,7 +31,7 @@ async function manage(client: RawClient, method: string, request: object = {}): 
   return client.call(method, request, { metadata })
 }
 
-describe('members of a cluster', () => {
+describe('authentication in a cluster', () => {
   test('a new token is valid on all members immediately', async () => {
     await start()
     for (const giver of cluster.members) {
@@ -41,7 +41,7 @@ describe('members of a cluster', () => {
     }
   })
 
-  test('a member that lags behind waits for the log entry of a token instead of rejecting it', async () => {
+  test('a lagging member waits for a new token to replicate instead of rejecting it', async () => {
     await start()
     const [behind, other] = cluster.followers
     // One member receives log entries with a delay.
@@ -107,7 +107,7 @@ describe('members of a cluster', () => {
     expect(await outcomeOf(put(client, token))).toBe('answered')
   })
 
-  test('a restarted member rejects a token that expired before', async () => {
+  test('a restarted member rejects an expired token', async () => {
     await start()
     const { client } = cluster.leader
     const ended = await tokenOf(client, 'ann')
@@ -118,7 +118,7 @@ describe('members of a cluster', () => {
     }
   })
 
-  test('a restarted member accepts signed tokens from before', async () => {
+  test('a restarted member accepts previously issued JWTs', async () => {
     const { privateKey } = generateKeyPairSync('ed25519')
     const pem = new Uint8Array(Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' })))
     await start({ auth: { ...FAST, tokens: { method: 'EdDSA', privateKey: pem } } })
@@ -152,7 +152,7 @@ describe('the npm client etcd3', () => {
     clients = []
   })
 
-  test('manages users and roles, whose permissions apply', async () => {
+  test('manages users and roles, and enforces their permissions', async () => {
     await start()
     const root = as('root')
     const role = root.role('editors')

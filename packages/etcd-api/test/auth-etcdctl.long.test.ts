@@ -41,7 +41,7 @@ function etcdctlTests(): void {
       )
     })
 
-    test('manages permissions, which apply', async () => {
+    test('grants and enforces permissions', async () => {
       expect(await asRoot('user', 'add', 'ann:pw')).toBe('User ann created\n')
       expect(await asRoot('role', 'add', 'editor')).toBe('Role editor created\n')
       const grant = ['role', 'grant-permission', 'editor']

@@ -81,7 +81,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     ['nobody', 'Auth/AuthDisable'],
     ['nobody', 'Auth/AuthEnable'],
   ],
-  'who nobody is, and who somebody': [
+  'anonymous and authenticated callers': [
     ['nobody', 'KV/Put', { key: text('k') }],
     ['nobody', 'KV/Range', range('k')],
     ['nobody', 'KV/Range', { ...range('k'), serializable: true }],
@@ -106,7 +106,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     login('Bob', ''),
     login('root'),
   ],
-  'what ann may do': [
+  'permissions of a regular user': [
     ['ann', 'KV/Put', { key: text('k1'), value: text('v') }],
     ['ann', 'KV/Put', { key: text('k1'), prev_kv: true }],
     ['ann', 'KV/Put', { key: text('l1') }],
@@ -150,7 +150,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     ['ann', 'Lease/LeaseRevoke', { ID: 8 }],
     ['root', 'Lease/LeaseRevoke', { ID: 7 }],
   ],
-  'root stays root, and tokens end': [
+  'root protection and token revocation': [
     ['root', 'Auth/UserDelete', { name: 'root' }],
     ['root', 'Auth/RoleDelete', { role: 'root' }],
     ['root', 'Auth/UserRevokeRole', { name: 'root', role: 'root' }],
@@ -227,6 +227,6 @@ function sideBySide(): void {
   })
 }
 
-describe.runIf(isInstalled('etcd'))('beside etcd', () => {
+describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   sideBySide()
 })

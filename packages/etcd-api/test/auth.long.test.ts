@@ -134,7 +134,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put('', 'token'))).toEqual(BAD_TOKEN)
   })
 
-  test('expires after its lifetime without use, and not earlier', async () => {
+  test('expires only after being idle for its TTL', async () => {
     const time = stagedTime()
     const { tokens } = await start({
       environment: time,
@@ -153,7 +153,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('survives changes of other users, and is revoked with the password or the user', async () => {
+  test('is revoked by a password change or user deletion, but not by changes to other users', async () => {
     const { tokens, manage } = await start()
     await manage('Auth/UserAdd', { name: 'other' })
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
@@ -165,7 +165,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(again))).toEqual(BAD_TOKEN)
   })
 
-  test('is revoked when authentication is disabled, permanently', async () => {
+  test('is permanently revoked when authentication is disabled', async () => {
     const { tokens, manage } = await start()
     await manage('Auth/AuthDisable')
     await put(tokens.ann)
@@ -173,7 +173,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('waits if its log entry is not applied yet; other unknown tokens are rejected immediately', async () => {
+  test('is rejected immediately if unknown, unless its log entry is not yet applied', async () => {
     const { node, tokens } = await start()
     const index = node.status().appliedIndex
     node.hold()
@@ -186,7 +186,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
   })
 
-  test('is rejected if only the replayed log contains it, since it may have expired', async () => {
+  test('is not restored by log replay, because it may have expired', async () => {
     server = await startHarness({ auth: FAST })
     const { stateMachine, node } = server
     const hadBeen = node.status().lastIndex
@@ -209,7 +209,7 @@ describe('a simple token', () => {
 })
 
 describe('authorization', () => {
-  test('of a write uses the permissions at the time it is applied', async () => {
+  test('checks write permissions at apply time', async () => {
     const { tokens, node, stateMachine } = await start()
     node.hold()
     const waiting = outcomeOf(put(tokens.ann))
@@ -221,7 +221,7 @@ describe('authorization', () => {
     expect(stateMachine.keyCount).toBe(0)
   })
 
-  test('of a write succeeds after an unrelated change of users', async () => {
+  test('allows a write after an unrelated user change', async () => {
     const { tokens, node, stateMachine } = await start()
     node.hold()
     const waiting = outcomeOf(put(tokens.ann))
@@ -235,7 +235,7 @@ describe('authorization', () => {
     ['an unrelated change before it', { type: 'role-add', role: 'new' }, false],
     ['an unrelated change right after it', { type: 'role-add', role: 'new' }, true],
     ['the deletion of its user right after it', { type: 'user-delete', user: 'ann' }, true],
-  ])('applies and answers a transaction once, despite %s', async (_, request, isAfter) => {
+  ])('applies a transaction exactly once despite %s', async (_, request, isAfter) => {
     const { tokens, node, stateMachine } = await start()
     const { revision } = stateMachine
     const propose = node.propose.bind(node)
@@ -250,7 +250,7 @@ describe('authorization', () => {
     expect([await outcomeOf(answer), stateMachine.revision]).toEqual(['answered', revision + 1])
   })
 
-  test('of a read uses the permissions at the time of the response', async () => {
+  test('checks read permissions at response time', async () => {
     const { tokens, node, stateMachine } = await start()
     await server.client.call('KV/Put', { key, value: key }, { metadata: { token: tokens.ann } })
     node.hold()
@@ -265,7 +265,7 @@ describe('authorization', () => {
     expect([await waiting, await streaming, await inTxn]).toEqual([DENIED, DENIED, DENIED])
   })
 
-  test('is only refused behind a read barrier', async () => {
+  test('confirms a denial with a read barrier', async () => {
     const { tokens, node, manage } = await start()
     node.hold()
     const waiting = outcomeOf(
@@ -284,7 +284,7 @@ describe('authorization', () => {
     expect(await outcomeOf(server.client.call('Maintenance/Status'))).toEqual(NOBODY)
   })
 
-  test('is not refused during a failover if its permission has yet to arrive', async () => {
+  test('waits for a pending permission grant during failover', async () => {
     const time = stagedTime()
     const { tokens, node, stateMachine } = await start({ environment: time })
     node.changeStatus({ leader: null, isLeaderDown: true })
@@ -421,14 +421,14 @@ describe('a certificate', () => {
     expect(await putAs(call('root', { authorization: 'none' }))).toEqual(BAD_TOKEN)
   })
 
-  test('is ignored unless enabled, and if it is the gateway’s', async () => {
+  test('is ignored when certificate authentication is off or the call comes from the gateway', async () => {
     expect(await putAs(call('root'), false)).toEqual(NOBODY)
     const gateway = { 'grpcgateway-accept': 'application/json' }
     expect(await putAs(call('root', gateway))).toEqual(NOBODY)
   })
 })
 
-describe('a signed token', () => {
+describe('a JWT', () => {
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
   const pem = {
     publicKey: bytes(rsa.publicKey.export({ type: 'spki', format: 'pem' })),
@@ -468,7 +468,7 @@ describe('a signed token', () => {
     expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
   })
 
-  test('is rejected for writes, reads and watches after a change of users or roles', async () => {
+  test('is rejected for writes, reads and watches after a user or role change', async () => {
     const { tokens, manage } = await start(jwt())
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
     await manage('Auth/RoleAdd', { name: 'new' })
@@ -484,7 +484,7 @@ describe('a signed token', () => {
     expect(await outcomeOf(put(await tokenOf(server.client, 'ann')))).toBe('answered')
   })
 
-  test('is accepted by a member that has never seen it, and by one with only the public key', async () => {
+  test('is accepted by other members, including verify-only members', async () => {
     const { tokens, stateMachine } = await start(jwt())
     await using other = await startHarness(jwt({ privateKey: undefined }))
     await other.stateMachine.restore(stateMachine.snapshot())
@@ -540,7 +540,7 @@ describe('a signed token', () => {
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
   })
 
-  test('a missing key or one of the wrong type is an error at startup', async () => {
+  test('fails at startup if the key is missing or has the wrong type', async () => {
     server = await startHarness()
     const wrong = [
       { method: 'ES256', ...pem },

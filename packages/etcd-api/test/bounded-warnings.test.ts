@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { BoundedWarnings } from '../src/services/logs/bounded-warnings.ts'
 
-test('a log of warnings that rejects leaves no unhandled rejection', async () => {
+test('handles a rejected promise from the warning logger', async () => {
   const rejected = Promise.reject(new Error('full'))
   const handle = vi.spyOn(rejected, 'catch')
   const warn = (): unknown => rejected

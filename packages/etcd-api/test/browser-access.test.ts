@@ -78,7 +78,7 @@ describe('an embedded listener with default options', () => {
     expect((await http(address, '/metrics', { headers })).status).toBe(status)
   })
 
-  test('serves no API method over GET, which a page can send without Origin', async () => {
+  test('does not serve API methods over GET', async () => {
     expect((await http(address, '/v3/maintenance/status')).status).toBeGreaterThanOrEqual(400)
   })
 })
@@ -91,11 +91,14 @@ test.each([
   [{ browserHosts: ['Page.example:80'] }, 403, 200],
   [{ hostWhitelist: ['127.0.0.1', 'page.example'] }, 403, 200],
   [{ hostWhitelist: ['*'] }, 403, 200],
-])('embedded with %j: another origin gets %i, a host name %i', async (options, foreign, named) => {
-  await using server = await startServer({ listen, ...options })
-  expect(await put(server.addresses[0]!, FOREIGN)).toBe(foreign)
-  expect(await put(server.addresses[0]!, REBOUND)).toBe(named)
-})
+])(
+  'with options %j, returns %i for a foreign origin and %i for a custom host name',
+  async (options, foreign, named) => {
+    await using server = await startServer({ listen, ...options })
+    expect(await put(server.addresses[0]!, FOREIGN)).toBe(foreign)
+    expect(await put(server.addresses[0]!, REBOUND)).toBe(named)
+  },
+)
 
 test('an embedded server rejects a string in place of a list of origins', async () => {
   const corsOrigins = 'https://*.example' as never
@@ -108,7 +111,7 @@ describe('etcdServer', () => {
     expect(await put(harness.address, { ...FOREIGN, host: 'db.example' })).toBe(200)
   })
 
-  test('blocks origins that are not in corsOrigins, also on the metrics port', async () => {
+  test('blocks origins outside corsOrigins on both the client and metrics ports', async () => {
     await using harness = await startHarness({
       corsOrigins: ['https://a.example'],
       listenMetrics: listen,

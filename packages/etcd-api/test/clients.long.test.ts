@@ -69,7 +69,7 @@ describe('the npm client etcd3', () => {
     expect(await client.get('foo1').exists()).toBe(true)
   })
 
-  test('gets by prefix, sorted, limited, keys alone and counted', async () => {
+  test('gets by prefix with sort, limit, keys-only and count options', async () => {
     await fill()
     await client.put('other').value('x')
     const all = client.getAll().prefix('foo')
@@ -97,7 +97,7 @@ describe('the npm client etcd3', () => {
     expect(await client.get('foo').revision(header.revision).string()).toBe('1')
   })
 
-  test('touches a key: a new revision with the same value', async () => {
+  test('touches a key to bump its revision without changing its value', async () => {
     await client.put('foo').value('1')
     await client.put('foo').touch()
     expect(await client.get('foo').exec()).toMatchObject({ kvs: [{ version: '2' }] })
@@ -149,7 +149,7 @@ describe('the npm client etcd3', () => {
     })
   })
 
-  test('compacts', async () => {
+  test('compacts the history', async () => {
     await client.put('foo').value('1')
     await client.put('foo').value('2')
     await client.kv.compact({ revision: '3' })
@@ -209,7 +209,7 @@ describe('the npm client etcd3', () => {
     client.close()
   })
 
-  test('recognizes the errors by their texts', async () => {
+  test('recognizes server error messages', async () => {
     await expect(client.put('foo').lease(123).value('x')).rejects.toBeInstanceOf(
       EtcdLeaseInvalidError,
     )

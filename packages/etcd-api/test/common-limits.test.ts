@@ -6,7 +6,7 @@ import { startHarness } from './harness.ts'
 
 const PATH = 'coracle.Inspection/Limits'
 
-test('the limits of a member that always responds late count from the next request', async () => {
+test("caches a slow member's limits for the next request", async () => {
   const pending: ((answer: ForwardedAnswer) => void)[] = []
   await using harness = await startHarness({
     forward: () => new Promise((resolve) => pending.push(resolve)),

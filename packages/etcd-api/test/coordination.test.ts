@@ -47,21 +47,21 @@ async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<v
 }
 
 describe('a lock', () => {
-  test('is the key name/<lease in hexadecimal>, and stays the same for the same lease', async () => {
+  test('uses the key name/<hex lease id> and is reentrant for the same lease', async () => {
     const lease = await grant(0xabc)
     expect(await lock(lease)).toMatchObject({ key: 'l/abc', header: { revision: 2 } })
     expect(await lock(lease)).toMatchObject({ key: 'l/abc' })
     expect(await keys(1)).toEqual(['l/abc'])
   })
 
-  test('gets a lease of 60 seconds if it has none', async () => {
+  test('defaults to a 60-second lease', async () => {
     const { key } = await lock(0)
     const [, id] = String(key).split('/')
     const lease = harness.stateMachine.lease(BigInt(`0x${id}`))
     expect(lease).toMatchObject({ ttl: 60 })
   })
 
-  test('passes to the next owner in order', async () => {
+  test('is granted to waiters in FIFO order', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const second = lock(b)
@@ -106,7 +106,7 @@ describe('a lock', () => {
     expect(await keys(0)).toEqual([])
   })
 
-  test('is not granted to a deleted queue entry, even if its lease has a new one', async () => {
+  test('is not granted to a waiter whose key was deleted and recreated', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const lost = expect(lock(b)).rejects.toMatchObject({ details: 'mutex: session is expired' })
@@ -125,7 +125,7 @@ describe('a lock', () => {
     expect(await again).toMatchObject({ key: 'l/2' })
   })
 
-  test('stays with its owner when another call of the same lease is canceled', async () => {
+  test('remains held when another call with the same lease is cancelled', async () => {
     const lease = await grant(1)
     await lock(lease)
     harness.node.hold()
@@ -149,7 +149,7 @@ describe('a lock', () => {
     })
   })
 
-  test('ends waiting calls when the member stops', async () => {
+  test('fails pending calls on shutdown', async () => {
     await lock(await grant(1))
     const stopped = { code: 14, details: 'etcdserver: server stopped' }
     const refused = expect(lock(await grant(2))).rejects.toMatchObject(stopped)
@@ -199,7 +199,7 @@ describe('an election', () => {
     expect(kv).toMatchObject({ value: 'uno', create_revision: 2 })
   })
 
-  test('proclaiming without a lease gets one of 60 seconds, not a permanent leader', async () => {
+  test('attaches a 60-second lease when Proclaim has no lease', async () => {
     const first = await campaign(await grant(1), 'one')
     const leader = { ...leaderOf(first), lease: 0 }
     await harness.client.call('Election/Proclaim', { leader, value: text('uno') })
@@ -222,7 +222,7 @@ describe('an election', () => {
     expect(leaderOf(again)).toMatchObject({ lease: 1 })
   })
 
-  test('without a candidate has no leader, and resigning fails', async () => {
+  test('reports no leader when there are no candidates, and rejects Resign without a leader key', async () => {
     await expect(harness.client.call('Election/Leader', { name: text('e') })).rejects.toMatchObject(
       { code: 2, details: 'election: no leader' },
     )
@@ -231,7 +231,7 @@ describe('an election', () => {
     await expect(harness.client.call('Election/Proclaim', {})).rejects.toMatchObject(missing)
   })
 
-  test('sends every leader and all of its values to observers', async () => {
+  test('notifies observers of every leader and proclaimed value', async () => {
     const seen: string[] = []
     const observed = harness.client.follow('Election/Observe', { name: text('e') }, (message) => {
       seen.push((message['kv'] as { value: string }).value)

@@ -9,7 +9,7 @@ const UNANSWERED = {
   outcome: 'not-applied',
 }
 
-test('a member that is cut off answers neither a read nor a transaction that only compares', async () => {
+test('a partitioned member does not serve reads or compare-only transactions', async () => {
   await using cluster = await startCluster({ members: 3 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!

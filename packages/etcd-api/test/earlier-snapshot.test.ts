@@ -3,7 +3,7 @@ import { encodeCommand, kvStateMachine } from '@coracle/kv-state-machine'
 import { expect, test } from 'vitest'
 import { decodeSnapshotInfo, snapshotPieces } from '../src/index.ts'
 
-test('a program for the first release restores what it has saved', async () => {
+test('saves and restores a snapshot through the legacy API', async () => {
   const [saved, restored] = [kvStateMachine(), kvStateMachine()]
   const data = encodeCommand({ type: 'lease-grant', request: { id: 7n, ttl: 60 } })
   saved.apply([{ index: 1, term: 1, data }])

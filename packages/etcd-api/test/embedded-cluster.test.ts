@@ -29,7 +29,7 @@ describe.each([
     await auth.enable()
   }
 
-  test('is empty and open after a reset', async () => {
+  test('reset deletes all data and disables authentication', async () => {
     const { client } = etcd
     await client.put('plain', '')
     await client.put('leased', '', { lease: await client.leases.grant(600) })
@@ -41,7 +41,7 @@ describe.each([
       expect(await part.list()).toEqual([])
   })
 
-  test('expires a lease when the steps add up to its TTL, also with authentication', async () => {
+  test('advanceTime expires a lease at its TTL, even with authentication enabled', async () => {
     await enableAuth()
     await using client = etcd.connect({ user: root })
     const lease = await client.leases.grant(3_600)
@@ -52,7 +52,7 @@ describe.each([
     expect(await client.get('session')).toBeNull()
   })
 
-  test('keeps a renewed lease through short steps, and ends it with a long one', async () => {
+  test('a kept-alive lease survives small clock jumps but expires after a large jump', async () => {
     await using lease = await etcd.client.lease(600)
     await etcd.client.put('holder', '', { lease })
     for (let step = 0; step < 10; step++) await etcd.advanceTime(300_000)
@@ -65,7 +65,7 @@ describe.each([
   })
 
   test.each([[null], [3], [{ listen: '127.0.0.1:0' }], [{ listen: [2379] }], [{ members: '3' }]])(
-    'refuses the options %j',
+    'rejects invalid options %j',
     async (options) => {
       await expect(start(options as never)).rejects.toThrow(/must be|unknown option/)
     },
@@ -73,13 +73,13 @@ describe.each([
 })
 
 test.each([[{ storage: './data' }], [{ dataDir: './data' }]])(
-  'a server refuses %j',
+  'startServer rejects invalid options %j',
   async (options) => {
     await expect(startServer(options as never)).rejects.toThrow(/storage/)
   },
 )
 
-test('a member that no client has called yet answers without a majority', async () => {
+test('a member can serve its first request without a quorum', async () => {
   await using cluster = await startCluster()
   const { client } = cluster.members[2]!
   await cluster.partition([cluster.members[2]!])
@@ -89,7 +89,7 @@ test('a member that no client has called yet answers without a majority', async 
   })
 })
 
-describe('the members of a cluster', () => {
+describe('an embedded cluster', () => {
   let cluster: EmbeddedCluster
   beforeAll(async () => {
     cluster = await startCluster({ listen: ['127.0.0.1:0'] })
@@ -97,7 +97,7 @@ describe('the members of a cluster', () => {
   beforeEach(() => cluster.reset())
   afterAll(() => cluster.close())
 
-  test('elect another leader when it stops, and it returns with its data and its port', async () => {
+  test('replaces a stopped leader, which restarts with the same data and port', async () => {
     const leader = await cluster.leader()
     await cluster.client.put('before', '1')
     await Promise.all([leader.stop(), leader.stop()])
@@ -113,7 +113,7 @@ describe('the members of a cluster', () => {
       expect((await client.range({ prefix: '' })).count).toBe(2)
   })
 
-  test('fall behind while they are cut off', async () => {
+  test('stops replicating to partitioned members', async () => {
     const leader = await cluster.leader()
     await leader.client.put('k', 'old')
     await cluster.partition([leader])
@@ -127,7 +127,7 @@ describe('the members of a cluster', () => {
     expect((await leader.client.get('k'))?.text).toBe('new')
   })
 
-  test('have no leader without a majority, until a reset', async () => {
+  test('has no leader after quorum loss until it is reset', async () => {
     for (const member of cluster.members.slice(1)) await member.stop()
     await expect(cluster.leader()).rejects.toThrow('without a majority')
     await cluster.reset()

@@ -37,7 +37,7 @@ describe('the in-process client', () => {
     expect((await client.get('a/1', { revision }))?.text).toBe('one')
   })
 
-  test('prefix ranges end before the next prefix, also with bytes of 0xff', async () => {
+  test('computes prefix ranges correctly, including for 0xff bytes', async () => {
     const { client } = server
     const key = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)
     for (const each of [key(1, 0xff), key(1, 0xff, 7), key(2), key(0xff, 0xff), key(0xff, 0xff, 1)])
@@ -50,7 +50,7 @@ describe('the in-process client', () => {
     expect((await client.delete({ from: '' })).deleted).toBe(5)
   })
 
-  test('compares and swaps', async () => {
+  test('supports compare-and-swap', async () => {
     const { client } = server
     const create = {
       compare: [{ key: 'lock', createRevision: 0 }],
@@ -73,7 +73,7 @@ describe('the in-process client', () => {
     expect(await client.get('lock')).toBeNull()
   })
 
-  test('watches from now on or from a revision, until the iteration is left', async () => {
+  test('watches from now or from a revision until the loop exits', async () => {
     const { client } = server
     const { revision } = await client.put('w/0', 'zero')
     const events = client.watch({ prefix: 'w/' }, { previous: true })[Symbol.asyncIterator]()
@@ -123,7 +123,7 @@ describe('the in-process client', () => {
     expect(lease.ended.aborted).toBe(true)
   })
 
-  test('a lease that another client revokes aborts its signal', async () => {
+  test('aborts the lease signal when another client revokes the lease', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     try {
       const lease = await server.client.lease(6)
@@ -143,7 +143,7 @@ describe('the in-process client', () => {
     high: Number(id >> 32n),
   })
 
-  test('gets etcd’s errors, and stops waiting when its signal aborts', async () => {
+  test('surfaces etcd errors and supports abort signals', async () => {
     const { client } = server
     await expect(client.put('', 'x')).rejects.toMatchObject({
       code: 3,
@@ -168,7 +168,7 @@ describe('the server', () => {
     }
   })
 
-  test('serves other clients where it listens', async () => {
+  test('serves network clients on its listen address', async () => {
     await using open = await startServer({ listen: ['127.0.0.1:0'] })
     const etcd3 = new Etcd3({ hosts: `http://${open.addresses[0]}` })
     await etcd3.put('foo').value('bar')

@@ -74,7 +74,7 @@ describe('alarms', () => {
   const alarm = (action: string, type: string) =>
     post(harness.address, '/v3/maintenance/alarm', { action, memberID: '7', alarm: type })
 
-  test('are the reason in /health, unless excluded', async () => {
+  test('are reported by /health unless excluded', async () => {
     await alarm('ACTIVATE', 'NOSPACE')
     expect(await get('/health')).toMatchObject({
       status: 503,
@@ -86,7 +86,7 @@ describe('alarms', () => {
     expect((await get('/health')).status).toBe(200)
   })
 
-  test('of type CORRUPT make a member unready', async () => {
+  test('a CORRUPT alarm fails the readiness check', async () => {
     await alarm('ACTIVATE', 'CORRUPT')
     expect((await get('/readyz')).body).toContain(
       '[-]data_corruption failed: alarm activated: CORRUPT\n',
@@ -133,8 +133,8 @@ describe('/livez and /readyz', () => {
   })
 })
 
-describe('every endpoint', () => {
-  test('for metrics accepts HEAD, which probes send; health checks do not, as in etcd', async () => {
+describe('HTTP endpoints', () => {
+  test('accept HEAD for metrics but not for health checks, as in etcd', async () => {
     const head = (path: string) => http(harness.address, path, { method: 'HEAD' })
     const metrics = await head('/metrics')
     expect(metrics).toMatchObject({ status: 200, body: '' })
@@ -143,13 +143,13 @@ describe('every endpoint', () => {
       expect((await head(path)).status).toBe(405)
   })
 
-  test('that does not exist is 404 in plain text', async () => {
+  test('return a plain-text 404 for unknown paths', async () => {
     expect(await get('/')).toMatchObject({ status: 404, body: '404 page not found\n' })
     expect(await get('/v3')).toMatchObject({ status: 404, body: '404 page not found\n' })
     expect((await get('//')).status).toBe(404)
   })
 
-  test('allows any origin, with preflight requests', async () => {
+  test('allow any origin and handle preflight requests', async () => {
     const answer = await http(harness.address, '/v3/kv/range', { method: 'OPTIONS' })
     expect(answer).toMatchObject({ status: 200, body: '' })
     expect(answer.headers).toMatchObject({
@@ -173,8 +173,8 @@ describe('every endpoint', () => {
   })
 })
 
-describe('connections', () => {
-  test('for metrics and health can have a port of their own', async () => {
+describe('the HTTP server', () => {
+  test('serves metrics and health on a separate port', async () => {
     const address = harness.server.metricsAddresses[0] ?? ''
     expect((await http(address, '/health')).status).toBe(200)
     expect((await http(address, '/v3/kv/range', { body: '{}' })).status).toBe(404)
@@ -184,13 +184,13 @@ describe('connections', () => {
     await new Promise((resolve) => socket.once('close', resolve).resume())
   })
 
-  test('without the gateway have no paths under /v3', async () => {
+  test('does not serve /v3 when the gateway is disabled', async () => {
     await using bare = await startHarness({ jsonGateway: false })
     expect((await http(bare.address, '/v3/kv/range', { body: '{}' })).status).toBe(404)
     expect((await http(bare.address, '/version')).status).toBe(200)
   })
 
-  test('have no idle timeout, as proxies expect', async () => {
+  test('has no idle connection timeout', async () => {
     const { headers } = await http(harness.address, '/version', {
       headers: { connection: 'keep-alive' },
     })
@@ -199,13 +199,13 @@ describe('connections', () => {
     expect(headers['keep-alive']).toBeUndefined()
   })
 
-  test('beyond the limit are closed, but not those for metrics', async () => {
+  test('enforces the connection limit, except on the metrics port', async () => {
     await using full = await startHarness({ listenMetrics: ['127.0.0.1:0'], admit: () => false })
     await expect(http(full.address, '/health')).rejects.toThrow(/ECONNRESET|hang up/)
     expect((await http(full.server.metricsAddresses[0] ?? '', '/health')).status).toBe(200)
   })
 
-  test('that are idle do not delay the shutdown', async () => {
+  test('does not wait for idle connections on shutdown', async () => {
     const stopping = await startHarness({ shutdownTimeoutMs: 60_000 })
     const [host = '', port = ''] = stopping.address.split(':')
     const socket = connect(Number(port), host)

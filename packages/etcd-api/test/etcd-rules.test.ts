@@ -7,12 +7,12 @@ const links = [...readFileSync(page, 'utf8').matchAll(/\[([^\]]+)\]\(([^)]+)\)/g
   ([, title = '', to = '']) => ({ title, to }),
 )
 
-test('every file that the rules page links exists', () => {
+test('all files linked from etcd-rules.md exist', () => {
   const missing = links.filter(({ to }) => !existsSync(new URL(to, page)))
   expect(missing).toEqual([])
 })
 
-test('every test that the rules page names exists', () => {
+test('all tests cited in etcd-rules.md exist', () => {
   // Skip links that cite a file instead of a test.
   const cited = links
     .filter(({ title }) => title !== 'differential tests')

@@ -134,9 +134,9 @@ export function etcdTests(): void {
     await etcd[Symbol.asyncDispose]()
   })
 
-  describe('etcd gives the same answers', () => {
+  describe('gateway compatibility with etcd', () => {
     test.each(QUESTIONS.map(([path, body], i) => [i, path, body] as const))(
-      '%i: %s %j',
+      'returns the same response to request %i: %s %j',
       async (_, path, body) => {
         const text = typeof body === 'string' ? body : JSON.stringify(body)
         const [theirs, own] = await Promise.all(
@@ -162,7 +162,7 @@ export function etcdTests(): void {
         expect(JSON.parse(answer?.body ?? '')).toMatchObject({ code: 3 })
     })
 
-    test('to a watch, line by line', async () => {
+    test('streams the same watch responses', async () => {
       const lines = async (to: string): Promise<unknown[]> => {
         const body = JSON.stringify({ create_request: { ...key('w'), prev_kv: true } })
         using watch = await stream(to, '/v3/watch', body)
@@ -180,7 +180,7 @@ export function etcdTests(): void {
       expect(await lines(address)).toEqual(await lines(etcd.address))
     })
 
-    test('about its version and health in the same shape', async () => {
+    test('returns version and health in the same format', async () => {
       const keys = async (to: string, path: string): Promise<string[]> =>
         Object.keys(JSON.parse((await http(to, path)).body) as object)
       for (const path of ['/version', '/health'])
@@ -189,7 +189,7 @@ export function etcdTests(): void {
         )
     })
 
-    test('to who asks for what is not there', async () => {
+    test('returns the same errors for unknown routes', async () => {
       for (const path of ['/', '/nowhere']) {
         const [theirs, own] = await Promise.all([etcd.address, address].map((to) => http(to, path)))
         expect([own?.status, own?.body]).toEqual([theirs?.status, theirs?.body])

@@ -32,7 +32,7 @@ export function etcdctlTests(): void {
       expect(await etcdctl('del', '--prefix', '--prev-kv', 'a/')).toBe('2\na/1\none\na/2\nzwei\n')
     })
 
-    test('finds the endpoint healthy, which takes a read and an alarm list', async () => {
+    test('reports the endpoint as healthy', async () => {
       const health = JSON.parse(await etcdctl('endpoint', 'health', '-w', 'json')) as object[]
       expect(health).toMatchObject([{ health: true }])
     })
@@ -46,7 +46,7 @@ export function etcdctlTests(): void {
         expect(await etcdctl('auth', 'status')).toContain('Authentication Status: false')
     })
 
-    test('grants leases, attaches, asks, keeps alive, lists and revokes', async () => {
+    test('grants, attaches, inspects, renews, lists and revokes leases', async () => {
       const granted = await etcdctl('lease', 'grant', '60')
       const [, id = ''] = /^lease ([0-9a-f]+) granted with TTL\(60s\)\n$/.exec(granted) ?? []
       await etcdctl('put', 'leased', 'x', `--lease=${id}`)
@@ -62,7 +62,7 @@ export function etcdctlTests(): void {
       expect(await etcdctl('lease', 'timetolive', id)).toBe(`lease ${id} already expired\n`)
     })
 
-    test('watches', async () => {
+    test('watches keys', async () => {
       await etcdctl('put', 'w/1', 'one')
       const { revision } = harness.stateMachine
       const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: harness.address }
@@ -86,7 +86,7 @@ export function etcdctlTests(): void {
       }
     })
 
-    test('compacts, and says why it cannot', async () => {
+    test('compacts the history and reports compaction errors', async () => {
       await etcdctl('put', 'c', '1')
       await etcdctl('put', 'c', '2')
       expect(await etcdctl('compaction', '4')).toBe('compacted revision 4\n')

@@ -21,7 +21,7 @@ const WRITES: readonly (readonly [method: string, request: object])[] = [
   ['Lease/LeaseRevoke', { ID: 1 }],
 ]
 
-test('accepts the writes of the copying program only, until it no longer follows', async () => {
+test('accepts writes only from the migration tool while following a source', async () => {
   await harness.client.call('Lease/LeaseGrant', { TTL: 60, ID: 1 })
   await follow(true)
   for (const [method, request] of WRITES)
@@ -37,7 +37,7 @@ test('accepts the writes of the copying program only, until it no longer follows
   for (const [method, request] of WRITES) await harness.client.call(method, request)
 })
 
-test('with users enabled, only root can be the copying program', async () => {
+test('requires root for migration writes when authentication is enabled', async () => {
   await using guarded = await startGuarded()
   await guarded.manage('Migration/Follow', { following: true })
   const putAs = (token: string): Promise<object> =>

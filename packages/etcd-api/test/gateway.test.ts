@@ -33,14 +33,14 @@ const header = (more: object = {}): object => ({
 const ask = (path: string, body?: object | string, headers?: Record<string, string>) =>
   post(harness.address, path, body, headers)
 
-describe('a call is a POST of JSON', () => {
-  test('a put responds with a header, whose numbers are strings', async () => {
+describe('unary JSON requests', () => {
+  test('encodes header integers as strings', async () => {
     const { status, json } = await ask('/v3/kv/put', { key: FOO, value: BAR })
     expect(status).toBe(200)
     expect(json).toEqual({ header: header() })
   })
 
-  test('a range responds with base64 and without zero values', async () => {
+  test('encodes bytes as base64 and omits default values', async () => {
     await ask('/v3/kv/put', { key: base64('r'), value: BAR })
     const revision = String(harness.stateMachine.revision)
     const { json } = await ask('/v3/kv/range', { key: base64('r') })
@@ -55,7 +55,7 @@ describe('a call is a POST of JSON', () => {
     })
   })
 
-  test('a transaction accepts both spellings of names, and enums as names or numbers', async () => {
+  test('accepts snake_case and camelCase fields, and enum names and numbers', async () => {
     const key = base64('txn')
     const put = { requestPut: { key, value: BAR } }
     const compare = { target: 'CREATE', result: 0, key, createRevision: '0' }
@@ -73,7 +73,7 @@ describe('a call is a POST of JSON', () => {
     expect(second.json['responses']).toMatchObject([{ response_range: { count: '1' } }])
   })
 
-  test('the headers are those of grpc-gateway', async () => {
+  test('returns the same headers as grpc-gateway', async () => {
     const answer = await http(harness.address, '/v3/kv/range', {
       body: JSON.stringify({ key: FOO }),
     })
@@ -89,7 +89,7 @@ describe('a call is a POST of JSON', () => {
     expect((await ask('/v3/kv/range', `{"key":"${FOO}","no such field":[{}]}`)).status).toBe(200)
   })
 
-  test('a lease id keeps all its digits, also as a number', async () => {
+  test('preserves the precision of a lease id sent as a JSON number', async () => {
     const ID = '7587870312421534466'
     const granted = await ask('/v3/lease/grant', `{"TTL":30,"ID":${ID}}`)
     expect(granted.json).toEqual({ header: header(), ID, TTL: '30' })
@@ -99,12 +99,12 @@ describe('a call is a POST of JSON', () => {
     expect((await ask('/v3/lease/revoke', { ID })).status).toBe(200)
   })
 
-  test('the paths of etcd 3.3 work', async () => {
+  test('supports etcd 3.3 paths', async () => {
     expect((await ask('/v3beta/kv/range', { key: FOO })).status).toBe(200)
   })
 })
 
-describe('an error is a status and JSON for all versions of clients', () => {
+describe('error responses', () => {
   test.each([
     ['/v3/lease/revoke', { ID: '99' }, 404, 5, 'etcdserver: requested lease not found'],
     ['/v3/kv/range', {}, 400, 3, 'etcdserver: key is not provided'],
@@ -124,17 +124,17 @@ describe('an error is a status and JSON for all versions of clients', () => {
     ['/v3/kv/range', { serializable: 'true' }, 400, 3, 'serializable: must be a bool, not string'],
     ['/v3/kv/range', { sort_order: 'X' }, 400, 3, 'sort_order: unknown value of SortOrder'],
     ['/v3/nowhere', {}, 404, 5, 'Not Found'],
-  ])('%s %j: %d', async (path, body, status, code, message) => {
+  ])('rejects %s %j with status %d', async (path, body, status, code, message) => {
     expect(await ask(path, body)).toEqual({ status, json: { error: message, code, message } })
   })
 
-  test('any other HTTP method is not implemented', async () => {
+  test('rejects HTTP methods other than POST', async () => {
     const answer = await http(harness.address, '/v3/kv/range')
     expect(answer.status).toBe(501)
     expect(JSON.parse(answer.body)).toMatchObject({ code: 12, message: 'Method Not Allowed' })
   })
 
-  test('a body beyond the limits of etcd or of gRPC is rejected', async () => {
+  test('rejects a body that exceeds the etcd or gRPC size limit', async () => {
     const key = 'A'.repeat(5 << 20)
     for (const [path, body] of [
       ['/v3/kv/put', { key: FOO, value: key }],
@@ -161,7 +161,7 @@ describe('an error is a status and JSON for all versions of clients', () => {
     expect(large.json).toMatchObject({ code: 3, message: 'etcdserver: request is too large' })
   })
 
-  test('a call beyond its deadline gets an error after which no client retries a write', async () => {
+  test("returns etcd's timeout error when the deadline expires", async () => {
     harness.node.hold()
     const answer = await ask('/v3/kv/put', { key: FOO }, { 'grpc-timeout': '20m' })
     harness.node.release()
@@ -179,7 +179,7 @@ describe('an error is a status and JSON for all versions of clients', () => {
     })
   })
 
-  test('without a leader, requests that require one fail immediately', async () => {
+  test('fails require-leader requests immediately when there is no leader', async () => {
     const leader = harness.node.status().leader
     harness.node.changeStatus({ leader: null })
     await expect
@@ -190,7 +190,7 @@ describe('an error is a status and JSON for all versions of clients', () => {
 })
 
 describe('streams have one message per line', () => {
-  test('a watch sends past and new events, also after the end of its body', async () => {
+  test('keeps streaming watch events after the request body ends', async () => {
     const key = base64('w')
     await ask('/v3/kv/put', { key, value: BAR })
     const start_revision = String(harness.stateMachine.revision)
@@ -232,7 +232,7 @@ describe('streams have one message per line', () => {
     ])
   })
 
-  test('a range can be streamed in pieces', async () => {
+  test('streams a range in chunks', async () => {
     const answer = await http(harness.address, '/v3/kv/rangestream', {
       body: JSON.stringify({ key: 'AA==', range_end: 'AA==' }),
     })
@@ -248,7 +248,7 @@ describe('streams have one message per line', () => {
     })
   })
 
-  test('an error after it is the last line', async () => {
+  test('sends a mid-stream error as the last line', async () => {
     using watch = await stream(harness.address, '/v3/watch', `{"create_request":{"key":"${FOO}"}}`)
     await watch.next()
     watch.send('{"create_request":7}')
@@ -258,7 +258,7 @@ describe('streams have one message per line', () => {
     await expect(watch.next()).rejects.toThrow('ended')
   })
 
-  test('a client that disconnects leaves no watchers', async () => {
+  test('removes watchers when the client disconnects', async () => {
     await using own = await startHarness()
     const watchers = () => valuesAt(own.address, 'etcd_debugging_mvcc_watcher_total')
     const watch = await stream(own.address, '/v3/watch', `{"create_request":{"key":"${FOO}"}}`)
@@ -296,7 +296,7 @@ describe('no client can crash the server', () => {
     expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
   })
 
-  test('clients that disconnect in the middle leave nothing behind', async () => {
+  test('releases resources when clients disconnect mid-request', async () => {
     for (let i = 0; i < 20; i++) {
       const watch = await stream(
         harness.address,
@@ -310,7 +310,7 @@ describe('no client can crash the server', () => {
     await expect.poll(() => harness.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  test('a client that does not read costs no more memory than the limit', async () => {
+  test('bounds memory usage for a client that stops reading', async () => {
     await using small = await startHarness({ limits: { maxWatchQueueBytes: 10_000 } })
     const [host = '', port = ''] = small.address.split(':')
     const socket = connect(Number(port), host)
@@ -328,7 +328,7 @@ describe('no client can crash the server', () => {
   })
 })
 
-test('backpressure on a stream stops reading its body', () => {
+test('pauses the request body under backpressure', () => {
   const request = new PassThrough()
   const response = new EventEmitter()
   const exchange = { request, response } as unknown as Exchange
@@ -350,12 +350,12 @@ test('backpressure on a stream stops reading its body', () => {
   expect(request.isPaused()).toBe(false)
 })
 
-describe('every method of etcd has a path', () => {
+describe('gateway routes', () => {
   // Inspection methods have no route, because the gateway may be open to any origin.
   const etcd = METHODS.filter(({ service }) => !/^grpc\.|\.Inspection$/.test(service))
   const paths = gatewayPaths()
 
-  test('and every path has a method', () => {
+  test('cover exactly the exposed methods', () => {
     const methods = etcd.map(({ service, method }) => `/${service}/${method}`)
     expect([...new Set(paths.values())].sort()).toEqual(methods.sort())
   })

@@ -26,13 +26,13 @@ test.each<[Type, Type]>([
   ['readwrite', 'read'],
   ['readwrite', 'write'],
   ['write', 'read'],
-])('%s is replaced by %s beside another permission with the same key', async (before, after) => {
+])('replaces %s with %s when another permission has the same start key', async (before, after) => {
   await using harness = await withRole(before)
   await grantPrefix(harness, after)
   expect(typesOf(harness.stateMachine)).toEqual(['read', after])
 })
 
-test('a grant that takes nothing away revokes nothing', async () => {
+test('does not revoke when a grant only adds access', async () => {
   await using harness = await withRole('read')
   await grantPrefix(harness, 'read')
   await grantPrefix(harness, 'readwrite')
@@ -42,7 +42,7 @@ test('a grant that takes nothing away revokes nothing', async () => {
   })
 })
 
-test('the command of a grant means what it did in earlier releases', async () => {
+test('keeps the grant command compatible with older releases', async () => {
   await using harness = await withRole('readwrite')
   await grantPrefix(harness, 'read')
   const replayed = kvStateMachine()
@@ -51,7 +51,7 @@ test('the command of a grant means what it did in earlier releases', async () =>
   expect(typesOf(replayed)).toEqual(['read', 'readwrite', 'read'])
 })
 
-test('of two grants at once, one remains', async () => {
+test('keeps exactly one of two concurrent grants', async () => {
   await using harness = await withRole('readwrite')
   await Promise.all([grantPrefix(harness, 'read'), grantPrefix(harness, 'write')])
   expect(typesOf(harness.stateMachine)).toHaveLength(2)

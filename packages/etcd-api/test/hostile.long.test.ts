@@ -43,7 +43,7 @@ afterAll(async () => {
 })
 
 test(
-  'the server survives arbitrary bytes, and keeps none of them',
+  'handles fuzzed input without crashing or leaking memory',
   { timeout: 7_200_000 },
   async () => {
     const dice = seededRandom(Number(process.env['CORACLE_SEED'] ?? 1))

@@ -87,7 +87,7 @@ describe.each([
   })
 
   test.each(['/health', '/version', '/livez', '/nothing', '/v3/nothing'])(
-    'responds to %s as over HTTP/1.1',
+    'returns the same response for %s as HTTP/1.1',
     async (path) => {
       const [overHttp1, overHttp2] = [await http(harness.address, path), await ask(client, path)]
       expect(overHttp2.body).toBe(overHttp1.body)
@@ -126,14 +126,14 @@ describe.each([
     expect(JSON.parse(range.body)).toMatchObject({ kvs: [{ key, value: BAR }] })
   })
 
-  test('rejects a body beyond the limit, and keeps the connection', async () => {
+  test('rejects an oversized body without closing the connection', async () => {
     const large = await ask(client, '/v3/kv/put', { key: BAR, value: 'A'.repeat(5 << 20) })
     expect(large.headers[':status']).toBe(429)
     expect(JSON.parse(large.body)).toMatchObject({ code: 8 })
     expect((await ask(client, '/version')).headers[':status']).toBe(200)
   })
 
-  test('streams a watch, which accepts requests as long as it is open', async () => {
+  test('supports bidirectional watch streams', async () => {
     const key = base64(`watch ${_how}`)
     const watch = client.request({ ':method': 'POST', ':path': '/v3/watch' })
     const next = messagesOf(watch)
@@ -150,7 +150,7 @@ describe.each([
     await expect(next()).rejects.toThrow('ended')
   })
 
-  test('ends a watch whose stream its client resets', async () => {
+  test('cancels a watch when the client resets the stream', async () => {
     const watchers = async (): Promise<string> => {
       const { body } = await ask(client, '/metrics')
       return /^etcd_debugging_mvcc_watcher_total .*$/m.exec(body)?.[0] ?? ''
@@ -196,7 +196,7 @@ test('the host whitelist uses :authority', async () => {
   expect(await statusFor('evil.example')).toBe(421)
 })
 
-test('the host whitelist applies only without TLS, where no certificate identifies the host', async () => {
+test('applies the host whitelist only to plaintext connections', async () => {
   const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
   await using guarded = await startHarness({ tls: identity, listen, hostWhitelist: ['a.example'] })
   const port = Number(guarded.address.split(':')[1])

@@ -165,12 +165,12 @@ describe('the decoder', () => {
       expect(() => put(parse(`{"lease":${text}}`))).toThrow(JsonError)
   })
 
-  test('takes no number for a string, however long it is', () => {
+  test('rejects large numbers in string fields', () => {
     const user = jsonDecoder<object>('etcdserverpb.AuthUserGetRequest')
     expect(() => user(parse('{"name":12345678901234567}'))).toThrow('a string, not number')
   })
 
-  test('treats null as absent, also for a member of a oneof', () => {
+  test('treats null as absent, including in a oneof', () => {
     const decode = jsonDecoder<Record<string, unknown>>('etcdserverpb.Compare')
     const decoded = decode({ version: null, lease: '0', key: null })
     expect(decoded['target_union']).toBe('lease')
@@ -197,7 +197,7 @@ describe('the decoder', () => {
     expect(() => txn(parse(deep))).toThrow(JsonError)
   })
 
-  test('takes linear time for long and unusual text', () => {
+  test('runs in linear time on pathological input', () => {
     for (const piece of ['\\\\', '\\"', '"\\"', '1', '{"', '-', '1.', '\\u0000', '[', '{}']) {
       const body = piece.repeat(200_000)
       for (const text of [
@@ -215,20 +215,20 @@ describe('the decoder', () => {
   })
 })
 
-describe('a stream is split into its objects', () => {
+describe('the JSON splitter', () => {
   const push = (...chunks: string[]): string[] => {
     const splitter = new JsonSplitter({ maxDepth: 2, maxValues: 4 })
     return chunks.flatMap((chunk) => splitter.push(chunk))
   }
 
-  test('up to a depth and a number of values, to which strings add nothing', () => {
+  test('enforces depth and value limits, ignoring string contents', () => {
     expect(push('[["[[,,,"],', '1,2]', '[1,2,3,4]')).toHaveLength(2)
     expect(() => push('[[', '[')).toThrow('nested more than 2 deep')
     expect(() => push('[1,2,', '3,4,')).toThrow('more than 4 values')
     expect(() => push('{}'.repeat(5))).toThrow('more than 4 values')
   })
 
-  test('with any chunk boundaries', () => {
+  test('handles arbitrary chunk boundaries', () => {
     const values = ['{"a":"}\\"{"}', '{"b":[{},{"c":"\\\\"}]}', '{}', '{"d":"é"}']
     fc.assert(
       fc.property(
@@ -252,67 +252,59 @@ describe('hostile input', () => {
   const requests = [...new Set(METHODS.map(({ requestType }) => requestType))]
   const next = seededRandom(1)
 
-  test(
-    `${runs} texts that are nearly JSON are decoded or throw JsonErrors`,
-    { timeout: 600_000 },
-    () => {
-      const decoders = requests.map((name) => ({
-        decode: jsonDecoder<object>(name),
-        codec: codecNamed(name),
-      }))
-      const seeds = [
-        '{"key":"Zm9v","range_end":"AA==","limit":"10","sort_order":"DESCEND","revision":12345678901234567890}',
-        '{"compare":[{"target":"CREATE","key":"Zm9v","createRevision":"0","version":null}],"success":[{"requestPut":{"key":"Zm9v","lease":-1}}],"failure":[{"request_txn":{"success":[{}]}}]}',
-        '{"create_request":{"key":"Zm9v","filters":["NOPUT",1,7],"progress_notify":true}}',
-        '{"name":"\\u00e9\\ud800","perm":{"permType":"READWRITE","key":"AA=="},"options":{"no_password":true}}',
-        '{"TTL":30,"ID":"7587870312421534466","peerURLs":["http://a"],"memberID":18446744073709551615}',
-      ]
-      let messages = 0
-      for (let run = 0; run < runs; run++) {
-        const text = mutated(seeds[run % seeds.length] ?? '', next)
-        const { decode, codec } = decoders[next(decoders.length)] ?? decoders[0]!
-        try {
-          codec.encode(decode(parse(text)))
-          messages += 1
-        } catch (error) {
-          if (!(error instanceof JsonError)) throw new Error(text, { cause: error })
-        }
+  test(`decodes or rejects ${runs} mutated JSON inputs`, { timeout: 600_000 }, () => {
+    const decoders = requests.map((name) => ({
+      decode: jsonDecoder<object>(name),
+      codec: codecNamed(name),
+    }))
+    const seeds = [
+      '{"key":"Zm9v","range_end":"AA==","limit":"10","sort_order":"DESCEND","revision":12345678901234567890}',
+      '{"compare":[{"target":"CREATE","key":"Zm9v","createRevision":"0","version":null}],"success":[{"requestPut":{"key":"Zm9v","lease":-1}}],"failure":[{"request_txn":{"success":[{}]}}]}',
+      '{"create_request":{"key":"Zm9v","filters":["NOPUT",1,7],"progress_notify":true}}',
+      '{"name":"\\u00e9\\ud800","perm":{"permType":"READWRITE","key":"AA=="},"options":{"no_password":true}}',
+      '{"TTL":30,"ID":"7587870312421534466","peerURLs":["http://a"],"memberID":18446744073709551615}',
+    ]
+    let messages = 0
+    for (let run = 0; run < runs; run++) {
+      const text = mutated(seeds[run % seeds.length] ?? '', next)
+      const { decode, codec } = decoders[next(decoders.length)] ?? decoders[0]!
+      try {
+        codec.encode(decode(parse(text)))
+        messages += 1
+      } catch (error) {
+        if (!(error instanceof JsonError)) throw new Error(text, { cause: error })
       }
-      expect(messages).toBeGreaterThan(runs / 100)
-      expect(messages).toBeLessThan(runs)
-    },
-  )
+    }
+    expect(messages).toBeGreaterThan(runs / 100)
+    expect(messages).toBeLessThan(runs)
+  })
 
-  test(
-    `${runs} byte strings that are nearly messages are decoded or rejected`,
-    { timeout: 600_000 },
-    () => {
-      const codecs = requests.map((name) => {
-        const codec = codecNamed(name)
-        const seeds = fc
-          .sample(anyMessage(name), { seed: 1, numRuns: 20 })
-          .map((each) => codec.encode(each))
-        return { codec, seeds, encode: jsonEncoder<object>(name) }
-      })
-      let refused = 0
-      for (let run = 0; run < runs; run++) {
-        const { codec, seeds, encode } = codecs[next(codecs.length)] ?? codecs[0]!
-        const bytes = corrupted(seeds[next(seeds.length)] ?? new Uint8Array(), next)
-        let message: object
-        try {
-          message = codec.decode(bytes)
-        } catch (error) {
-          expect(error).toBeInstanceOf(Error)
-          refused += 1
-          continue
-        }
-        // Every accepted message can be encoded again, as JSON and as protobuf.
-        encode(message)
-        codec.encode(message)
+  test(`decodes or rejects ${runs} mutated protobuf inputs`, { timeout: 600_000 }, () => {
+    const codecs = requests.map((name) => {
+      const codec = codecNamed(name)
+      const seeds = fc
+        .sample(anyMessage(name), { seed: 1, numRuns: 20 })
+        .map((each) => codec.encode(each))
+      return { codec, seeds, encode: jsonEncoder<object>(name) }
+    })
+    let refused = 0
+    for (let run = 0; run < runs; run++) {
+      const { codec, seeds, encode } = codecs[next(codecs.length)] ?? codecs[0]!
+      const bytes = corrupted(seeds[next(seeds.length)] ?? new Uint8Array(), next)
+      let message: object
+      try {
+        message = codec.decode(bytes)
+      } catch (error) {
+        expect(error).toBeInstanceOf(Error)
+        refused += 1
+        continue
       }
-      expect(refused).toBeGreaterThan(runs / 100)
-    },
-  )
+      // Every accepted message can be encoded again, as JSON and as protobuf.
+      encode(message)
+      codec.encode(message)
+    }
+    expect(refused).toBeGreaterThan(runs / 100)
+  })
 })
 
 const TOKENS = [

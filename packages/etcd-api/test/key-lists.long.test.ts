@@ -61,7 +61,7 @@ test.each([
   ['in reverse', { sort_order: 2 }],
   ['filtered', { min_mod_revision: FIRST_REVISION + 2_000 }],
   ['with a long common prefix', { key: text('p'), range_end: text('q') }],
-])('keys only has the keys and numbers of the whole pairs: %s', async (_, request) => {
+])('keys-only results match full results: %s', async (_, request) => {
   const whole = await range(request)
   expect(whole.kvs.length).toBeGreaterThan(2)
   expect(await range({ ...request, keys_only: true })).toEqual(whole)

@@ -85,7 +85,7 @@ test('watches from the revision of the list, with previous values and progress r
   expect(major * 1e6 + minor * 1e3 + patch).toBeGreaterThanOrEqual(3_005_013)
 })
 
-test('of several compactors one wins, and the others get its revision', async () => {
+test('only one concurrent compactor succeeds, and the others see its revision', async () => {
   for (let i = 0; i < 5; i++) await call('KV/Put', { key: POD })
   const key = text('compact_rev_key')
   const compactor = (version: number, revision: number): Promise<Record<string, unknown>> =>

@@ -23,7 +23,7 @@ describe('KV', () => {
     })
   })
 
-  test('a range returns pairs, the count and the store’s revision, not the requested one', async () => {
+  test('a historical range returns the current revision in its header', async () => {
     const { header } = await call('KV/Put', { key: text('range/a'), value: text('1') })
     const { revision } = header as { revision: number }
     await call('KV/Put', { key: text('range/b'), value: text('2') })
@@ -67,7 +67,7 @@ describe('KV', () => {
     expect(await keys(3, 2)).toBe('rqp')
   })
 
-  test('an interval that ends at or before its key is empty, not an error', async () => {
+  test('returns an empty result if range_end is not after the key', async () => {
     const answer = await call('KV/Range', { key: text('z'), range_end: text('a') })
     expect(answer).toEqual({ header: expect.anything() })
   })
@@ -82,7 +82,7 @@ describe('KV', () => {
     expect(third).toMatchObject({ prev_kv: { key: 'prev', value: '2', version: 2 } })
   })
 
-  test('deleting nothing succeeds and takes no revision', async () => {
+  test('deleting a missing key does not increment the revision', async () => {
     const before = await call('KV/Range', { key: text('none') })
     const deleted = await call('KV/DeleteRange', { key: text('none'), prev_kv: true })
     expect(deleted).toEqual({ header: before['header'] })
@@ -98,7 +98,7 @@ describe('KV', () => {
     })
   })
 
-  test('headers inside a transaction have only the revision, and those of nested ones are empty', async () => {
+  test('returns revision-only headers for operations and empty headers for nested transactions', async () => {
     const { header } = await call('KV/Range', { key: text('txn') })
     const { revision } = header as { revision: number }
     const inner = { success: [{ request_put: { key: text('txn/b') } }] }
@@ -128,7 +128,7 @@ describe('KV', () => {
     expect(responses[3]?.response_txn?.header).toEqual({})
   })
 
-  test('a transaction whose comparisons fail runs the other branch', async () => {
+  test('runs the failure branch when a comparison fails', async () => {
     const answer = await call('KV/Txn', {
       compare: [{ target: 3, result: 0, key: text('absent'), value: text('') }],
       success: [{ request_put: { key: text('won') } }],
@@ -139,7 +139,7 @@ describe('KV', () => {
     expect(await call('KV/Range', { key: text('won') })).not.toHaveProperty('count')
   })
 
-  test('a transaction with only ranges never enters the log', async () => {
+  test('read-only transactions bypass the log', async () => {
     const before = harness.node.commands.length
     const range = { request_range: { key: text('prev') } }
     const answer = await call('KV/Txn', { success: [range], failure: [range] })
@@ -166,7 +166,7 @@ describe('KV', () => {
     expect(await holds({ result: 1, target: 0, mod_revision: 1 })).toBe(true)
   })
 
-  test('history below the compacted revision is removed, and that revision itself is not', async () => {
+  test('compaction removes older history but keeps the compaction revision', async () => {
     await using fresh = await startHarness()
     const key = text('k')
     for (const value of ['1', '2', '3'])
@@ -183,7 +183,7 @@ describe('KV', () => {
     })
   })
 
-  test('the chunks of a stream merge into the response of the range', async () => {
+  test('RangeStream chunks combine to match the Range response', async () => {
     await using fresh = await startHarness()
     for (let i = 10; i < 60; i++)
       await fresh.client.call('KV/Put', { key: text(`k${i}`), value: text(`v${i}`) })
@@ -199,7 +199,7 @@ describe('KV', () => {
     expect(count).toEqual([{ range_response: { header: whole['header'], count: 50 } }])
   })
 
-  test('a stream halves the number of keys after a chunk above the size limit', async () => {
+  test('RangeStream halves the key count after an oversized chunk', async () => {
     await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
     const value = new Uint8Array(3_000)
     for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })
@@ -211,7 +211,7 @@ describe('KV', () => {
     expect(parts.map(({ kvs }) => kvs.length)).toEqual([10, 5, 5, 5, 5])
   })
 
-  test('a chunk of a stream stays small where large values follow small ones', async () => {
+  test('RangeStream bounds the chunk size when large values follow small values', async () => {
     await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
     for (let i = 10; i < 40; i++)
       await fresh.client.call('KV/Put', {
@@ -227,7 +227,7 @@ describe('KV', () => {
     expect(Math.max(...parts.slice(1).map(({ kvs }) => kvs.length))).toBe(3)
   })
 
-  test('a client that disconnects during a stream affects no other', async () => {
+  test('a mid-stream disconnect does not affect other clients', async () => {
     await using fresh = await startHarness()
     const value = new Uint8Array(100_000)
     for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })
@@ -238,7 +238,7 @@ describe('KV', () => {
     })
   })
 
-  test('lease ids and revisions keep all their bits', async () => {
+  test('preserves 64-bit lease ids and revisions', async () => {
     const lease = { low: -2, high: 0x7fff_ffff }
     await expect(call('KV/Put', { key: text('leased'), lease })).rejects.toMatchObject({
       code: 5,

@@ -66,7 +66,7 @@ function ask(
   })
 }
 
-describe('a call beyond its deadline', () => {
+describe('a call that exceeds its deadline', () => {
   let harness: Harness
   let session: ClientHttp2Session
   beforeAll(async () => {
@@ -83,19 +83,16 @@ describe('a call beyond its deadline', () => {
   const nameOf = ({ service, method }: MethodSchema): string =>
     `${service.slice(service.indexOf('.') + 1)}/${method}`
 
-  test.each(Object.entries(WRITES))(
-    '%s times out, which means that it may have been applied',
-    async (name, request) => {
-      const schema = oneWay.find((each) => nameOf(each) === name)
-      if (schema === undefined) throw new Error(`no method ${name}`)
-      expect(await ask(session, schema, request, '20m')).toMatchObject({
-        'grpc-status': '14',
-        'grpc-message': 'etcdserver: request timed out',
-      })
-    },
-  )
+  test.each(Object.entries(WRITES))("%s returns etcd's timeout error", async (name, request) => {
+    const schema = oneWay.find((each) => nameOf(each) === name)
+    if (schema === undefined) throw new Error(`no method ${name}`)
+    expect(await ask(session, schema, request, '20m')).toMatchObject({
+      'grpc-status': '14',
+      'grpc-message': 'etcdserver: request timed out',
+    })
+  })
 
-  test('never gets a status after which clients retry writes', async () => {
+  test('never returns a status that triggers client write retries', async () => {
     const answers = oneWay.map(async (schema) => {
       const answer = await ask(session, schema, WRITES[nameOf(schema)] ?? {}, '20m')
       return [nameOf(schema), answer['grpc-status']] as const
@@ -106,7 +103,7 @@ describe('a call beyond its deadline', () => {
 })
 
 describe('a canceled change', () => {
-  test('is not proposed when there is a leader again', async () => {
+  test('is not proposed after a leader is elected', async () => {
     await using cluster = await startRealCluster()
     const [{ client, node }] = cluster.followers as [RealMember]
     await client.call('KV/Range', { key })

@@ -5,7 +5,7 @@ import { followLeadership } from '../src/services/call/leadership.ts'
 import { fakeNode } from './fake-node.ts'
 
 /** Status updates come from both requests and a watch, so they can arrive out of order. */
-test('a delayed status of an earlier term changes neither the term nor the leader', async () => {
+test('ignores a stale status from an earlier term', async () => {
   const membership = bootstrapMembership(['a', 'b'].map((id) => ({ id, address: '' })))
   const node = fakeNode(kvStateMachine(), 'a', membership)
   await using leadership = followLeadership(node, { now: () => 0 }, 1_000)

@@ -35,7 +35,7 @@ const lost = (lease: Lease): Promise<unknown> =>
     lease.once('lost', resolve)
   })
 
-describe('leases of the npm client etcd3', () => {
+describe('leases with the etcd3 npm client', () => {
   test('are granted, and delete their keys when revoked', async () => {
     const lease = client.lease(60)
     await lease.put('leased').value('x')
@@ -69,7 +69,7 @@ describe('leases of the npm client etcd3', () => {
     expect(await told).toBeInstanceOf(EtcdLeaseInvalidError)
   })
 
-  test('lock', async () => {
+  test('support locks', async () => {
     const lock = client.lock('resource')
     await lock.acquire()
     await expect(client.lock('resource').acquire()).rejects.toBeInstanceOf(EtcdLockFailedError)
@@ -79,7 +79,7 @@ describe('leases of the npm client etcd3', () => {
     await again.release()
   })
 
-  test('elect a candidate with the lease', async () => {
+  test('support elections', async () => {
     const lease = client.lease(60, { autoKeepAlive: false })
     const id = await lease.grant()
     const key = `election/chief/${id}`

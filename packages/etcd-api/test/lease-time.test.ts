@@ -91,7 +91,7 @@ describe('lease expiry', () => {
   })
 })
 
-describe('a change of leader', () => {
+describe('a leader change', () => {
   test('extends the remaining time by an election timeout', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
@@ -104,7 +104,7 @@ describe('a change of leader', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test('gives a lease that expired meanwhile an election timeout to renew', async () => {
+  test('gives an overdue lease a grace period of one election timeout', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await grant(cluster, 2, 5)
@@ -118,7 +118,7 @@ describe('a change of leader', () => {
     expect(exists(cluster, 2)).toBe(false)
   })
 
-  test('to a member that was down uses the last checkpoint', async () => {
+  test('uses the last checkpoint if the new leader was down', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     await cluster.pass(31_000)
@@ -131,7 +131,7 @@ describe('a change of leader', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test('to a member that knew less uses its predecessor’s checkpoint', async () => {
+  test("uses the previous leader's checkpoint to correct a stale deadline", async () => {
     await using cluster = await led(['a', 'b'])
     await grant(cluster, 1, 60)
     await cluster.pass(10_000)
@@ -199,7 +199,7 @@ describe('a leader that was paused', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
-  test('during revocations confirms its leadership again', async () => {
+  test('reconfirms leadership if paused while revoking leases', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 100; id++) await grant(cluster, id, 5)
     cluster.hold()
@@ -226,7 +226,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(1)
   })
 
-  test('and was replaced revokes no lease that was renewed since', async () => {
+  test('does not revoke a lease that was renewed under a new leader', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     const old = cluster.member('a')
@@ -250,7 +250,7 @@ describe('a leader that was paused', () => {
   })
 })
 
-describe('many leases at once', () => {
+describe('leases in bulk', () => {
   test('expire at no more than 1000 per second, 16 at a time', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 2_500; id++) await grant(cluster, id, 5)
@@ -264,7 +264,7 @@ describe('many leases at once', () => {
     expect(cluster.mostInFlight).toBeLessThanOrEqual(16)
   })
 
-  test('are revoked again if it failed', async () => {
+  test('are retried if revocation fails', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 2)
     cluster.failWith(new RaftError('PROPOSAL_DROPPED', 'no room'))
@@ -285,8 +285,8 @@ describe('many leases at once', () => {
   })
 })
 
-describe('a checkpoint of the remaining time is written', () => {
-  test('at half of it, and again at half of the rest, but not below a few seconds', async () => {
+describe('lease checkpoints', () => {
+  test('are written each time the remaining TTL halves, down to a few seconds', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     const seen = (): number[] =>
@@ -302,7 +302,7 @@ describe('a checkpoint of the remaining time is written', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
-  test('every five minutes for long leases', async () => {
+  test('are written every five minutes for long leases', async () => {
     await using cluster = await led(['a'])
     await grant(cluster, 1, 86_400)
     await cluster.freeze(0)
@@ -313,7 +313,7 @@ describe('a checkpoint of the remaining time is written', () => {
     expect(countOf(cluster, 'lease-checkpoint')).toBe(6)
   })
 
-  test('not if the client renews in time', async () => {
+  test('are skipped if the client renews in time', async () => {
     await using cluster = await led(['a'])
     await grant(cluster, 1, 30)
     for (let at = 0; at < 10; at++) {
@@ -323,7 +323,7 @@ describe('a checkpoint of the remaining time is written', () => {
     expect(countOf(cluster, 'lease-checkpoint')).toBe(0)
   })
 
-  test('for many leases in a single log entry', async () => {
+  test('are batched into a single log entry', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 900; id++) await grant(cluster, id, 60)
     await cluster.pass(30_000 + LOOK_MS)
@@ -363,7 +363,7 @@ describe('the time to live', () => {
   })
 })
 
-test('a member that installs a snapshot keeps known deadlines, and restarts those of renewed leases', async () => {
+test('installing a snapshot resets only the deadlines of renewed leases', async () => {
   await using cluster = await led(['a', 'b'])
   const { stateMachine } = cluster.member('b')
   await grant(cluster, 1, 60)
@@ -386,7 +386,7 @@ test('nothing is revoked after disposal', async () => {
   expect(exists(cluster, 1)).toBe(true)
 })
 
-test('a copied lease expires only after a renewal here, or a whole TTL after the migration', async () => {
+test("a migrated lease's TTL starts at its first renewal or when the migration finishes", async () => {
   await using cluster = await led(['a'])
   const { stateMachine } = cluster.member('a')
   const enter = (phase: MigrationTransition['phase']): void => {

@@ -64,11 +64,11 @@ async function keepAlive(on: Harness, ...ids: (number | Uint8Array)[]): Promise<
 }
 
 describe('LeaseGrant', () => {
-  test('grants the requested id, and takes no revision', async () => {
+  test('grants the requested id without incrementing the revision', async () => {
     expect(await grant(7, 30)).toMatchObject({ ID: 7, TTL: 30, header: { revision: 1 } })
   })
 
-  test('generates a positive id if none is requested, a new one each time', async () => {
+  test('generates a unique positive id by default', async () => {
     const ids = await Promise.all(
       [1, 2, 3].map(async () => BigInt((await grant(0))['ID'] as number | bigint)),
     )
@@ -146,7 +146,7 @@ describe('LeaseKeepAlive', () => {
     expect(await keepAlive(harness)).toEqual({ answers: [], code: 0, details: '' })
   })
 
-  test('responds to thousands of requests on a stream, more than it handles at once', async () => {
+  test('responds to all requests when a stream exceeds the in-flight limit', async () => {
     await grant(7)
     const { answers } = await keepAlive(harness, ...Array.from({ length: 5_000 }, () => 7))
     expect(answers).toHaveLength(5_000)
@@ -189,7 +189,7 @@ describe('LeaseKeepAlive', () => {
     expect(details).toMatch(/^grpc: error unmarshalling request/)
   })
 
-  test('releases a client that disconnects, at any time', async () => {
+  test('cleans up when the client disconnects', async () => {
     await grant(7)
     using stream = keepAlives()
     harness.node.hold()

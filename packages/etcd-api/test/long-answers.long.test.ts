@@ -87,7 +87,7 @@ const LISTS = [
   { what: 'a list of large pairs', from: 'large/', to: 'large0', leastTurns: 0 },
 ]
 
-describe.each(LISTS)('$what is sent in pieces', ({ from, to, leastTurns }) => {
+describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
   const request = { key: text(from), range_end: text(to) }
   const asJson = {
     key: Buffer.from(from).toString('base64'),
@@ -105,7 +105,7 @@ describe.each(LISTS)('$what is sent in pieces', ({ from, to, leastTurns }) => {
     expect(turns - before).toBeGreaterThanOrEqual(leastTurns)
   })
 
-  test('in a transaction, among others', async () => {
+  test('in a transaction with other operations', async () => {
     const success = [
       { request_range: { key: text('many/1') } },
       { request_range: request },
@@ -158,7 +158,7 @@ describe.each(LISTS)('$what is sent in pieces', ({ from, to, leastTurns }) => {
   })
 })
 
-test('a deadline within a long response of the gateway breaks the connection', async () => {
+test('the gateway closes the connection if the deadline expires mid-response', async () => {
   const TIMEOUT_MS = 987_000
   const body = JSON.stringify({ key: base64('large/'), range_end: base64('large0') })
   const headers = { 'grpc-timeout': `${TIMEOUT_MS}m` }
@@ -169,7 +169,7 @@ test('a deadline within a long response of the gateway breaks the connection', a
   await expect(answer.then(({ status }) => status)).rejects.toMatchObject({ code: 'ECONNRESET' })
 })
 
-test('a stream without a sort order accepts any target, and returns what a range does', async () => {
+test('RangeStream ignores the sort target when there is no sort order', async () => {
   const request = {
     key: Buffer.from('many/').toString('base64'),
     range_end: Buffer.from('many0').toString('base64'),

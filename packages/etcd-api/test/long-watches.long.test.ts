@@ -28,10 +28,10 @@ async function watching(server: Harness, token: string): Promise<RawDuplex> {
   return watch
 }
 
-describe('a temporary error ends the stream of a new watch instead of canceling the watch', () => {
+describe('transient errors during watch creation', () => {
   const unavailable = new RaftError('UNAVAILABLE', 'no majority')
 
-  test('on a member that starts without a leader', async () => {
+  test('close the stream if the member starts without a leader', async () => {
     harness = await startHarness({}, (node) => {
       node.changeStatus({ appliedIndex: 0, leader: null })
       node.failWith(unavailable)
@@ -44,7 +44,7 @@ describe('a temporary error ends the stream of a new watch instead of canceling 
   test.each([
     ['a member without a quorum', unavailable],
     ['a member with an unexpected error', new TypeError('a defect')],
-  ])('on %s, which cannot authorize it', async (_, error) => {
+  ])('close the stream if authorization is unavailable on %s', async (_, error) => {
     const { client, node, tokens } = await guarded()
     node.failWith(error)
     using watch = client.duplex('Watch/Watch', { token: tokens.ann })
@@ -52,7 +52,7 @@ describe('a temporary error ends the stream of a new watch instead of canceling 
     expect(await outcomeOf(watch.next())).toMatchObject({ code: 14 })
   })
 
-  test('on a member without a leader, which would reject a unary call', async () => {
+  test('close the stream instead of denying access when there is no leader', async () => {
     const { client, node } = await guarded()
     node.changeStatus({ leader: null })
     node.failWith(unavailable)
@@ -65,7 +65,7 @@ describe('a temporary error ends the stream of a new watch instead of canceling 
     expect(await outcomeOf(watch.next())).toEqual(TIMED_OUT)
   })
 
-  test('where authentication fails, with an error text that etcd’s client does not know', async () => {
+  test('use a Coracle-specific message for authentication failures', async () => {
     harness = await startHarness({}, (node) => {
       node.changeStatus({ appliedIndex: 0, leader: null })
       node.failWith(unavailable)
@@ -77,7 +77,7 @@ describe('a temporary error ends the stream of a new watch instead of canceling 
     })
   })
 
-  test('on an overloaded member', async () => {
+  test('close the stream if the member is overloaded', async () => {
     const limits = { maxPendingRequests: 1 }
     harness = await startHarness({ limits }, (node) => {
       node.changeStatus({ appliedIndex: 0 })
@@ -133,7 +133,7 @@ describe('a running watch', () => {
     expect(again.arrived).toBe(0)
   })
 
-  test('continues after changes of other users, and after token expiry', async () => {
+  test('survives unrelated user changes and token expiry', async () => {
     const server = await guarded()
     using watch = await watching(server, server.tokens.ann)
     await server.manage('Auth/UserAdd', { name: 'bob', password: 'bob' })
@@ -144,7 +144,7 @@ describe('a running watch', () => {
     expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
   })
 
-  test('of an election gets only what its client may read', async () => {
+  test('enforces read permissions for election observers', async () => {
     const server = await guarded()
     const { client, tokens, manage } = server
     const seen: unknown[] = []

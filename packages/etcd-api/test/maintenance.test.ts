@@ -31,7 +31,7 @@ function databaseIn(messages: readonly SnapshotResponse[]): Uint8Array {
 }
 
 describe('a snapshot', () => {
-  test('has pieces of 32 KiB, each with the remaining bytes, and a SHA-256 checksum', async () => {
+  test('is sent in 32 KiB chunks with remaining byte counts and a SHA-256 checksum', async () => {
     for (let i = 0; i < 200; i++)
       await harness.client.call('KV/Put', { key: text(`k${i}`), value: new Uint8Array(1_000 + i) })
     const { revision } = harness.stateMachine
@@ -60,7 +60,7 @@ describe('a snapshot', () => {
     })
   })
 
-  test('contains a single point in time, regardless of writes while it is sent', async () => {
+  test('is consistent despite concurrent writes', async () => {
     await harness.client.call('KV/Put', { key: text('a'), value: text('before') })
     const asked = snapshotOf(harness)
     const { revision } = harness.stateMachine
@@ -91,7 +91,7 @@ describe('a snapshot', () => {
 })
 
 describe('defragmentation', () => {
-  test('defragments memory and disk, once for concurrent requests', async () => {
+  test('coalesces concurrent requests', async () => {
     let asked = 0
     const defragment = async (): Promise<void> => {
       asked += 1
@@ -112,7 +112,7 @@ describe('defragmentation', () => {
 })
 
 describe('leadership transfer', () => {
-  test('is accepted by the leader only, and to a voter only', async () => {
+  test('must be sent to the leader and target a voter', async () => {
     const { client, node } = harness
     const move = (id: bigint) => client.call('Maintenance/MoveLeader', { targetID: wireId(id) })
     expect(await move(MEMBER_ID)).toEqual({})
@@ -155,12 +155,12 @@ describe('a downgrade', () => {
     ['3.6.0', 'etcdserver: invalid downgrade target version'],
     ['3.4', 'etcdserver: invalid downgrade target version'],
     ['2.5', 'etcdserver: invalid downgrade target version'],
-  ])('to %j is rejected', async (version, details) => {
+  ])('rejects target version %j', async (version, details) => {
     await expect(ask(0, version)).rejects.toMatchObject({ code: 3, details })
     await expect(ask(1, version)).rejects.toMatchObject({ code: 3, details })
   })
 
-  test('to the previous version is rejected as unsupported, and nothing changes', async () => {
+  test('rejects the previous version as unsupported, with no side effects', async () => {
     expect(await ask(0, '3.5.9')).toMatchObject({ version: '3.6.0' })
     await expect(ask(1, '3.5')).rejects.toMatchObject({
       code: 12,
@@ -170,7 +170,7 @@ describe('a downgrade', () => {
     expect(harness.stateMachine.downgradeTarget).toBe('')
   })
 
-  test('that an earlier release accepted blocks others until it is canceled', async () => {
+  test('is blocked until a downgrade started by an older release is cancelled', async () => {
     const none = { code: 9, details: 'etcdserver: no inflight downgrade job' }
     await expect(ask(2)).rejects.toMatchObject(none)
     await harness.node.propose(encodeCommand({ type: 'downgrade', request: { target: '3.5.0' } }))
@@ -210,7 +210,7 @@ describe('alarms', () => {
     expect(await alarm({})).toMatchObject({ alarms: [{ memberID: 10, alarm: 1 }] })
   })
 
-  test('without a member are active all the same', async () => {
+  test('take effect without a member id', async () => {
     expect(await alarm({ action: 1, alarm: 1 })).toMatchObject({ alarms: [{ alarm: 1 }] })
     expect(await harness.client.call('Maintenance/Status')).toMatchObject({
       errors: ['alarm:NOSPACE '],
@@ -221,7 +221,7 @@ describe('alarms', () => {
     expect(await harness.client.call('KV/Put', { key: text('a') })).toHaveProperty('header')
   })
 
-  test('without a type have no effect', async () => {
+  test('are ignored if they have no type', async () => {
     expect(await alarm({ action: 1, memberID: 10 })).not.toHaveProperty('alarms')
     expect(await alarm({})).not.toHaveProperty('alarms')
   })

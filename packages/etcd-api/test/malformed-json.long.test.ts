@@ -65,7 +65,7 @@ async function expectRefusal(ask: () => Promise<Record<string, unknown>>): Promi
 }
 
 test.each([...gatewayPaths()].map(([path, rpc], at) => ({ path, rpc, seed: SEED + at })))(
-  '$path',
+  'rejects malformed bodies at $path',
   async ({ path, rpc, seed }) => {
     const { requestType } = METHODS.find(({ service, method }) => rpc === `/${service}/${method}`)!
     const isRefused = fc.asyncProperty(malformed(requestType), ({ name, value, isSignedIn }) => {
@@ -78,13 +78,13 @@ test.each([...gatewayPaths()].map(([path, rpc], at) => ({ path, rpc, seed: SEED 
   },
 )
 
-test.each([...COSTLY.keys()])('%s in a transaction of root', (what) => {
+test.each([...COSTLY.keys()])('rejects %s in a transaction sent by root', (what) => {
   const body = `{"success":${COSTLY.get(what)}}`
   const headers = { authorization: server.tokens.root }
   return expectRefusal(async () => (await post(server.address, '/v3/kv/txn', body, headers)).json)
 })
 
-test('a message of a WebSocket with too many requests', () =>
+test('rejects a WebSocket message containing too many requests', () =>
   expectRefusal(async () => {
     const protocols = ['Bearer', server.tokens.root]
     using socket = await webSocket(server.address, '/v3/lease/keepalive', { protocols })

@@ -46,7 +46,7 @@ async function expectWrites({ client }: RealMember): Promise<void> {
 }
 
 // Run concurrently, because each rejection takes two election timeouts.
-describe.concurrent('adding a voter needs a quorum without it', () => {
+describe.concurrent('adding a voter', () => {
   test.each([
     [3, 1],
     [5, 2],
@@ -73,7 +73,7 @@ describe.concurrent('adding a voter needs a quorum without it', () => {
     },
   )
 
-  test('is rejected beside another voter that has not started, if that risks quorum loss', async () => {
+  test('is rejected if another unstarted voter puts the quorum at risk', async () => {
     await using cluster = await started(4)
     const leader = await without(cluster, 1)
     await add(leader)
@@ -81,7 +81,7 @@ describe.concurrent('adding a voter needs a quorum without it', () => {
     await expectWrites(leader)
   })
 
-  test('is accepted with a single member, which then waits for the second', async () => {
+  test('is accepted in a single-member cluster', async () => {
     await using cluster = await started(1)
     expect(await add(cluster.leader)).not.toBe('')
   })
@@ -92,7 +92,7 @@ describe.concurrent('adding a voter needs a quorum without it', () => {
   })
 })
 
-describe.concurrent('removing a voter needs a quorum without it', () => {
+describe.concurrent('removing a voter', () => {
   test('is rejected for an active voter or the leader while another is down', async () => {
     await using cluster = await started(3)
     const leader = await without(cluster, 1)
@@ -130,7 +130,7 @@ describe.concurrent('a learner', () => {
     await expectWrites(leader)
   })
 
-  test('is not promoted if it just failed, too', async () => {
+  test('is not promoted if it has just failed', async () => {
     await using cluster = await started(3)
     const id = await add(cluster.leader, true)
     await caughtUp(cluster.leader, await cluster.join(id))
@@ -141,7 +141,7 @@ describe.concurrent('a learner', () => {
   })
 })
 
-describe.concurrent('a learner that was added with promotion', () => {
+describe.concurrent('a learner added with auto-promotion', () => {
   async function addWithPromotion({ client }: RealMember): Promise<string> {
     const request = { peerURLs: [`http://new${++added}:1`] }
     const { member } = await client.call('Cluster/MemberAddWithPromotion', request)
@@ -155,7 +155,7 @@ describe.concurrent('a learner that was added with promotion', () => {
     await node.propose(encodeCommand({ type: 'publish-member', request }))
   }
 
-  test('is promoted by a later leader once it runs, unlike other learners', async () => {
+  test('is promoted after a leader change, unlike regular learners', async () => {
     await using cluster = await started(3)
     const plain = await add(cluster.leader, true)
     await start(cluster, plain)

@@ -83,7 +83,7 @@ async function countsAt(address: string): Promise<Samples> {
   return new Map([...samples].filter(([name]) => COUNTED.test(name)))
 }
 
-test.runIf(isInstalled('etcd'))('the same requests have the same counts as in etcd', async () => {
+test.runIf(isInstalled('etcd'))('request counters match etcd', async () => {
   await using ours = await startHarness()
   await using etcd = await startRealEtcd()
   const both = [ours, etcd] as const

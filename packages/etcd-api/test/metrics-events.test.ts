@@ -87,7 +87,7 @@ describe('an event', () => {
     expect(await pendingAndSent()).toEqual([0, 2])
   })
 
-  test('with a previous value counts as a range', async () => {
+  test('increments the range counter if it includes a previous value', async () => {
     watching('a', { prev_kv: true })
     watching('a')
     const [before = 0] = await numbers('range_total')

@@ -53,7 +53,7 @@ describe('leases', () => {
   })
 })
 
-describe('promotions', () => {
+describe('promotion metrics', () => {
   const failed = (reason: string): string =>
     `etcd_server_learner_promote_failures{Reason="${reason}"}`
   const promote = (ID: number): Promise<{ status: number }> =>
@@ -73,7 +73,7 @@ describe('promotions', () => {
     node.changeStatus({ membership, lastIndex, peers: peers as never })
   }
 
-  test('that fail are counted with etcd’s reasons', async () => {
+  test("label failures with etcd's reasons", async () => {
     await promote(9)
     addLearner(0)
     await promote(7)
@@ -87,7 +87,7 @@ describe('promotions', () => {
     ).toEqual([1, 1, 0])
   })
 
-  test('that a follower cannot make are not counted there', async () => {
+  test('are not recorded on followers', async () => {
     addLearner(harness.node.status().lastIndex)
     harness.node.changeMembership = () => {
       harness.node.changeStatus({ role: 'follower' })
@@ -110,7 +110,7 @@ describe('promotions', () => {
     ])
   })
 
-  test('that succeed are counted', async () => {
+  test('count successful promotions', async () => {
     addLearner(harness.node.status().lastIndex)
     const { id } = harness.node.status()
     const promoted = bootstrapMembership([
@@ -124,7 +124,7 @@ describe('promotions', () => {
 })
 
 describe('slow operations', () => {
-  test('reads that time out are counted, but not those that fail otherwise', async () => {
+  test('counts only timed-out reads as slow', async () => {
     const slow = ['slow_read_indexes_total', 'read_indexes_failed_total'].map(
       (name) => `etcd_server_${name}`,
     )

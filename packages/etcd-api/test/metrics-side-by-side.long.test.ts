@@ -43,7 +43,7 @@ const MEANINGLESS = new RegExp(
   ].join('|'),
 )
 
-test.runIf(isInstalled('etcd'))('types, labels and buckets are those of etcd', async () => {
+test.runIf(isInstalled('etcd'))('metric types, labels and buckets match etcd', async () => {
   await using ours = await startHarness({ metricsDetail: 'extensive' })
   await using etcd = await startRealEtcd(['--metrics=extensive'])
   const scraped = async (address: string): Promise<ReadonlyMap<string, Metric>> => {

@@ -69,15 +69,15 @@ async function transfers(): Promise<Record<string, number>> {
   )
 }
 
-describe('a snapshot transfer', () => {
+describe('snapshot transfer metrics', () => {
   const open = () => Promise.reject(new Error('not read here'))
   const { signal } = new AbortController()
 
-  test('has no series before the first one', async () => {
+  test('have no series before the first transfer', async () => {
     expect(await transfers()).toEqual({})
   })
 
-  test('to a peer is in progress until it is complete', async () => {
+  test('report an outgoing transfer as in flight until it completes', async () => {
     const sent = transport.sendSnapshot(message('a', 'b'), open, { signal })
     expect(await transfers()).toEqual({ 'send_inflights_total{To="b"}': 1 })
     time.advance(1_500)
@@ -91,7 +91,7 @@ describe('a snapshot transfer', () => {
     })
   })
 
-  test('that fails is counted, and its sender gets the error', async () => {
+  test('count a failed transfer and propagate its error', async () => {
     const sent = transport.sendSnapshot(message('a', 'b'), open, { signal })
     staged.end(new Error('staged'))
     await expect(sent).rejects.toThrow('staged')
@@ -101,7 +101,7 @@ describe('a snapshot transfer', () => {
     })
   })
 
-  test('from a peer is counted for that peer', async () => {
+  test('count incoming transfers per peer', async () => {
     const outcomes = [Promise.resolve(), Promise.reject(new Error('staged'))]
     await transport.start({
       onMessage() {},
@@ -121,7 +121,7 @@ describe('a snapshot transfer', () => {
   })
 })
 
-test('a snapshot write is measured under both of etcd’s names', async () => {
+test('reports snapshot writes under both etcd metric names', async () => {
   await using storage = metrics.measureStorage(memoryStorage())
   await storage.load()
   await storage.writeSnapshot(
@@ -136,7 +136,7 @@ test('a snapshot write is measured under both of etcd’s names', async () => {
     expect(samples.get(`${name}_total_duration_seconds_sum`)).toBe(0.25)
 })
 
-test('the snapshots of a durable state machine are measured, too', async () => {
+test('times durable state machine snapshots', async () => {
   const store = durableKvStateMachine(memoryStateFiles())
   const { signal } = new AbortController()
   const machine = metrics.measureStateMachine({

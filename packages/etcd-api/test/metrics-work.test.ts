@@ -23,7 +23,7 @@ test('applied commands are measured by type and success', async () => {
   expect(await count('Txn', false)).toBeUndefined()
 })
 
-test('the buckets are etcd’s, and cumulative', async () => {
+test("uses etcd's cumulative buckets", async () => {
   let now = 0
   const environment = {
     now: () => (now += 0.15),

@@ -92,8 +92,8 @@ async function valueOf(name: string, labels = '', address?: string): Promise<num
 const rpc = (service: string, method: string, type = 'unary'): string =>
   `grpc_method="${method}",grpc_service="etcdserverpb.${service}",grpc_type="${type}"`
 
-describe('etcd’s dashboard and alerts', () => {
-  test('find all their metrics', async () => {
+describe('compatibility with etcd dashboards and alerts', () => {
+  test('exports all queried metrics', async () => {
     const body = await scrape()
     const asked = QUERIES.match(/\b(?:etcd|grpc|process)_[a-z_]+/g) ?? []
     const names = new Set(asked.filter((name) => !/^grpc_(type|service|method|code)$/.test(name)))
@@ -102,24 +102,24 @@ describe('etcd’s dashboard and alerts', () => {
       expect(body, name).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
-  test('also find the metrics of etcd 3.5 and 3.6', async () => {
+  test('exports the etcd 3.5 and 3.6 metrics', async () => {
     const body = await scrape()
     for (const name of OF_3_6.trim().split(/\s+/)) expect(body).toContain(`# TYPE ${name} `)
   })
 
-  test('find the same on the metrics port', async () => {
+  test('exports the same metrics on the metrics port', async () => {
     expect(await scrape(harness.server.metricsAddresses[0])).toContain('etcd_server_has_leader 1\n')
   })
 
-  test('use Go’s names of status codes', async () => {
+  test('uses Go status code names', async () => {
     const body = await scrape()
     for (const code of ['OK', 'Canceled', 'DeadlineExceeded', 'Unauthenticated'])
       expect(body).toContain(`{grpc_code="${code}",${rpc('KV', 'Put')}}`)
   })
 })
 
-describe('calls are counted', () => {
-  test('by start, status code and bytes', async () => {
+describe('request metrics', () => {
+  test('count started calls, status codes and bytes', async () => {
     const before = await valueOf('grpc_server_started_total', rpc('KV', 'Put'))
     const bytes = await valueOf('etcd_network_client_grpc_received_bytes_total')
     await harness.client.call('KV/Put', { key: text('a'), value: text('1') })
@@ -133,7 +133,7 @@ describe('calls are counted', () => {
     expect(await valueOf('etcd_network_client_grpc_sent_bytes_total')).toBeGreaterThan(0)
   })
 
-  test('including those over JSON', async () => {
+  test('include JSON gateway calls', async () => {
     const range = rpc('KV', 'Range')
     const numbers = (): Promise<number[]> =>
       Promise.all([
@@ -151,7 +151,7 @@ describe('calls are counted', () => {
     ])
   })
 
-  test('health checks by result', async () => {
+  test('count health checks by result', async () => {
     const answers = (): Promise<number[]> =>
       Promise.all([valueOf('etcd_server_health_success'), valueOf('etcd_server_health_failures')])
     const [well = 0, ill = 0] = await answers()
@@ -169,13 +169,13 @@ describe('calls are counted', () => {
     expect(await valueOf('etcd_server_healthchecks_total', `${check},status="success"`)).toBe(1)
   })
 
-  test('the auth revision', async () => {
+  test('report the auth revision', async () => {
     const before = await valueOf('etcd_debugging_auth_revision')
     await harness.client.call('Auth/RoleAdd', { name: 'counted' })
     expect(await valueOf('etcd_debugging_auth_revision')).toBe(before + 1)
   })
 
-  test('open streams as started and not completed', async () => {
+  test('count open streams as started but not completed', async () => {
     const watch = rpc('Watch', 'Watch', 'bidi_stream')
     const stream = harness.client.duplex('Watch/Watch')
     stream.send({ create_request: { key: text('a') } })
@@ -192,7 +192,7 @@ describe('calls are counted', () => {
     expect(await valueOf('grpc_server_msg_sent_total', watch)).toBe(1)
   })
 
-  test('pending and failed proposals', async () => {
+  test('count pending and failed proposals', async () => {
     const failed = await valueOf('etcd_server_proposals_failed_total')
     harness.node.hold()
     const put = harness.client.call('KV/Put', { key: text('b') }).catch(() => {})
@@ -204,7 +204,7 @@ describe('calls are counted', () => {
     expect(await valueOf('etcd_server_proposals_failed_total')).toBe(failed + 1)
   })
 
-  test('granted, renewed and revoked leases', async () => {
+  test('count granted, renewed and revoked leases', async () => {
     const [granted, renewed, revoked] = await leaseCounts()
     const { ID } = (await post(harness.address, '/v3/lease/grant', { TTL: 60 })).json
     await post(harness.address, '/v3/lease/keepalive', JSON.stringify({ ID }))
@@ -219,7 +219,7 @@ describe('calls are counted', () => {
       ),
     )
 
-  test('active alarms', async () => {
+  test('report active alarms', async () => {
     const alarm = { action: 'ACTIVATE', memberID: '7', alarm: 'NOSPACE' }
     await post(harness.address, '/v3/maintenance/alarm', alarm)
     const labels = 'server_id="7",alarm_type="NOSPACE"'
@@ -229,7 +229,7 @@ describe('calls are counted', () => {
   })
 })
 
-describe('the duration of calls', () => {
+describe('call duration', () => {
   const HANDLING = 'grpc_server_handling_seconds'
   const range = rpc('KV', 'Range')
   const watch = rpc('Watch', 'Watch', 'bidi_stream')
@@ -238,7 +238,7 @@ describe('the duration of calls', () => {
     expect(await scrape()).not.toContain(HANDLING)
   })
 
-  test('has Go’s buckets, also for methods without calls', async () => {
+  test("uses Go's default buckets, even for unused methods", async () => {
     await using extensive = await startHarness({ metricsDetail: 'extensive' })
     const body = await scrape(extensive.address)
     expect(body).toContain(`# TYPE ${HANDLING} histogram\n`)
@@ -249,7 +249,7 @@ describe('the duration of calls', () => {
     expect(bounds).toEqual([...expected, '+Inf'])
   })
 
-  test('ends with the call, regardless of its result', async () => {
+  test('is recorded for both successful and failed calls', async () => {
     const environment = stagedTime()
     await using extensive = await startHarness({ metricsDetail: 'extensive', environment })
     const sumAndCount = (labels: string): Promise<number[]> =>
@@ -278,7 +278,7 @@ describe('the duration of calls', () => {
 })
 
 describe('a member', () => {
-  test('lets its measured transport reorder bulk messages', async () => {
+  test('preserves message reordering support in the instrumented transport', async () => {
     const transport = memoryNetwork().transport('a')
     const start = vi.spyOn(transport, 'start')
     await using _ = await startNode({
@@ -417,7 +417,7 @@ describe('a member', () => {
     expect(body).toMatch(/etcd_network_peer_round_trip_time_seconds_count\{To="b"\} 1\n/)
   })
 
-  test('has its own metrics: two members cannot share them', async () => {
+  test('cannot share a metrics instance with another member', async () => {
     const metrics = etcdMetrics()
     await using first = await startHarness({ metrics })
     await expect(startHarness({ metrics })).rejects.toThrow('already been registered')

@@ -39,7 +39,7 @@ async function settle(): Promise<void> {
 }
 
 test.each(Array.from({ length: 30 }, (_, seed) => seed))(
-  'only the head of the queue is an owner, keeps its entry, and no entry is abandoned (seed %i)',
+  'preserves mutual exclusion and leaves no orphaned queue entries (seed %i)',
   async (seed) => {
     const time = stagedTime()
     harness = await startHarness({ environment: time })

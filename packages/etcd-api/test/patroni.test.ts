@@ -43,7 +43,7 @@ describe('Patroni', () => {
     expect(json['members']).toMatchObject([{ clientURLs: [`http://${address}`] }])
   })
 
-  test('one becomes leader, another does not', async () => {
+  test('elects exactly one of two candidates', async () => {
     const lease = await grant()
     expect((await acquire('a', lease)).json['succeeded']).toBe(true)
     const { status, json } = await acquire('b', await grant())
@@ -51,7 +51,7 @@ describe('Patroni', () => {
     expect('succeeded' in json).toBe(false)
   })
 
-  test('reads all keys of its cluster at once', async () => {
+  test('reads all cluster keys in one request', async () => {
     await ask('/kv/put', { key: base64('/service/batman/members/a'), value: base64('{}') })
     const { json } = await ask('/kv/range', { ...PREFIX, serializable: true })
     const kvs = json['kvs'] as {
@@ -83,7 +83,7 @@ describe('Patroni', () => {
     })
   })
 
-  test('watches line by line from the revision it has read', async () => {
+  test('watches from the last read revision', async () => {
     const { json } = await ask('/kv/range', PREFIX)
     const { revision } = json['header'] as { revision: string }
     const create_request = { ...PREFIX, start_revision: String(BigInt(revision) + 1n) }
@@ -131,7 +131,7 @@ describe('Patroni', () => {
     })
   })
 
-  test('authenticates with a token, and recognizes the errors by their texts', async () => {
+  test('authenticates with a token and receives the expected error messages', async () => {
     const refused = (path: string, body?: object) =>
       ask(path, body).then(({ json }) => [json['code'], json['error'], json['message']])
     const twice = (code: number, text: string): unknown[] => [code, text, text]

@@ -14,7 +14,7 @@ const put = (client: RawClient): Promise<unknown> =>
 const activeAlarms = async ({ client }: { readonly client: RawClient }): Promise<unknown> =>
   (await client.call('Maintenance/Alarm', {}))['alarms'] ?? []
 
-test('a put within one member’s quota raises the alarm of members with a smaller quota', async () => {
+test('raises NOSPACE on members whose smaller quota is exceeded by a replicated put', async () => {
   await using cluster = await startRealCluster(({ id }) => ({
     limits: { quotaBackendBytes: id === 'a' ? 0 : 2 * MEGABYTE },
   }))
@@ -36,7 +36,7 @@ test('a put within one member’s quota raises the alarm of members with a small
   await until(() => roomy!.stateMachine.alarms().length === 2)
 })
 
-test('no quota is reported as -1', async () => {
+test('reports an unlimited quota as -1', async () => {
   await using harness = await startHarness({ limits: { quotaBackendBytes: 0 } })
   expect(await valuesAt(harness.address, 'etcd_server_quota_backend_bytes')).toEqual([-1])
   expect(await harness.client.call('Maintenance/Status')).toMatchObject({ dbSizeQuota: -1 })

@@ -49,7 +49,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     return (await promisify(execFile)(findSnapshotTool(), args, { env })).stdout
   }
 
-  test('has the same hash, revision and size for the tool of etcd', async () => {
+  test("has the same hash, revision and size in etcd's snapshot status", async () => {
     const { hash, revision } = await describeEtcdDatabase(inMemory(file.subarray(0, -32)))
     const status = JSON.parse(await runTool('snapshot', 'status', path, '-w', 'json')) as object
     expect(status).toMatchObject({ hash, revision, totalSize: file.length - 32 })
@@ -65,14 +65,14 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     return rest
   }
 
-  test('has all keys in etcd, at every revision that is not compacted', async () => {
+  test('restores all uncompacted revisions into etcd', async () => {
     const { revision, compactRevision } = own.stateMachine
     for (let at = compactRevision; at <= revision; at++)
       await both(answer('KV/Range', { ...EVERYTHING, revision: at }))
     await both(async (client) => (await client.call('Maintenance/HashKV', { revision }))['hash'])
   })
 
-  test('is compacted, written and opened again by etcd', async () => {
+  test('can be compacted, modified and reopened by etcd', async () => {
     await using source = await startHarness()
     // With 3 values per leaf and 123 leaves per branch, this creates one extra leaf, which the
     // compaction shrinks.
@@ -94,7 +94,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     expect(counted).toMatchObject({ count: 371, header: { revision: 374 } })
   })
 
-  test('has all leases, users, roles and alarms in etcd', async () => {
+  test('restores leases, users, roles and alarms into etcd', async () => {
     await both(async (client) => {
       const { leases } = await client.call('Lease/LeaseLeases')
       return new Set((leases as { ID: number }[]).map(({ ID }) => ID))

@@ -67,8 +67,8 @@ const REFUSALS: [string, object, number, string][] = [
   ['Maintenance/HashKV', { revision: 99 }, 11, 'mvcc: required revision is a future revision'],
 ]
 
-describe('invalid requests fail with etcd’s code and text', () => {
-  test.each(REFUSALS)('%s %j is %i %s', async (method, request, code, reason) => {
+describe('invalid requests', () => {
+  test.each(REFUSALS)('%s %j fails with code %i: %s', async (method, request, code, reason) => {
     await expect(harness.client.call(method, request)).rejects.toMatchObject({
       code,
       details: `etcdserver: ${reason}`,
@@ -104,7 +104,7 @@ describe('invalid requests fail with etcd’s code and text', () => {
     expect(await harness.client.call('KV/Range', { key })).toHaveProperty('count', 1)
   })
 
-  test('a stream is ordered by key, without filters', async () => {
+  test('RangeStream rejects custom sort orders and revision filters', async () => {
     const refused = (request: object): Promise<unknown> =>
       harness.client.stream('KV/RangeStream', { key, ...request })
     await expect(refused({ sort_target: 1, sort_order: 1 })).rejects.toMatchObject({
@@ -154,7 +154,7 @@ describe('methods without an implementation return UNIMPLEMENTED', () => {
 
 describe('malformed requests', () => {
   const cut = ['0a05', 'ff', '0b', '08', '0a0161ff', '0a016150', '0a0161120affff']
-  test.each(cut)('a truncated request of %s', async (bytes) => {
+  test.each(cut)('rejects a truncated %s request', async (bytes) => {
     const put = harness.client.bytes('/etcdserverpb.KV/Put', Buffer.from(bytes, 'hex'))
     await expect(put).rejects.toMatchObject({
       code: 13,
@@ -176,7 +176,7 @@ describe('malformed requests', () => {
     await expect(check).rejects.toMatchObject({ code: 13 })
   })
 
-  test('unlimited nesting of transactions is rejected', async () => {
+  test('rejects excessively nested transactions', async () => {
     let nested = new Uint8Array(0)
     for (let depth = 0; depth < 300; depth++) nested = wrap(0x12, wrap(0x22, nested))
     const txn = harness.client.bytes('/etcdserverpb.KV/Txn', nested)
@@ -205,7 +205,7 @@ function wrap(tag: number, inside: Uint8Array): Uint8Array<ArrayBuffer> {
 }
 
 describe('the quota', () => {
-  test('rejects puts beyond it; deletions, compaction and reads continue', async () => {
+  test('rejects puts when exceeded, but allows deletes, compaction and reads', async () => {
     await using small = await startHarness({ limits: { quotaBackendBytes: 20_000 } })
     const { call } = small.client
     const value = new Uint8Array(1_000)
@@ -248,7 +248,7 @@ describe('options', () => {
     return expect(startHarness({ limits: { [name]: 0 } })).rejects.toThrow(RangeError)
   })
 
-  test('an address in use is an error, and nothing stays open', async () => {
+  test('closes all listeners if an address is already in use', async () => {
     const { createServer } = await import('node:net')
     const taken = createServer().listen(0, '127.0.0.1')
     await once(taken, 'listening')

@@ -25,7 +25,7 @@ test('a call has no deadline', async () => {
   expect(await slow).toBeNull()
 })
 
-test('a call requires no leader, and its first failure is final', async () => {
+test('does not require a leader or retry failed calls', async () => {
   const calls = spyOnCalls().mockReturnValueOnce({
     response: Promise.reject(noLeader),
     cancel() {},
@@ -34,7 +34,7 @@ test('a call requires no leader, and its first failure is final', async () => {
   expect(calls.mock.calls[0]?.[2]).not.toMatchObject({ hasleader: 'true' })
 })
 
-test('a refused watch is CANCELLED, with the reason of the member', async () => {
+test("reports a rejected watch as CANCELLED with the server's reason", async () => {
   const events = client.watch({ from: 'b', to: 'a' })[Symbol.asyncIterator]()
   await expect(events.next()).rejects.toMatchObject({
     code: Code.CANCELLED,
@@ -42,7 +42,7 @@ test('a refused watch is CANCELLED, with the reason of the member', async () => 
   })
 })
 
-test('options and bounds may have further properties', async () => {
+test('ignores extra properties in options and key ranges', async () => {
   const own = { from: 'q', limit: 1, ttl: 60, revision: 0, metadata: {} }
   await using lease = await client.lease(own.ttl, own)
   const events = client.watch(own, own)[Symbol.asyncIterator]()
@@ -61,7 +61,7 @@ test('a prefix overrides other bounds, and `get` takes the first key of a range'
   expect((await client.delete(keys)).deleted).toBe(1)
 })
 
-test('`call` answers with numbers, and with halves for ids', async () => {
+test('`call` returns integers as numbers and ids as low/high pairs', async () => {
   await client.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 60 })
   const { revision } = await client.put('n', 'v', { lease: 7n })
   expect(await client.call('etcdserverpb.KV/Range', { key: Buffer.from('n') })).toMatchObject({
@@ -71,7 +71,7 @@ test('`call` answers with numbers, and with halves for ids', async () => {
   })
 })
 
-test('the fraction of a TTL or a limit is dropped', async () => {
+test('truncates fractional TTLs and limits', async () => {
   await using lease = await client.lease(60.5)
   expect(lease.ttl).toBe(60)
   await Promise.all([client.put('f/1', ''), client.put('f/2', '')])

@@ -65,7 +65,7 @@ describe('a stream with one response per request', () => {
     expect([...taken, ...call.takeAll()]).toEqual(numbers(20))
   })
 
-  test('sends nothing after the client has gone', async () => {
+  test('sends nothing after the client disconnects', async () => {
     const call: Call = new FakeCall()
     respondInOrder(call, async (request: number) => request)
     call.ask(1)
@@ -74,7 +74,7 @@ describe('a stream with one response per request', () => {
     expect(call.takeAll()).toEqual([])
   })
 
-  test('ends with the first request that fails, after the responses before it', async () => {
+  test('flushes earlier responses and then closes on the first failure', async () => {
     const call: Call = new FakeCall()
     respondInOrder(call, async (request: number) => {
       if (request > 1) throw new Error(`no ${request}`)

@@ -43,7 +43,7 @@ const CALLS: readonly (readonly [method: string, request: object])[] = [
   ['Auth/UserDelete', { name: 'ben' }],
 ]
 
-test('only changes of keys take a revision', async () => {
+test('increments the revision only when keys change', async () => {
   const { client, stateMachine } = harness
   await client.call('KV/Put', { key })
   for (const [method, request] of CALLS) {

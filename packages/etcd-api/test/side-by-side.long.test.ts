@@ -41,9 +41,9 @@ const LIMITS: Readonly<Record<string, Step>> = {
   },
   'a key of a megabyte': { method: 'KV/Put', request: { key: new Uint8Array(1_000_000).fill(97) } },
   'the largest range': { method: 'KV/Range', request: { key, range_end: Uint8Array.of(0) } },
-  'as many operations as there may be': { method: 'KV/Txn', request: { success: puts(128) } },
-  'one too many': { method: 'KV/Txn', request: { failure: puts(129) } },
-  'as many comparisons as there may be': {
+  'the maximum number of operations': { method: 'KV/Txn', request: { success: puts(128) } },
+  'one operation too many': { method: 'KV/Txn', request: { failure: puts(129) } },
+  'the maximum number of comparisons': {
     method: 'KV/Txn',
     request: { compare: Array.from({ length: 128 }, () => ({ key })) },
   },
@@ -51,11 +51,11 @@ const LIMITS: Readonly<Record<string, Step>> = {
     method: 'KV/Txn',
     request: { compare: Array.from({ length: 129 }, () => ({ key })) },
   },
-  'too many in a transaction inside, which gets what is left': {
+  'a nested transaction above the remaining limit': {
     method: 'KV/Txn',
     request: { success: [{ request_txn: { success: puts(127) } }, put('a'), put('b')] },
   },
-  'as many in one inside as are left': {
+  'a nested transaction at the remaining limit': {
     method: 'KV/Txn',
     request: { success: [{ request_txn: { success: puts(127) } }] },
   },
@@ -67,7 +67,7 @@ const LIMITS: Readonly<Record<string, Step>> = {
     method: 'KV/Txn',
     request: { success: [put('k'), { request_delete_range: { key, range_end: text('l') } }] },
   },
-  'a put of the same key in both branches of one inside': {
+  'the same key in both branches of a nested transaction': {
     method: 'KV/Txn',
     request: { success: [{ request_txn: { success: [put('x')], failure: [put('x')] } }] },
   },
@@ -76,21 +76,24 @@ const LIMITS: Readonly<Record<string, Step>> = {
     request: { success: [{ request_txn: { failure: [put('x')] } }, put('x')] },
   },
   'the longest lease': { method: 'Lease/LeaseGrant', request: { ID: 77, TTL: 9_000_000_000 } },
-  'what is left of that': { method: 'Lease/LeaseTimeToLive', request: { ID: 77, keys: true } },
+  'the remaining TTL of the longest lease': {
+    method: 'Lease/LeaseTimeToLive',
+    request: { ID: 77, keys: true },
+  },
   'its end': { method: 'Lease/LeaseRevoke', request: { ID: 77 } },
   'a lease that is too long': {
     method: 'Lease/LeaseGrant',
     request: { ID: 78, TTL: 9_000_000_001 },
   },
-  'a lease of the longest time that can be said': {
+  'the largest encodable TTL': {
     method: 'Lease/LeaseGrant',
     request: { ID: 79, TTL: wireId(2n ** 63n - 1n) },
   },
-  'a lease of less than no time': { method: 'Lease/LeaseGrant', request: { ID: 80, TTL: -7 } },
+  'a negative TTL': { method: 'Lease/LeaseGrant', request: { ID: 80, TTL: -7 } },
   'a lease of no id': { method: 'Lease/LeaseRevoke', request: {} },
   'a renewal of no id': { method: KEEP_ALIVE, request: {} },
-  'the hash of the future': { method: 'Maintenance/HashKV', request: { revision: 999_999 } },
-  'a compaction of the future': { method: 'KV/Compact', request: { revision: 999_999 } },
+  'hashing a future revision': { method: 'Maintenance/HashKV', request: { revision: 999_999 } },
+  'compacting a future revision': { method: 'KV/Compact', request: { revision: 999_999 } },
   'a compaction below 0': { method: 'KV/Compact', request: { revision: -1 } },
 }
 
@@ -125,16 +128,20 @@ function sideBySide(): void {
     await Promise.all(pairs.map((pair) => pair[Symbol.asyncDispose]()))
   })
 
-  describe('etcd and this server are indistinguishable', () => {
-    test('by sequences of random requests', { timeout: 3_600_000 }, async () => {
-      let seed = FIRST_SEED
-      const compareSome = async ({ sides }: Pair): Promise<void> => {
-        while (seed < FIRST_SEED + SEQUENCES) await compareSequence(sides, seed++)
-      }
-      await Promise.all(pairs.map(compareSome))
-    })
+  describe('differential tests against etcd', () => {
+    test(
+      'returns identical responses to random request sequences',
+      { timeout: 3_600_000 },
+      async () => {
+        let seed = FIRST_SEED
+        const compareSome = async ({ sides }: Pair): Promise<void> => {
+          while (seed < FIRST_SEED + SEQUENCES) await compareSequence(sides, seed++)
+        }
+        await Promise.all(pairs.map(compareSome))
+      },
+    )
 
-    test.each(Object.entries(LIMITS))('at the limits: %s', async (_, step) => {
+    test.each(Object.entries(LIMITS))('returns identical responses for %s', async (_, step) => {
       const { sides } = pairs[0] as Pair
       const [theirs, own] = await Promise.all(sides.map((side) => side.take(step)))
       expect(own).toEqual(theirs)
@@ -184,6 +191,6 @@ function readable(steps: readonly Step[]): string {
     .join('\n')
 }
 
-describe.runIf(isInstalled('etcd'))('beside etcd', () => {
+describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   sideBySide()
 })

@@ -87,20 +87,20 @@ const http = async (path: string, body?: object): Promise<string> =>
     )
   ).text()
 
-test('lists are complete, as protobuf and as JSON', async () => {
+test('returns complete ranges as protobuf and JSON', async () => {
   expect(shown((await call('Range', interval('1', '3'))).kvs)).toEqual(PAIRS)
   expect(
     JSON.parse(await http('/v3/kv/range', { key: btoa('1'), range_end: btoa('13') })),
   ).toHaveProperty('kvs.length', 3_000)
 })
 
-test('a list in another order than the history is complete', async () => {
+test('returns complete ranges when the result order differs from the write order', async () => {
   const byValue = { ...interval('20', '27'), sort_target: 4, sort_order: 2, limit: 200 }
   const sorted = PAIRS.slice(10_000).toSorted((a, b) => b.value.length - a.value.length)
   expect(shown((await call('Range', byValue)).kvs)).toEqual(sorted.slice(0, 200))
 })
 
-test('keys only needs no disk, and has the numbers of the whole pairs', async () => {
+test('serves keys-only ranges with correct metadata and no disk reads', async () => {
   const { kvs } = await call('Range', interval('10', '13'))
   isBroken = true
   const keys = await call('Range', { ...interval('10', '13'), keys_only: true })
@@ -122,7 +122,7 @@ test('writes return previous pairs and ranges', async () => {
   expect(shown(responses[2]!.response_delete_range!.prev_kvs)).toEqual(PAIRS.slice(1_000, 2_000))
 })
 
-test('a progress request is answered after the events that wait for the disk', async () => {
+test('sends a progress response after events that are blocked on disk reads', async () => {
   using stream = harness.client.duplex('Watch/Watch')
   const create = { create_request: { key: text('16000'), prev_kv: true } }
   stream.send(create)
@@ -142,7 +142,7 @@ test('a progress request is answered after the events that wait for the disk', a
   expect(await stream.next()).toMatchObject({ header, watch_id: -1 })
 })
 
-test('a write whose answer cannot be read is not repeated by the client', async () => {
+test('does not retry a write whose result cannot be read from disk', async () => {
   isBroken = true
   const { deletes } = stateMachine.counts
   await expect(
@@ -152,7 +152,7 @@ test('a write whose answer cannot be read is not repeated by the client', async 
   await expect(call('Put', { key: text('15000'), prev_kv: true })).rejects.toThrow('was applied')
 })
 
-test('a failed read ends its call, is counted, and shows in the health until the disk is back', async () => {
+test('reports a read error to the caller, in metrics and in health checks until the disk recovers', async () => {
   isBroken = true
   await expect(
     call('Txn', { success: [{ request_range: { key: text('20499') } }] }),

@@ -32,7 +32,7 @@ async function start(options: Partial<EtcdServerOptions> = {}, environment = sta
   return { ...harness, environment, lines, pass, putWhile }
 }
 
-test('a call above 300 ms is logged with its caller, its key and its wait for the cluster', async () => {
+test('logs a call over 300 ms with its caller, key and cluster wait time', async () => {
   await using member = await start()
   await member.putWhile(() => member.pass(300))
   await member.putWhile(() => member.pass(350))
@@ -51,7 +51,7 @@ test('a call above 300 ms is logged with its caller, its key and its wait for th
   ])
 })
 
-test('the line tells of a write of the log that hangs, and of a process that stood still', async () => {
+test('reports slow log writes and event-loop stalls in the warning', async () => {
   const environment = stagedTime()
   const metrics = etcdMetrics({ environment })
   const hung = { ...memoryStorage(), append: () => new Promise<void>(() => {}) }
@@ -70,7 +70,7 @@ test('the line tells of a write of the log that hangs, and of a process that sto
   ])
 })
 
-test('work of the store is logged above 100 ms, and counts as local time of a read', async () => {
+test('logs store operations over 100 ms and counts them as local time', async () => {
   await using member = await start()
   let workMs = 150
   member.stateMachine.followWork(() => (member.pass(workMs), () => {}))
@@ -84,7 +84,7 @@ test('work of the store is logged above 100 ms, and counts as local time of a re
   ])
 })
 
-test('ten are logged in ten seconds, and then how many were not, also at the end', async () => {
+test('limits warnings to ten per ten seconds and logs the suppressed count', async () => {
   await using member = await start()
   const summary = { msg: 'request took too long (not logged)', ms: { longest: 500 } }
   await member.putWhile(() => member.pass(500), 25)
@@ -97,7 +97,7 @@ test('ten are logged in ten seconds, and then how many were not, also at the end
   expect(member.lines.slice(10)).toEqual([{ ...summary, suppressed: 1 }])
 })
 
-test('a call that waits for a lock is not slow', async () => {
+test('does not log lock waits as slow requests', async () => {
   await using member = await start()
   const { client, stateMachine } = member
   const { key } = await client.call('Lock/Lock', { name: text('door') })
@@ -110,7 +110,7 @@ test('a call that waits for a lock is not slow', async () => {
   expect(member.lines).toEqual([])
 })
 
-test('the longest span since a time is found behind shorter and later ones', () => {
+test('finds the longest span even when shorter spans follow it', () => {
   const spans = new LongSpans()
   let now = 0
   for (const ms of [900, 5, 300, 1, 2, 1]) {

@@ -7,26 +7,29 @@ import { valuesAt } from './scrape.ts'
 const SIZE = 'etcd_mvcc_db_total_size_in_bytes'
 const IN_USE = 'etcd_mvcc_db_total_size_in_use_in_bytes'
 
-test('an empty store has a size, since etcdctl divides by it', async () => {
+test('reports a non-zero size for an empty store', async () => {
   await using harness = await startHarness()
   const status = await harness.client.call('Maintenance/Status')
   expect(status).toMatchObject({ dbSize: 4_096, dbSizeInUse: 4_096 })
   expect(await valuesAt(harness.address, SIZE, IN_USE)).toEqual([4_096, 4_096])
 })
 
-test.each([3, 60, 300])('after a defragmentation, all is in use: %i overwrites', async (count) => {
-  await using harness = await startHarness()
-  const { client, stateMachine } = harness
-  const value = new Uint8Array(5_000)
-  for (let i = 0; i < count; i++) await client.call('KV/Put', { key: text(`k${i % 2}`), value })
-  await client.call('KV/Compact', { revision: stateMachine.revision, physical: true })
-  await client.call('Maintenance/Defragment')
-  const { dbSize, dbSizeInUse } = await client.call('Maintenance/Status')
-  expect(dbSizeInUse).toBeGreaterThan(10_000)
-  expect(dbSize).toBe(dbSizeInUse)
-})
+test.each([3, 60, 300])(
+  'reports no unused space after %i overwrites and a defragmentation',
+  async (count) => {
+    await using harness = await startHarness()
+    const { client, stateMachine } = harness
+    const value = new Uint8Array(5_000)
+    for (let i = 0; i < count; i++) await client.call('KV/Put', { key: text(`k${i % 2}`), value })
+    await client.call('KV/Compact', { revision: stateMachine.revision, physical: true })
+    await client.call('Maintenance/Defragment')
+    const { dbSize, dbSizeInUse } = await client.call('Maintenance/Status')
+    expect(dbSizeInUse).toBeGreaterThan(10_000)
+    expect(dbSize).toBe(dbSizeInUse)
+  },
+)
 
-test('/debug/vars has the state of Raft', async () => {
+test('/debug/vars reports the Raft status', async () => {
   await using harness = await startHarness()
   const id = '8e9e05c52164694d'
   expect(JSON.parse((await http(harness.address, '/debug/vars')).body)).toMatchObject({
@@ -35,7 +38,7 @@ test('/debug/vars has the state of Raft', async () => {
   })
 })
 
-test('requests are measured by type and success, with labels in the order of Go', async () => {
+test("labels request durations by type and success, in Go's label order", async () => {
   await using harness = await startHarness({ metricsDetail: 'extensive' })
   const { client, address } = harness
   const key = text('k')

@@ -91,7 +91,7 @@ describe('a member without data', () => {
   })
 })
 
-test('the status of a member that is catching up has an error', async () => {
+test('reports an error in Status while catching up', async () => {
   let isCatchingUp = true
   await using harness = await startHarness({ isCatchingUp: () => isCatchingUp })
   const status = () => harness.client.call('Maintenance/Status')
@@ -167,7 +167,7 @@ describe('requests without a response from the cluster', () => {
 
 describe('a canceled call', () => {
   test.each(['KV/Put', 'KV/Range', 'KV/Compact'])(
-    'keeps its %s pending until the node has completed it, and no longer',
+    'counts its %s as pending until the node completes it',
     async (method) => {
       await using harness = await staged({ maxPendingRequests: 1 })
       const { node, client, time } = harness
@@ -188,7 +188,7 @@ describe('a canceled call', () => {
     },
   )
 
-  test('affects no other when the connection breaks', async () => {
+  test('does not affect other calls when its connection drops', async () => {
     await using harness = await staged({ maxPendingRequests: 3 })
     harness.node.hold()
     const session = connect(`http://${harness.address}`)
@@ -212,7 +212,7 @@ describe('a canceled call', () => {
   })
 })
 
-describe('the client’s error when Raft fails', () => {
+describe('Raft error mapping', () => {
   const cases: [string, RaftError | Error, number, string][] = [
     ['KV/Put', new RaftError('OUTCOME_UNKNOWN', ''), 14, 'request timed out'],
     ['KV/Put', new RaftError('STOPPED', ''), 14, 'server stopped'],
@@ -274,7 +274,7 @@ describe('limits', () => {
     await Promise.all(waiting)
   })
 
-  test('too many pending bytes are rejected, and are freed afterwards', async () => {
+  test('enforces the pending bytes limit and releases capacity on completion', async () => {
     await using harness = await staged({ maxPendingBytes: 3_000 })
     const large = { key: text('a'), value: new Uint8Array(2_000) }
     await harness.client.call('KV/Put', large)
@@ -291,7 +291,7 @@ describe('limits', () => {
 
 describe('without a leader', () => {
   test.each([{ isLeaderDown: true }, { term: 9 }] as const)(
-    'requests that require one are taken during a short election: %j',
+    'accepts require-leader requests during a brief election: %j',
     async (change) => {
       await using harness = await staged()
       harness.node.changeStatus({ leader: null, ...change })
@@ -305,7 +305,7 @@ describe('without a leader', () => {
     },
   )
 
-  test('only requests that require one fail immediately', async () => {
+  test('fails fast only for require-leader requests', async () => {
     await using harness = await staged()
     harness.node.changeStatus({ leader: null })
     const options = { metadata: { hasleader: 'true' } }
@@ -390,7 +390,7 @@ describe('disposal', () => {
   })
 })
 
-test('a shutdown waits for the calls of a client in the process, but not for ever', async () => {
+test('drains in-process calls until the shutdown timeout', async () => {
   await using harness = await staged()
   const { node, server, time } = harness
   node.hold()

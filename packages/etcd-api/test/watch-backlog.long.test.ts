@@ -38,7 +38,7 @@ describe.each([2_000, 16_384, 1_500_000])('with values of %i bytes', (valueBytes
   })
   afterAll(() => harness[Symbol.asyncDispose]())
 
-  test.for(Object.entries(CARRIERS))('over %s', async ([, open]) => {
+  test.for(Object.entries(CARRIERS))('delivers the backlog over %s', async ([, open]) => {
     using responses = await open(harness)
     const revisions: number[] = []
     while (revisions.length < count) {

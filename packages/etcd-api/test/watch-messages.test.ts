@@ -18,7 +18,7 @@ interface Message {
 }
 
 // Fan-out must not copy or re-encode events per watcher.
-test('watchers of the same change share the encoded bytes, each with its own id', async () => {
+test('shares encoded events between watchers', async () => {
   await using harness = await startHarness()
   await using services = createEtcdServices({
     node: harness.node,
@@ -71,7 +71,7 @@ test('watchers of the same change share the encoded bytes, each with its own id'
   expect(new Set(events).size).toBe(4)
 })
 
-test('watchers that come and go at the last revision leave no encoded events behind', async () => {
+test('does not leak encoded events from short-lived watchers', async () => {
   await using harness = await startHarness()
   const { node, stateMachine, client } = harness
   const parts = { node, stateMachine, cluster: { id: 1n }, member: { id: 1n } }

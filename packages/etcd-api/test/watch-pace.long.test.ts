@@ -91,8 +91,8 @@ const from = (first: number, count: number): number[] =>
   Array.from({ length: count }, (_, at) => first + at)
 
 // etcd #17529: events lost when a stream starves.
-describe('a client that reads slowly', () => {
-  test('costs bounded memory and misses nothing, while others get events immediately', async () => {
+describe('a slow client', () => {
+  test('receives all events with bounded memory and does not delay other clients', async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const slow = open(services)
@@ -118,7 +118,7 @@ describe('a client that reads slowly', () => {
     await readUntil(slow, () => slow.revisions.length === 1_002)
   })
 
-  test('gets the compaction of the events it missed, and nothing after it', async () => {
+  test('receives a compaction error if its pending events are compacted', async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const call = open(services)
@@ -135,7 +135,7 @@ describe('a client that reads slowly', () => {
     expect(call.take()).toBe(false)
   })
 
-  test('and sends many requests is not read either, until it has caught up', async () => {
+  test('has its requests paused until it catches up', async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const call = open(services)
@@ -147,7 +147,7 @@ describe('a client that reads slowly', () => {
     expect(call.messages).toHaveLength(asked)
   })
 
-  test('over a real connection delays no other, and gets all events in the end', async () => {
+  test('eventually receives all events over a real connection without blocking other clients', async () => {
     await using harness = await startHarness({ limits: { maxWatchQueueBytes: QUEUE_BYTES } })
     const slow = harness.client.duplex('Watch/Watch')
     const quick = harness.client.duplex('Watch/Watch')
@@ -176,7 +176,7 @@ describe('a client that reads slowly', () => {
   })
 })
 
-test('a client that disconnects leaves no watcher', async () => {
+test('removes watchers when the client disconnects', async () => {
   await using harness = await startHarness()
   await using services = servicesOf(harness)
   const call = open(services)

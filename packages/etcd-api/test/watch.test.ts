@@ -72,8 +72,8 @@ function eventsOf(message: Message): JsonEvent[] {
   return (message['events'] ?? []) as JsonEvent[]
 }
 
-describe('creating', () => {
-  test('gets responses in order, with the revision of the store and ids from 0', async () => {
+describe('watch creation', () => {
+  test('responds in order with the current revision and sequential ids', async () => {
     await put('a')
     stream.send({ create_request: watchA })
     stream.send({ create_request: watchAll })
@@ -81,7 +81,7 @@ describe('creating', () => {
     expect(await stream.next()).toEqual({ header: header(2), watch_id: 1, created: true })
   })
 
-  test('below the compacted revision is confirmed first and then canceled, with revision 0', async () => {
+  test('confirms and then cancels a watch on a compacted revision', async () => {
     await put('a')
     await put('a')
     await put('a')
@@ -115,7 +115,7 @@ describe('creating', () => {
       { ...watchA, watch_id: 5 },
       'mvcc: duplicate watch ID provided on the WatchStream',
     ],
-  ])('with %s is rejected with id -1', async (_, request, reason) => {
+  ])('rejects %s with watch id -1', async (_, request, reason) => {
     await create({ ...watchA, watch_id: 5 })
     expect(await create(request)).toEqual({
       header: header(1),
@@ -127,7 +127,7 @@ describe('creating', () => {
     expect(await create(watchA)).toEqual({ header: header(1), created: true })
   })
 
-  test('with a requested id uses it, and generated ids skip it', async () => {
+  test('uses a requested id and skips it when generating ids', async () => {
     const large = { low: 3, high: 0x7000_0000 }
     expect(await create({ ...watchA, watch_id: large })).toMatchObject({
       watch_id: 0x7000_0000_0000_0003n,
@@ -145,7 +145,7 @@ describe('creating', () => {
     ])
   })
 
-  test('without a key means the key \\0, and an end of \\0 means all later keys', async () => {
+  test('treats an empty key as the smallest key and a zero-byte end as unbounded', async () => {
     await create({ key: text('') })
     await create({ key: text(''), range_end: text('\0') })
     await create({ key: text('b'), range_end: text('\0') })
@@ -172,7 +172,7 @@ describe('creating', () => {
 })
 
 describe('events', () => {
-  test('have one message per revision, with the revision of the store', async () => {
+  test('are sent as one message per revision', async () => {
     await create({ ...watchA, prev_kv: true })
     await put('a', '1')
     await put('a', '2')
@@ -190,7 +190,7 @@ describe('events', () => {
     })
   })
 
-  test('of a transaction are in one message, in the order of its changes', async () => {
+  test('are sent in order in a single message per transaction', async () => {
     await create(watchAll)
     const success = ['c', 'a', 'b'].map((key) => ({ request_put: { key: text(key) } }))
     await harness.client.call('KV/Txn', { success })
@@ -199,7 +199,7 @@ describe('events', () => {
     expect(message).toMatchObject({ header: { revision: 2 } })
   })
 
-  test('of the past share messages, and new ones follow', async () => {
+  test('are batched during catch-up and followed by live events', async () => {
     for (let at = 0; at < 10; at++) await put('a', `${at}`)
     await create({ ...watchA, start_revision: 3 })
     const past = await stream.next()
@@ -209,7 +209,7 @@ describe('events', () => {
     expect(await stream.next()).toMatchObject({ header: { revision: 12 } })
   })
 
-  test('before a future start revision are not sent', async () => {
+  test('are not sent before a future start revision', async () => {
     await create({ ...watchA, start_revision: 4 })
     await put('a', '2')
     await put('a', '3')
@@ -217,7 +217,7 @@ describe('events', () => {
     expect(eventsOf(await stream.next())).toMatchObject([{ kv: { value: '4' } }])
   })
 
-  test('are removed by filters, which the protocol encodes as packed', async () => {
+  test('are filtered when filters use packed encoding', async () => {
     await create({ ...watchA, filters: [0] })
     await create({ ...watchA, filters: [1] })
     await create({ ...watchA, filters: [0, 1] })
@@ -239,7 +239,7 @@ describe('a batch above the request size limit', () => {
   }
   beforeEach(() => restart({ limits: { maxRequestBytes: 2_000 } }))
 
-  test('is one message without fragment', async () => {
+  test('is sent as one message by default', async () => {
     await create({ ...watchAll, prev_kv: true })
     await putFour()
     await putFour()
@@ -247,7 +247,7 @@ describe('a batch above the request size limit', () => {
     expect(eventsOf(await stream.next())).toHaveLength(4)
   })
 
-  test('is fragmented with it, and all fragments but the last are marked', async () => {
+  test('is fragmented on request, with the flag set on all but the last fragment', async () => {
     await create({ ...watchAll, prev_kv: true, fragment: true })
     await putFour()
     expect(eventsOf(await stream.next())).toHaveLength(4)
@@ -273,8 +273,8 @@ describe('a batch above the request size limit', () => {
   })
 })
 
-describe('canceling', () => {
-  test('is confirmed, and no later message has that id', async () => {
+describe('watch cancellation', () => {
+  test('is acknowledged and stops further messages for that id', async () => {
     await create(watchA)
     await create(watchA)
     stream.send({ cancel_request: {} })
@@ -305,7 +305,7 @@ describe('canceling', () => {
 describe('progress', () => {
   const progress = { progress_request: {} }
 
-  test('is sent on request with id -1, after all events up to it', async () => {
+  test('is sent on request with id -1, after all preceding events', async () => {
     await create(watchA)
     await put('a')
     await put('b')
@@ -324,7 +324,7 @@ describe('progress', () => {
   })
 
   // etcd #15220: a progress notification arrived before earlier events.
-  test('is not sent while a watcher reads past events', async () => {
+  test('is not sent while a watcher is catching up', async () => {
     await put('a')
     const turns: (() => void)[] = []
     await restart({ environment: { ...time, schedule: (turn) => void turns.push(turn) } })
@@ -377,10 +377,10 @@ describe('progress', () => {
   })
 })
 
-describe('the end of a stream', () => {
+describe('a watch stream', () => {
   const ended = (code: number, details: string): object => ({ code, details })
 
-  test('is not caused by a half-close', async () => {
+  test('stays open after a half-close', async () => {
     await create(watchA)
     stream.halfClose()
     await put('a')
@@ -389,14 +389,14 @@ describe('the end of a stream', () => {
     expect(await stream.next()).toMatchObject({ header: { revision: 3 } })
   })
 
-  test('is caused by the server’s shutdown', async () => {
+  test('closes on server shutdown', async () => {
     await create(watchA)
     const stopped = harness.server[Symbol.asyncDispose]()
     await expect(stream.next()).rejects.toMatchObject(ended(14, 'etcdserver: server stopped'))
     await stopped
   })
 
-  test('is caused by a malformed request, for that stream only', async () => {
+  test('closes on a malformed request without affecting other streams', async () => {
     const other = harness.client.duplex('Watch/Watch')
     await create(watchA, other)
     stream.sendBytes(Uint8Array.of(0x0a, 0x7f))
@@ -406,7 +406,7 @@ describe('the end of a stream', () => {
     other[Symbol.dispose]()
   })
 
-  test('follows after three election timeouts without a leader, if the client requires one', async () => {
+  test('closes after three leaderless election timeouts if it requires a leader', async () => {
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })
     await create(watchA, led)
     await create(watchA)
@@ -431,7 +431,7 @@ describe('the end of a stream', () => {
     { electionTimeoutMs: 5_000 },
     // The name of the option in version 0.1.
     { limits: { electionTimeoutMs: 5_000 } },
-  ])('follows after three election timeouts of %j', async (options) => {
+  ])('uses the election timeout configured by %j', async (options) => {
     await using slow = await startHarness({ environment: time, ...options })
     using led = slow.client.duplex('Watch/Watch', { hasleader: 'true' })
     await create(watchA, led)
@@ -443,7 +443,7 @@ describe('the end of a stream', () => {
     await expect(led.next()).rejects.toMatchObject(ended(14, 'etcdserver: no leader'))
   })
 
-  test('is immediate without a leader, if the client requires one', async () => {
+  test('is rejected immediately if it requires a leader and there is none', async () => {
     harness.node.changeStatus({ leader: null })
     await harness.client.call('Maintenance/Status')
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })

@@ -119,23 +119,26 @@ function keysOf(messages: readonly Message[]): string[] {
 
 const expected = Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()
 
-test.each([1, 3])('is encoded in parts for %i clients, in one message each', async (count) => {
-  const clients = Array.from({ length: count }, () => new Client({}))
-  const before = pairsMade
-  deleteAll()
-  expect(pairsMade - before).toBeLessThanOrEqual(PER_TURN)
-  const made = await takeTurns()
-  expect(Math.max(...made)).toBeLessThanOrEqual(PER_TURN)
-  // Watchers with the same events share the encoded parts.
-  expect(pairsMade - before).toBe(KEYS)
-  for (const client of clients) {
-    const messages = client.take()
-    expect(messages).toHaveLength(1)
-    expect(keysOf(messages)).toEqual(expected)
-  }
-})
+test.each([1, 3])(
+  'encodes a large delete incrementally and sends one message to each of %i clients',
+  async (count) => {
+    const clients = Array.from({ length: count }, () => new Client({}))
+    const before = pairsMade
+    deleteAll()
+    expect(pairsMade - before).toBeLessThanOrEqual(PER_TURN)
+    const made = await takeTurns()
+    expect(Math.max(...made)).toBeLessThanOrEqual(PER_TURN)
+    // Watchers with the same events share the encoded parts.
+    expect(pairsMade - before).toBe(KEYS)
+    for (const client of clients) {
+      const messages = client.take()
+      expect(messages).toHaveLength(1)
+      expect(keysOf(messages)).toEqual(expected)
+    }
+  },
+)
 
-test('is fragmented on request, with previous values', async () => {
+test('fragments a large delete on request, including previous values', async () => {
   const client = new Client({ fragment: true, prev_kv: true })
   deleteAll()
   await takeTurns()
@@ -149,7 +152,7 @@ test('is fragmented on request, with previous values', async () => {
   expect(messages.every(({ events }) => events?.every((event) => 'prev_kv' in event))).toBe(true)
 })
 
-test('precedes all later messages, and is sent once per watcher of a stream', async () => {
+test('sends a large delete once per watcher, before any later message', async () => {
   const client = new Client({}, {})
   deleteAll()
   expect(client.call.isPaused).toBe(true)
@@ -169,7 +172,7 @@ test('precedes all later messages, and is sent once per watcher of a stream', as
   expect(keysOf(of(1))).toEqual([...expected, 'k'])
 })
 
-test('has nothing between its fragments, also if the transport takes each at once', async () => {
+test('keeps fragments contiguous when writes complete synchronously', async () => {
   const client = new Client(
     { fragment: true, prev_kv: true },
     { key: text('a'), range_end: text('b') },
@@ -196,7 +199,7 @@ test('has nothing between its fragments, also if the transport takes each at onc
   ])
 })
 
-test('is aborted when the client disconnects', async () => {
+test('stops encoding when the client disconnects', async () => {
   const client = new Client({})
   const before = pairsMade
   deleteAll()

@@ -31,7 +31,7 @@ const put = (key: string, value = ''): Promise<unknown> =>
   post(harness.address, '/v3/kv/put', { key: base64(key), value: base64(value) })
 
 describe('a stream', () => {
-  test('of a watch receives requests and sends each event as a message', async () => {
+  test('accepts watch requests and sends each event as a message', async () => {
     using socket = await open('/v3/watch')
     socket.send(creating('w'))
     expect(await socket.next()).toMatchObject({ result: { created: true } })
@@ -45,7 +45,7 @@ describe('a stream', () => {
     expect(await socket.next()).toMatchObject({ result: { canceled: true, watch_id: '1' } })
   })
 
-  test('of keep-alives responds to each in order', async () => {
+  test('responds to keep-alives in order', async () => {
     const { json } = await post(harness.address, '/v3/lease/grant', { TTL: 30 })
     using socket = await open('/v3/lease/keepalive')
     for (const [ID, more] of [
@@ -57,7 +57,7 @@ describe('a stream', () => {
     }
   })
 
-  test('is one text: requests may be split or combined in messages', async () => {
+  test('accepts requests that are split across or combined in messages', async () => {
     using socket = await open('/v3/watch')
     const [first, rest] = halves(creating('a'))
     socket.send(first)
@@ -66,7 +66,7 @@ describe('a stream', () => {
     expect(await socket.next()).toMatchObject({ result: { created: true, watch_id: '1' } })
   })
 
-  test('of responses to one request ends after the last one', async () => {
+  test('closes after the last server-streaming response', async () => {
     using socket = await open('/v3/maintenance/snapshot')
     socket.send('{}')
     expect(await socket.next()).toMatchObject({ result: { blob: expect.any(String) } })
@@ -84,7 +84,7 @@ describe('a stream', () => {
 })
 
 describe('a unary call', () => {
-  test('gets the same response as over HTTP, once', async () => {
+  test('returns a single response that matches HTTP', async () => {
     await put('one', '1')
     using socket = await open('/v3/kv/range')
     const request = JSON.stringify({ key: base64('one') })
@@ -96,14 +96,14 @@ describe('a unary call', () => {
     await expect(socket.next()).rejects.toThrow('closed')
   })
 
-  test('also has the path of etcd 3.3', async () => {
+  test('supports etcd 3.3 paths', async () => {
     using socket = await open('/v3beta/kv/range')
     socket.send(JSON.stringify({ key: base64('one') }))
     expect(await socket.next()).toMatchObject({ header: expect.anything() })
   })
 })
 
-describe('an error is the last message', () => {
+describe('WebSocket errors', () => {
   test.each([
     ['/v3/kv/range', '{}', 3, 'etcdserver: key is not provided'],
     ['/v3/kv/range', 'x', 3, 'invalid JSON'],
@@ -116,14 +116,14 @@ describe('an error is the last message', () => {
       'create_request: WatchCreateRequest must be an object, not number',
     ],
     ['/v3/nowhere', '{}', 5, 'Not Found'],
-  ])('%s %s: %i', async (path, body, code, message) => {
+  ])('%s %s fails with code %i', async (path, body, code, message) => {
     using socket = await open(path)
     socket.send(body)
     expect(await socket.next()).toMatchObject({ error: message, code, message })
     expect(await socket.closed).toBe(NORMAL_CLOSURE)
   })
 
-  test('in the format of streams, if it is not the first one', async () => {
+  test('use the stream error format after the first message', async () => {
     using socket = await open('/v3/watch')
     socket.send(creating('w'))
     await socket.next()
@@ -134,7 +134,7 @@ describe('an error is the last message', () => {
 })
 
 describe('the client', () => {
-  test('is authenticated by its header or the subprotocol after Bearer', async () => {
+  test('authenticates with a header or the Bearer subprotocol', async () => {
     await using guarded = await startGuarded()
     const { ann } = guarded.tokens
     const asked = async (options?: WebSocketOptions): Promise<unknown> => {
@@ -177,7 +177,7 @@ describe('the client', () => {
   })
 })
 
-describe('the memory of a client’s messages', () => {
+describe('per-client memory usage', () => {
   test('is limited to one request of the maximum size', async () => {
     await using small = await startHarness({ limits: { maxRequestBytes: 1 } })
     const part = ' '.repeat(600_000)
@@ -194,7 +194,7 @@ describe('the memory of a client’s messages', () => {
     expect(await pieces.closed).toBe(NORMAL_CLOSURE)
   })
 
-  test('is bounded if it does not read', async () => {
+  test('is bounded if the client stops reading', async () => {
     await using small = await startHarness({ limits: { maxWatchQueueBytes: 10_000 } })
     using socket = await webSocket(small.address, '/v3/watch')
     socket.send(creating('w'))
@@ -209,7 +209,7 @@ describe('the memory of a client’s messages', () => {
     await expect.poll(() => small.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  test('is freed for malformed text', async () => {
+  test('is released after malformed input', async () => {
     using socket = await open('/v3/watch')
     socket.sendAsText(Uint8Array.of(0x7b, 0xff, 0x7d))
     expect(await socket.closed).toBe(INVALID_TEXT)
@@ -240,7 +240,7 @@ describe('graceful shutdown', () => {
   })
 })
 
-describe('other requests', () => {
+describe('upgrade handling', () => {
   /** Sends a raw HTTP request and returns the raw response. */
   async function answerTo(lines: readonly string[], body = ''): Promise<string> {
     const [host = '', port = ''] = harness.address.split(':')
@@ -256,7 +256,7 @@ describe('other requests', () => {
     return answer
   }
 
-  test('with an Upgrade header get ordinary responses', async () => {
+  test('ignores non-WebSocket Upgrade headers', async () => {
     const offer = ['Connection: Upgrade, HTTP2-Settings', 'Upgrade: h2c', 'HTTP2-Settings: AAMA']
     const body = JSON.stringify({ key: base64('h2c'), value: base64('1') })
     const answer = await answerTo(['POST /v3/kv/put HTTP/1.1', ...offer], body)
@@ -264,19 +264,19 @@ describe('other requests', () => {
     expect(answer).toContain('"revision"')
   })
 
-  test('outside of the gateway, or without it, get no WebSocket', async () => {
+  test('rejects upgrades on non-gateway paths or when the gateway is disabled', async () => {
     await expect(open('/version')).rejects.toThrow('200')
     await using bare = await startHarness({ jsonGateway: false })
     await expect(webSocket(bare.address, '/v3/watch')).rejects.toThrow('404')
   })
 
-  test('with an invalid handshake are bad requests', async () => {
+  test('rejects an invalid handshake as a bad request', async () => {
     const offer = ['GET /v3/watch HTTP/1.1', 'Connection: Upgrade', 'Upgrade: websocket']
     expect(await answerTo(offer)).toMatch(/^HTTP\/1.1 400 Bad Request\r\n/)
   })
 })
 
-test.runIf(isInstalled('etcd'))('the same as in etcd', async () => {
+test.runIf(isInstalled('etcd'))("matches etcd's WebSocket responses", async () => {
   const etcd = await startRealEtcd()
   // Unlike `await using`, this also cleans up after a test timeout.
   onTestFinished(async () => etcd[Symbol.asyncDispose]())

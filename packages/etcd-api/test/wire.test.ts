@@ -14,8 +14,8 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const encode = (type: string, message: object): string =>
   hex(codecNamed(`etcdserverpb.${type}`).encode(message))
 
-describe('the schema is etcd’s', () => {
-  test('it has the 49 methods of etcd, gRPC’s health and reflection, and twelve of its own', () => {
+describe('schema compatibility with etcd', () => {
+  test('defines 49 etcd methods, gRPC health and reflection, and twelve extensions', () => {
     const etcd = METHODS.filter(({ service }) => !/^(?:grpc|coracle)\./.test(service))
     expect(etcd.length).toBe(49)
     expect(METHODS.length - etcd.length).toBe(16)
@@ -29,7 +29,7 @@ describe('the schema is etcd’s', () => {
     ])
   })
 
-  test('fields have etcd’s numbers, including the sparse ones', () => {
+  test("uses etcd's field numbers, including gaps", () => {
     expect(encode('Compare', { range_end: text('z') })).toBe('8204017a')
     expect(encode('WatchResponse', { events: [{ type: 1 }] })).toBe('5a020801')
     expect(encode('RangeRequest', { max_create_revision: 7 })).toBe('6807')
@@ -42,13 +42,13 @@ describe('the schema is etcd’s', () => {
     expect(encode('RangeRequest', { key: text(''), serializable: false, sort_order: 0 })).toBe('')
   })
 
-  test('selected members of a oneof are encoded even if they are zero', () => {
+  test('encodes a set oneof field even if it is zero', () => {
     expect(encode('Compare', { target: 1, create_revision: 0 })).toBe('10012800')
     expect(encode('Compare', { target: 4, lease: 0 })).toBe('10044000')
     expect(encode('Compare', { target: 3, value: text('') })).toBe('10033a00')
   })
 
-  test('the selected member of a oneof is known regardless of its value', () => {
+  test('identifies the set oneof field regardless of its value', () => {
     const decode = (bytes: string): { target_union?: string } =>
       codecOf('etcdserverpb.Compare').decode(Buffer.from(bytes, 'hex'))
     expect(decode('10012800').target_union).toBe('create_revision')
@@ -90,7 +90,7 @@ describe('64-bit numbers', () => {
   })
 })
 
-describe('bytes of a live server', () => {
+describe('response encoding', () => {
   let harness: Harness
   beforeAll(async () => {
     harness = await startHarness()
@@ -116,7 +116,7 @@ describe('bytes of a live server', () => {
     expect(await send('/etcdserverpb.KV/Range', '0a017a')).toBe(`0a1a${ids}18022002`)
   })
 
-  test('responses about the cluster have no revision', async () => {
+  test('omits the revision from Cluster service responses', async () => {
     const answer = await send('/etcdserverpb.Cluster/MemberList', '')
     expect(answer.startsWith(`0a18${ids}2002`)).toBe(true)
   })
