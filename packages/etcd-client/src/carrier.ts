@@ -24,6 +24,6 @@ export {
 } from './call/local-member.ts'
 export type { Method } from './call/methods.ts'
 export { MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
-export { verdictOf } from './call/verdict.ts'
+export { verdictOf } from './call/retry-policy.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'

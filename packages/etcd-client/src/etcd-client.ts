@@ -2,7 +2,7 @@
 import { checkNames } from './arguments.ts'
 import { CLIENT_OPTIONS, type ClientOptions } from './call/options.ts'
 import { clientOver, type EtcdClient } from './client.ts'
-import { NetworkTransport } from './network/network-carrier.ts'
+import { NetworkTransport } from './network/network-transport.ts'
 import { NETWORK_OPTIONS, type NetworkOptions, resolveNetwork } from './network/options.ts'
 
 export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}

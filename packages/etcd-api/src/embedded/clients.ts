@@ -8,7 +8,7 @@ import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../protocol/errors.ts'
 import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
-import { AdjustableClock } from './movable-clock.ts'
+import { AdjustableClock } from './adjustable-clock.ts'
 
 /** A stable reference to a member across restarts. */
 export interface MemberSlot {

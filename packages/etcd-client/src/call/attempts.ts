@@ -16,7 +16,7 @@ import {
   traitsOf,
 } from './methods.ts'
 import { type CallOptions, checkCallOptions, type Settings, type TracedOptions } from './options.ts'
-import { verdictOf } from './verdict.ts'
+import { verdictOf } from './retry-policy.ts'
 
 /** State shared by all of a client's calls. */
 export interface Shared {

@@ -7,7 +7,7 @@ import type { Call } from '../call/call.ts'
 import type { Rpc } from '../context/method.ts'
 import { CONSOLE_REMOTE } from '../logs/call-record.ts'
 import { EtcdError } from '../../protocol/errors.ts'
-import { type RequestInfo, REQUEST_INFO } from './footprint.ts'
+import { type RequestInfo, REQUEST_INFO } from './request-info.ts'
 import { Latencies } from './latencies.ts'
 import { LoadTable, toCountedPrefix } from './load-table.ts'
 

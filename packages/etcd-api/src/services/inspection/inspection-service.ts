@@ -12,7 +12,7 @@ import { memberIdOf } from '../../protocol/ids.ts'
 import type { WatchSession } from '../watch/watch-session.ts'
 import { Activity } from './activity.ts'
 import { commonLimits } from './common-limits.ts'
-import { formatClient } from './footprint.ts'
+import { formatClient } from './request-info.ts'
 import { keyMethods } from './key-methods.ts'
 import { recentFsyncs } from './recent-fsyncs.ts'
 

@@ -16,7 +16,7 @@ import type { MemberServices } from '../../services/services.ts'
 import { isEncoded } from '../../protocol/encoded.ts'
 import { canceled, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
-import type { InFlightCalls } from './calls-under-way.ts'
+import type { InFlightCalls } from './in-flight-calls.ts'
 import { InProcessCall, InProcessStream } from './in-process-call.ts'
 import { copyOfLong } from './long-copy.ts'
 
