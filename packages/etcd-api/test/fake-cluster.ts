@@ -36,7 +36,7 @@ export interface FakeCluster extends AsyncDisposable {
   release(): Promise<void>
   /** All proposals fail with this error; null resets it. */
   failWith(error: Error | null): void
-  /** Restarts the member from a current snapshot of another one. */
+  /** Restarts the member from another member's snapshot. */
   restart(id: string, from: string): Promise<void>
 }
 

@@ -4,7 +4,7 @@ import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 
 export const FAST = { bcryptCost: 4 } as const
 
-/** A client's result: a response, or the code and text of an error. */
+/** The outcome of a call: success, or an error code and message. */
 export type Outcome = 'answered' | { readonly code: number; readonly details: string }
 
 export interface Guarded extends Harness {

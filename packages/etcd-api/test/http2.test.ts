@@ -67,7 +67,7 @@ function lasting(headers: IncomingHttpHeaders): object {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !passing.includes(name)))
 }
 
-/** The next message of a stream of lines. Rejects if there is none. */
+/** Returns a reader for newline-delimited JSON. The reader rejects at end of stream. */
 function messagesOf(stream: ClientHttp2Stream): () => Promise<Record<string, unknown>> {
   const lines = linesOf(stream)
   return async () => {

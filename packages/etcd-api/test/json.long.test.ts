@@ -1,4 +1,4 @@
-/** The JSON mapping of proto3, for every message of the schema and with malformed text. */
+/** Tests the proto3 JSON mapping with every message type and with malformed input. */
 import { codecNamed, codecOf, fromBigInt, MESSAGES, METHODS } from '@coracle/etcd-protocol'
 import { type Random, seededRandom } from '@coracle/raft-core/conformance'
 import * as fc from 'fast-check'

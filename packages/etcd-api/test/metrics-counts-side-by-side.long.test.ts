@@ -1,4 +1,4 @@
-/** The same requests change the same counters by the same amounts in etcd and in this server. */
+/** Checks that identical requests produce identical counter increments in etcd and Coracle. */
 import { eventually, isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { startHarness, text } from './harness.ts'

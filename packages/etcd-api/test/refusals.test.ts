@@ -18,7 +18,7 @@ const range = (name: string, more: object = {}): object => ({
 })
 const many = <Item>(count: number, item: Item): Item[] => Array.from({ length: count }, () => item)
 
-/** Method, request, code, text. */
+/** Each row contains the method, request, expected code and expected message. */
 const REFUSALS: [string, object, number, string][] = [
   ['KV/Range', {}, 3, 'key is not provided'],
   ['KV/Put', {}, 3, 'key is not provided'],

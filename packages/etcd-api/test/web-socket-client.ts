@@ -5,7 +5,7 @@ export interface WebSocketClient extends Disposable {
   /** The selected subprotocol; empty for none. */
   readonly protocol: string
   send(text: string | Uint8Array): void
-  /** Sends text, valid or not. */
+  /** Sends bytes in a text frame without UTF-8 validation. */
   sendAsText(bytes: Uint8Array): void
   /** The next message, decoded from JSON. Rejects if the WebSocket closes first. */
   next(): Promise<Record<string, unknown>>

@@ -36,7 +36,7 @@ export function encodePair(pair: KeyValue): Uint8Array {
   return bytes
 }
 
-/** The tags of `WatchResponse.events`, and of the fields of an event. */
+/** Protobuf tags for `WatchResponse.events` and the `Event` fields. */
 const EVENTS = 0x5a
 const TYPE = 0x08
 const KV = 0x12

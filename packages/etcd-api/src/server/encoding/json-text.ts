@@ -12,7 +12,9 @@ const MARK = '\u0000'
 const LONG_NUMBER = /\d{16}/
 const WHOLE_NUMBER = /^-?[1-9]\d{15,}$/
 
-/** Parses the first value of the text. As in etcd, the rest is ignored. Throws a {@link JsonError}. */
+/**
+ * Parses the first JSON value. As in etcd, trailing input is ignored. Throws a {@link JsonError}.
+ */
 export function parseJson(text: string, limits: JsonLimits): unknown {
   const splitter = new JsonSplitter(limits)
   const [first] = splitter.push(text)

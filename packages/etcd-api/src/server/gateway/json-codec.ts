@@ -74,7 +74,7 @@ const MIN_VALUES = 100_000
 /** Enough for one comparison and two operations with every field set. */
 const VALUES_PER_TXN_OP = 50
 
-/** An empty text is an empty request. */
+/** Creates a method's JSON codec. An empty body decodes as an empty request. */
 export function jsonCodec(
   schema: MethodSchema,
   { traffic, maxMessageBytes, maxTxnOps, checkCaller }: JsonCodecOptions,

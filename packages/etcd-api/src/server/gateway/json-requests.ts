@@ -5,7 +5,7 @@ import { malformedJson } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { JsonSplitter } from '../encoding/json-splitter.ts'
 
-/** A call whose requests arrive as text. */
+/** A streaming call with JSON-encoded requests. */
 export interface TextCall extends DuplexCall<object, object> {
   /** Whether the call has stopped accepting requests. */
   readonly hasEnded: boolean
@@ -35,7 +35,7 @@ export class JsonRequests {
     this.#splitter = new JsonSplitter(codec.limits)
   }
 
-  /** Adds text, and delivers the requests that are complete. */
+  /** Appends input and dispatches any completed requests. */
   push(text: string): void {
     this.#attempt(() => {
       if (this.#held === null && !this.#isCallerKnown) this.#maybeCheckCaller(text)

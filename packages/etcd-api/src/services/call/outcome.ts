@@ -14,7 +14,7 @@ function isFailure(result: { readonly type: string }): result is KvFailure {
   return result.type === 'failure'
 }
 
-/** Returns the result of a command of this type. Throws an EtcdError for a failure. */
+/** Narrows a command result to the expected type. Throws an EtcdError on failure. */
 export function outcome<Type extends KvResult['type']>(
   result: KvResult,
   type: Type,

@@ -27,8 +27,8 @@ export interface OwnerQueue {
   /** Returns the given lease, or grants a 60 s lease if the id is 0. */
   leaseOrDefault(lease: Int64, call: Call): Promise<Int64>
   /**
-   * Joins the queue, or finds the existing entry of this lease. Without a lease, a new one of 60 s is
-   * granted.
+   * Joins the queue, reusing the lease's existing entry if present. Grants a 60 s lease if none is
+   * given.
    */
   join(name: Uint8Array, lease: Int64, value: Uint8Array, call: Call): Promise<QueueEntry>
   /**
@@ -53,7 +53,6 @@ const { CREATE } = wire.Compare_CompareTarget
 const DEFAULT_TTL_SECONDS = 60
 
 export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
-  /** The entry directly before this one. */
   const fetchPredecessor = async (
     { prefix, revision }: QueueEntry,
     call: Call,

@@ -20,7 +20,7 @@ export function checkStreamable(request: RangeRequest): void {
 }
 
 const FIRST_CHUNK_KEYS = 10
-/** Encoding more at once would block the event loop. */
+/** Larger chunks would block the event loop during encoding. */
 const MAX_CHUNK_KEYS = 1_000
 
 /**

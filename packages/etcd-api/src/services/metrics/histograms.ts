@@ -11,7 +11,7 @@ export function histogram(
   return new Histogram({ name, help, labelNames, buckets: [...buckets], registers: [registry] })
 }
 
-/** `count` upper bounds, each twice the previous one. */
+/** Returns `count` exponential bucket bounds with a factor of 2. */
 export function doubling(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => first * 2 ** i)
 }
