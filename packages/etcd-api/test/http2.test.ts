@@ -218,7 +218,7 @@ test('applies the host whitelist only to plaintext connections', async () => {
   expect(await Promise.all([first('https'), second('https')])).toEqual([200, 200])
 })
 
-test('separate HTTP addresses serve HTTP/2, too', async () => {
+test('serves HTTP/2 on dedicated HTTP listeners', async () => {
   await using split = await startHarness({ listenHttp: ['127.0.0.1:0'] })
   const statusAt = async (address?: string): Promise<unknown> =>
     (await ask(session(`http://${address}`), '/health')).headers[':status']
