@@ -286,7 +286,7 @@ describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
   test.each(once.map((row) => [...row]))(
-    'checks the token for %s %j',
+    'rejects %s %j unless the method is public',
     async (name, request, nobody) => {
       const outcome = await ask(name, request, 'abcdefghijklmnop.1')
       expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)

@@ -209,7 +209,7 @@ describe('per-client memory usage', () => {
     await expect.poll(() => small.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  test('is released after malformed input', async () => {
+  test('is released by closing the socket on invalid UTF-8', async () => {
     using socket = await open('/v3/watch')
     socket.sendAsText(Uint8Array.of(0x7b, 0xff, 0x7d))
     expect(await socket.closed).toBe(INVALID_TEXT)
@@ -264,7 +264,7 @@ describe('upgrade handling', () => {
     expect(answer).toContain('"revision"')
   })
 
-  test('rejects upgrades on non-gateway paths or when the gateway is disabled', async () => {
+  test('does not upgrade on non-gateway paths or when the gateway is disabled', async () => {
     await expect(open('/version')).rejects.toThrow('200')
     await using bare = await startHarness({ jsonGateway: false })
     await expect(webSocket(bare.address, '/v3/watch')).rejects.toThrow('404')
