@@ -115,7 +115,7 @@ export interface Role {
 export interface Lease {
   readonly ID: Int64
   readonly TTL: Int64
-  /** 0 if it is the same. */
+  /** 0 if equal to TTL. */
   readonly RemainingTTL: Int64
 }
 
@@ -794,7 +794,7 @@ export interface TransitionRequest {
 }
 
 export interface ReplayRequest {
-  /** Leases to create before the events, or whose TTL is corrected. */
+  /** Leases to create or update before applying the events. */
   readonly granted: readonly LeaseGrantRequest[]
   /** All events of consecutive revisions, as a watch of all keys delivers them. */
   readonly events: readonly Event[]
@@ -818,7 +818,7 @@ export interface LimitsResponse {
 export interface PrefixRequest {
   /** Empty for all keys. */
   readonly prefix: Uint8Array
-  /** The maximum number of results: 1000 at most, and if 0. */
+  /** The maximum number of results. Defaults to 1000, which is also the upper limit. */
   readonly limit: number
 }
 
@@ -827,34 +827,34 @@ export interface PrefixUsage {
   readonly key: Uint8Array
   readonly keys: Int64
   readonly live_bytes: Int64
-  /** Of earlier versions and deleted keys. */
+  /** Bytes used by old versions and deleted keys. */
   readonly history_bytes: Int64
 }
 
 export interface UsageResponse {
   readonly total: PrefixUsage | null
-  /** The largest first. */
+  /** Sorted by size, largest first. */
   readonly children: readonly PrefixUsage[]
 }
 
-/** Keys that one revision deleted, and that were not created again. */
+/** Keys deleted in a single revision and not recreated since. */
 export interface Deletion {
   readonly revision: Int64
   readonly keys: Int64
-  /** The longest prefix that they share. */
+  /** The longest common prefix of the keys. */
   readonly prefix: Uint8Array
 }
 
 export interface DeletionsResponse {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly deletions: readonly Deletion[]
 }
 
 export interface VersionsRequest {
   readonly key: Uint8Array
-  /** The maximum number of results: 1000 at most, and if 0. */
+  /** The maximum number of results. Defaults to 1000, which is also the upper limit. */
   readonly limit: number
-  /** Later versions are left out. 0 for the current revision. */
+  /** The latest revision to include, or 0 for the current revision. */
   readonly revision: Int64
 }
 
@@ -864,14 +864,14 @@ export interface KeyVersion {
 }
 
 export interface VersionsResponse {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly versions: readonly KeyVersion[]
-  /** A version before this revision is read at this revision. */
+  /** Use this revision to read a version that was written before it. */
   readonly compact_revision: Int64
 }
 
 export interface InspectMemberRequest {
-  /** Another member is asked at its peer URL. 0 for the member that is called. */
+  /** The member to inspect, or 0 for the local member. Forwarded over the peer URL. */
   readonly member_id: Int64
 }
 
@@ -881,21 +881,21 @@ export interface LeaderChange {
   readonly age_ms: Int64
 }
 
-/** For how long the leader has had no reply from a member: at most, since it became the leader. */
+/** Time since a member last responded to the leader, capped at the time since the election. */
 export interface Silence {
   readonly member_id: Int64
   readonly ms: Int64
 }
 
-/** The local view of a member, also without a leader. */
+/** A member's local state. Available without a leader. */
 export interface ReportResponse {
   readonly status: StatusResponse | null
   readonly members: readonly Member[]
-  /** The server's own version; the status has that of the API. */
+  /** The Coracle version. The status contains the etcd API version. */
   readonly version: string
-  /** An upper bound of the 99th percentile of the last minute's log writes; 0 if there were none. */
+  /** Upper bound on p99 log write latency over the last minute, or 0 if there were no writes. */
   readonly fsync_micros: Int64
-  /** Since the member started, the newest first. */
+  /** Leader changes since startup, newest first. */
   readonly leader_changes: readonly LeaderChange[]
   /** Empty unless the member is the leader. */
   readonly silences: readonly Silence[]
@@ -913,7 +913,7 @@ export interface ActivityInterval {
   readonly failures: Int64
 }
 
-/** The requests of one client below one prefix; under load, estimated from a sample. */
+/** Request totals for one client and key prefix. Sampled under high load. */
 export interface ClientLoad {
   readonly client: string
   readonly prefix: Uint8Array
@@ -925,7 +925,7 @@ export interface ClientLoad {
 export interface SlowRequest {
   readonly client: string
   readonly method: string
-  /** The start of its first key. */
+  /** The request's first key, truncated. */
   readonly key: Uint8Array
   readonly micros: Int64
   readonly age_ms: Int64
@@ -937,10 +937,10 @@ export interface LaggingWatcher {
   readonly revisions: Int64
 }
 
-/** The requests to the KV service that one member has received over the network. */
+/** KV request statistics for one member. */
 export interface ActivityResponse {
   readonly interval_ms: number
-  /** Of the last hour, the newest first. */
+  /** Intervals from the last hour, newest first. */
   readonly intervals: readonly ActivityInterval[]
   /** The time that `loads` and `slow_requests` cover. */
   readonly window_ms: number
