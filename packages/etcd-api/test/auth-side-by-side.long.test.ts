@@ -4,7 +4,7 @@ import { FAST, type Outcome, refusalIn } from './guarded.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
-/** A user and a request. All users but `nobody` have the token of their last login. */
+/** A user and a request. Every user except `nobody` sends their most recent token. */
 type Step = readonly [who: string, method: string, request?: object]
 
 const OPEN = Uint8Array.of(0)
@@ -24,8 +24,8 @@ const login = (name: string, password: string = name): Step => [
 ]
 
 /**
- * Only behaviour that etcd 3.4 shares with current releases. Different there: the root role's
- * permissions in RoleGet, and who may compact, hash, read the status and list leases.
+ * Covers only behaviour shared by etcd 3.4 and current releases. Excludes RoleGet for root, and the
+ * permissions for compaction, hashing, status and listing leases.
  */
 const STORY: Readonly<Record<string, readonly Step[]>> = {
   'before authentication is enabled': [
@@ -81,7 +81,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     ['nobody', 'Auth/AuthDisable'],
     ['nobody', 'Auth/AuthEnable'],
   ],
-  'who nobody is, and who somebody': [
+  'anonymous and authenticated callers': [
     ['nobody', 'KV/Put', { key: text('k') }],
     ['nobody', 'KV/Range', range('k')],
     ['nobody', 'KV/Range', { ...range('k'), serializable: true }],
@@ -106,7 +106,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     login('Bob', ''),
     login('root'),
   ],
-  'what ann may do': [
+  'permissions of a regular user': [
     ['ann', 'KV/Put', { key: text('k1'), value: text('v') }],
     ['ann', 'KV/Put', { key: text('k1'), prev_kv: true }],
     ['ann', 'KV/Put', { key: text('l1') }],
@@ -150,7 +150,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     ['ann', 'Lease/LeaseRevoke', { ID: 8 }],
     ['root', 'Lease/LeaseRevoke', { ID: 7 }],
   ],
-  'root stays root, and tokens end': [
+  'root protection and token revocation': [
     ['root', 'Auth/UserDelete', { name: 'root' }],
     ['root', 'Auth/RoleDelete', { role: 'root' }],
     ['root', 'Auth/UserRevokeRole', { name: 'root', role: 'root' }],
@@ -183,7 +183,7 @@ class Side {
     this.#client = client
   }
 
-  /** Without values that differ between clusters and logins. */
+  /** Omits values that vary between clusters and logins. */
   async take([who, method, request = {}]: Step): Promise<Outcome | object> {
     const token = method === 'Auth/Authenticate' ? undefined : this.#tokens.get(who)
     const metadata = token === undefined ? {} : { token }
@@ -227,6 +227,6 @@ function sideBySide(): void {
   })
 }
 
-describe.runIf(isInstalled('etcd'))('beside etcd', () => {
+describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   sideBySide()
 })

@@ -29,7 +29,7 @@ const leaderOf = (answer: Answer): object => {
   return { name: text(name ?? ''), key: text(key ?? ''), ...rest }
 }
 
-/** Resolves with the keys when there are that many. */
+/** Waits until there are `count` keys, and returns them. */
 function keys(count: number): Promise<readonly string[]> {
   return until(`there are ${count} keys`, async () => {
     const all = { key: text('\0'), range_end: text('\0') }
@@ -39,7 +39,7 @@ function keys(count: number): Promise<readonly string[]> {
   })
 }
 
-/** Waits until so many calls watch their predecessor, and expects this one to be unanswered. */
+/** Waits until `waiters` calls are blocked, and asserts that `call` is still pending. */
 async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<void> {
   const watchers = () => valuesAt(harness.address, 'etcd_debugging_mvcc_watcher_total')
   const waiting = until(`${waiters} calls wait`, async () => (await watchers())[0] === waiters)
@@ -47,21 +47,21 @@ async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<v
 }
 
 describe('a lock', () => {
-  test('is the key name/<lease in hexadecimal>, and stays the same for the same lease', async () => {
+  test('uses the key name/<hex lease id> and is reentrant for the same lease', async () => {
     const lease = await grant(0xabc)
     expect(await lock(lease)).toMatchObject({ key: 'l/abc', header: { revision: 2 } })
     expect(await lock(lease)).toMatchObject({ key: 'l/abc' })
     expect(await keys(1)).toEqual(['l/abc'])
   })
 
-  test('gets a lease of 60 seconds if it has none', async () => {
+  test('defaults to a 60-second lease', async () => {
     const { key } = await lock(0)
     const [, id] = String(key).split('/')
     const lease = harness.stateMachine.lease(BigInt(`0x${id}`))
     expect(lease).toMatchObject({ ttl: 60 })
   })
 
-  test('passes to the next owner in order', async () => {
+  test('is granted to waiters in FIFO order', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const second = lock(b)
@@ -72,7 +72,7 @@ describe('a lock', () => {
     await unlock('l/1')
     expect(await second).toMatchObject({ key: 'l/2' })
     await expectWaiting(third, 1)
-    // The expiry of a lease does the same.
+    // Revoking the lease is equivalent to letting it expire.
     await harness.client.call('Lease/LeaseRevoke', { ID: b })
     expect(await third).toMatchObject({ key: 'l/3' })
   })
@@ -106,7 +106,7 @@ describe('a lock', () => {
     expect(await keys(0)).toEqual([])
   })
 
-  test('is not granted to a deleted queue entry, even if its lease has a new one', async () => {
+  test('is not granted to a waiter whose key was deleted and recreated', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const lost = expect(lock(b)).rejects.toMatchObject({ details: 'mutex: session is expired' })
@@ -125,7 +125,7 @@ describe('a lock', () => {
     expect(await again).toMatchObject({ key: 'l/2' })
   })
 
-  test('stays with its owner when another call of the same lease is canceled', async () => {
+  test('remains held when another call with the same lease is cancelled', async () => {
     const lease = await grant(1)
     await lock(lease)
     harness.node.hold()
@@ -134,10 +134,10 @@ describe('a lock', () => {
     await harness.node.holding(1)
     calls[0]?.cancel()
     await expect(second).rejects.toMatchObject({ code: 1 })
-    // Messages of a connection arrive in order.
+    // Acts as a barrier, because messages on a connection arrive in order.
     await harness.client.call('Health/Check')
     harness.node.release()
-    // All consequences were proposed before this.
+    // Any cleanup is proposed before this grant.
     await grant(2)
     expect(await keys(1)).toEqual(['l/1'])
   })
@@ -149,7 +149,7 @@ describe('a lock', () => {
     })
   })
 
-  test('ends waiting calls when the member stops', async () => {
+  test('fails pending calls on shutdown', async () => {
     await lock(await grant(1))
     const stopped = { code: 14, details: 'etcdserver: server stopped' }
     const refused = expect(lock(await grant(2))).rejects.toMatchObject(stopped)
@@ -190,7 +190,7 @@ describe('an election', () => {
 
   test('campaigning again with the same lease updates the value', async () => {
     await campaign(await grant(1), 'one')
-    // As in etcd, the header is of the time when the call joined the queue.
+    // As in etcd, the header has the revision at which the call joined the queue.
     expect(await campaign(1, 'uno')).toMatchObject({
       header: { revision: 2 },
       leader: { key: 'e/1', rev: 2 },
@@ -199,7 +199,7 @@ describe('an election', () => {
     expect(kv).toMatchObject({ value: 'uno', create_revision: 2 })
   })
 
-  test('proclaiming without a lease gets one of 60 seconds, not a permanent leader', async () => {
+  test('attaches a 60-second lease when Proclaim has no lease', async () => {
     const first = await campaign(await grant(1), 'one')
     const leader = { ...leaderOf(first), lease: 0 }
     await harness.client.call('Election/Proclaim', { leader, value: text('uno') })
@@ -222,7 +222,7 @@ describe('an election', () => {
     expect(leaderOf(again)).toMatchObject({ lease: 1 })
   })
 
-  test('without a candidate has no leader, and resigning fails', async () => {
+  test('reports no leader when there are no candidates, and rejects Resign without a leader key', async () => {
     await expect(harness.client.call('Election/Leader', { name: text('e') })).rejects.toMatchObject(
       { code: 2, details: 'election: no leader' },
     )
@@ -231,7 +231,7 @@ describe('an election', () => {
     await expect(harness.client.call('Election/Proclaim', {})).rejects.toMatchObject(missing)
   })
 
-  test('sends every leader and all of its values to observers', async () => {
+  test('notifies observers of every leader and proclaimed value', async () => {
     const seen: string[] = []
     const observed = harness.client.follow('Election/Observe', { name: text('e') }, (message) => {
       seen.push((message['kv'] as { value: string }).value)

@@ -104,7 +104,7 @@ const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
   ['/election/leader', { name: base64('e') }],
 ]
 
-/** Malformed requests, whose error texts in etcd are those of its parser. */
+/** Malformed requests. etcd's error messages for these are parser-specific. */
 const NONSENSE: readonly string[] = [
   '{"key":',
   '[]',
@@ -134,17 +134,17 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
     await etcd[Symbol.asyncDispose]()
   })
 
-  describe('etcd gives the same answers', () => {
+  describe('gateway compatibility with etcd', () => {
     test.each(QUESTIONS.map(([path, body], i) => [i, path, body] as const))(
-      '%i: %s %j',
+      'returns the same response to request %i: %s %j',
       async (_, path, body) => {
         const text = typeof body === 'string' ? body : JSON.stringify(body)
         const [theirs, own] = await Promise.all(
           [etcd.address, address].map((to) => http(to, `/v3${path}`, { body: text })),
         )
-        // For older clients, this server also gives the field `error`, which etcd 3.6 has dropped.
+        // Strip the `error` field, which this server keeps for older clients but etcd 3.6 removed.
         const body36 = own?.body.replace(/^\{"error":".*?",(?="code")/, '{')
-        // The embedded server has the name that etcd has without --name.
+        // The embedded server uses etcd's default member name.
         const unnamed = theirs?.body.replace(`"name":"${etcd.name}"`, '"name":"default"')
         expect(comparable(isNew ? body36 : own?.body)).toEqual(comparable(unnamed))
         expect(own?.headers['content-type']).toBe(theirs?.headers['content-type'])
@@ -162,7 +162,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
         expect(JSON.parse(answer?.body ?? '')).toMatchObject({ code: 3 })
     })
 
-    test('to a watch, line by line', async () => {
+    test('streams the same watch responses', async () => {
       const lines = async (to: string): Promise<unknown[]> => {
         const body = JSON.stringify({ create_request: { ...key('w'), prev_kv: true } })
         using watch = await stream(to, '/v3/watch', body)
@@ -180,7 +180,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
       expect(await lines(address)).toEqual(await lines(etcd.address))
     })
 
-    test('about its version and health in the same shape', async () => {
+    test('returns version and health in the same format', async () => {
       const keys = async (to: string, path: string): Promise<string[]> =>
         Object.keys(JSON.parse((await http(to, path)).body) as object)
       for (const path of ['/version', '/health'])
@@ -189,7 +189,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
         )
     })
 
-    test('to who asks for what is not there', async () => {
+    test('returns the same errors for unknown routes', async () => {
       for (const path of ['/', '/nowhere']) {
         const [theirs, own] = await Promise.all([etcd.address, address].map((to) => http(to, path)))
         expect([own?.status, own?.body]).toEqual([theirs?.status, theirs?.body])
@@ -198,7 +198,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   })
 })
 
-/** Without values that differ between clusters, but with their fields. */
+/** Masks cluster-specific values while keeping their fields. */
 function comparable(body: string | undefined): unknown {
   const lines = (body ?? '').trimEnd().split('\n')
   return lines.map(
@@ -206,7 +206,7 @@ function comparable(body: string | undefined): unknown {
       JSON.parse(line, (name, value: unknown) => {
         if (['cluster_id', 'member_id', 'raft_term'].includes(name)) return typeof value
         if (['clientURLs', 'peerURLs'].includes(name)) return (value as string[]).length
-        // etcd sorts them by the time that remains, which it reads anew for each comparison.
+        // etcd's lease order is unstable, because it recomputes remaining TTLs while sorting.
         if (name === 'leases') return new Set(value as object[])
         if (name === 'members') return (value as object[]).map((each) => ({ ...each, ID: 'any' }))
         return value

@@ -4,13 +4,13 @@ import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 
 export const FAST = { bcryptCost: 4 } as const
 
-/** A client's result: a response, or the code and text of an error. */
+/** The outcome of a call: success, or an error code and message. */
 export type Outcome = 'answered' | { readonly code: number; readonly details: string }
 
 export interface Guarded extends Harness {
   /** The tokens of `root` and of `ann`, who may read and write `k` to `l`, read `r` and write `w`. */
   readonly tokens: { readonly root: string; readonly ann: string }
-  /** As root. */
+  /** Calls a method as root. */
   manage(method: string, request?: object): Promise<Record<string, unknown>>
 }
 
@@ -29,7 +29,7 @@ export async function startGuarded(options: Partial<EtcdServerOptions> = {}): Pr
   }
 }
 
-/** Each user's password is the name. */
+/** Each user's password equals their user name. */
 export async function enable(client: RawClient): Promise<void> {
   for (const name of ['root', 'ann']) {
     await client.call('Auth/UserAdd', { name, password: name })

@@ -79,13 +79,13 @@ test('watches from the revision of the list, with previous values and progress r
     header: expect.objectContaining({ revision: 4 }),
     watch_id: -1,
   })
-  // It requests progress only from versions that it knows to report it correctly.
+  // kube-apiserver sends progress requests only to etcd versions that handle them correctly.
   const { version } = await call('Maintenance/Status')
   const [major = 0, minor = 0, patch = 0] = String(version).split('.').map(Number)
   expect(major * 1e6 + minor * 1e3 + patch).toBeGreaterThanOrEqual(3_005_013)
 })
 
-test('of several compactors one wins, and the others get its revision', async () => {
+test('only one concurrent compactor succeeds, and the others see its revision', async () => {
   for (let i = 0; i < 5; i++) await call('KV/Put', { key: POD })
   const key = text('compact_rev_key')
   const compactor = (version: number, revision: number): Promise<Record<string, unknown>> =>

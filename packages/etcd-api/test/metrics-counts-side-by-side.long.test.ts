@@ -1,4 +1,4 @@
-/** The same requests change the same counters by the same amounts in etcd and in this server. */
+/** Checks that identical requests produce identical counter increments in etcd and Coracle. */
 import { eventually, isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { startHarness, text } from './harness.ts'
@@ -83,12 +83,12 @@ async function countsAt(address: string): Promise<Samples> {
   return new Map([...samples].filter(([name]) => COUNTED.test(name)))
 }
 
-test.runIf(isInstalled('etcd'))('the same requests have the same counts as in etcd', async () => {
+test.runIf(isInstalled('etcd'))('request counters match etcd', async () => {
   await using ours = await startHarness()
   await using etcd = await startRealEtcd()
   const both = [ours, etcd] as const
   const before = await Promise.all(both.map(({ address }) => countsAt(address)))
-  // etcd 3.6 has dropped the second names of these counters.
+  // etcd 3.6 removed these counter aliases.
   const isDropped = (name: string): boolean =>
     /^etcd_debugging_mvcc_(?:put|delete|range|txn)_total$/.test(name) && !before[1]?.has(name)
   const growth = async (side: 0 | 1): Promise<Record<string, number>> => {

@@ -1,4 +1,4 @@
-/** A watch that is megabytes behind catches up on every carrier, whatever the size of the values. */
+/** A watch must catch up on a multi-megabyte backlog for every transport and value size. */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { put } from './databases.ts'
@@ -38,7 +38,7 @@ describe.each([2_000, 16_384, 1_500_000])('with values of %i bytes', (valueBytes
   })
   afterAll(() => harness[Symbol.asyncDispose]())
 
-  test.for(Object.entries(CARRIERS))('over %s', async ([, open]) => {
+  test.for(Object.entries(CARRIERS))('delivers the backlog over %s', async ([, open]) => {
     using responses = await open(harness)
     const revisions: number[] = []
     while (revisions.length < count) {

@@ -1,4 +1,4 @@
-/** The events of a deletion with many keys. */
+/** Watch events for large range deletes. */
 import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
@@ -47,7 +47,7 @@ beforeEach(async () => {
     environment: {
       ...systemEnvironment(),
       schedule: (turn) => void turns.push(turn),
-      // Each part takes a turn of the event loop.
+      // Force a yield to the event loop after each chunk.
       now: () => (nowMs += 1_000),
     },
   })
@@ -97,7 +97,7 @@ class Client {
   }
 }
 
-/** Runs all turns and returns the number of pairs encoded in each. */
+/** Runs all scheduled tasks and returns the number of pairs that each task encoded. */
 async function takeTurns(): Promise<number[]> {
   const made: number[] = []
   for (let quiet = 0; quiet < 20; quiet++) {
@@ -119,23 +119,26 @@ function keysOf(messages: readonly Message[]): string[] {
 
 const expected = Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()
 
-test.each([1, 3])('is encoded in parts for %i clients, in one message each', async (count) => {
-  const clients = Array.from({ length: count }, () => new Client({}))
-  const before = pairsMade
-  deleteAll()
-  expect(pairsMade - before).toBeLessThanOrEqual(PER_TURN)
-  const made = await takeTurns()
-  expect(Math.max(...made)).toBeLessThanOrEqual(PER_TURN)
-  // Watchers with the same events share the encoded parts.
-  expect(pairsMade - before).toBe(KEYS)
-  for (const client of clients) {
-    const messages = client.take()
-    expect(messages).toHaveLength(1)
-    expect(keysOf(messages)).toEqual(expected)
-  }
-})
+test.each([1, 3])(
+  'encodes a large delete incrementally and sends one message to each of %i clients',
+  async (count) => {
+    const clients = Array.from({ length: count }, () => new Client({}))
+    const before = pairsMade
+    deleteAll()
+    expect(pairsMade - before).toBeLessThanOrEqual(PER_TURN)
+    const made = await takeTurns()
+    expect(Math.max(...made)).toBeLessThanOrEqual(PER_TURN)
+    // Watchers with the same events share the encoded parts.
+    expect(pairsMade - before).toBe(KEYS)
+    for (const client of clients) {
+      const messages = client.take()
+      expect(messages).toHaveLength(1)
+      expect(keysOf(messages)).toEqual(expected)
+    }
+  },
+)
 
-test('is fragmented on request, with previous values', async () => {
+test('fragments a large delete on request, including previous values', async () => {
   const client = new Client({ fragment: true, prev_kv: true })
   deleteAll()
   await takeTurns()
@@ -149,7 +152,7 @@ test('is fragmented on request, with previous values', async () => {
   expect(messages.every(({ events }) => events?.every((event) => 'prev_kv' in event))).toBe(true)
 })
 
-test('precedes all later messages, and is sent once per watcher of a stream', async () => {
+test('sends a large delete once per watcher, before any later message', async () => {
   const client = new Client({}, {})
   deleteAll()
   expect(client.call.isPaused).toBe(true)
@@ -169,14 +172,15 @@ test('precedes all later messages, and is sent once per watcher of a stream', as
   expect(keysOf(of(1))).toEqual([...expected, 'k'])
 })
 
-test('has nothing between its fragments, also if the transport takes each at once', async () => {
+test('keeps fragments contiguous when writes complete synchronously', async () => {
   const client = new Client(
     { fragment: true, prev_kv: true },
     { key: text('a'), range_end: text('b') },
   )
   const { call } = client
   const messages: Message[] = []
-  // As gRPC does when flow control has room: the request that waited is delivered within `resume`.
+  // Mimic gRPC with an open flow-control window, which delivers a pending request synchronously in
+  // `resume`.
   const write = call.write.bind(call)
   call.write = (message, taken) => {
     write(message)
@@ -195,7 +199,7 @@ test('has nothing between its fragments, also if the transport takes each at onc
   ])
 })
 
-test('is aborted when the client disconnects', async () => {
+test('stops encoding when the client disconnects', async () => {
   const client = new Client({})
   const before = pairsMade
   deleteAll()

@@ -1,6 +1,6 @@
 /**
- * The client over another carrier than the network, such as a server in the same process, and what
- * the packages on top of the client share with it.
+ * Support for custom transports, such as an in-process server, and utilities shared with dependent
+ * packages.
  *
  * @internal
  * @packageDocumentation
@@ -24,6 +24,6 @@ export {
 } from './call/local-member.ts'
 export type { Method } from './call/methods.ts'
 export { MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
-export { verdictOf } from './call/verdict.ts'
+export { verdictOf } from './call/retry-policy.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'

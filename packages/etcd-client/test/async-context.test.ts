@@ -1,4 +1,4 @@
-/** What the calls of a client share has the `AsyncLocalStorage` context of none of them. */
+/** Shared client resources must not inherit a caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { complete } from '@coracle/etcd-protocol'
 import { noLeader } from '@coracle/etcd-protocol/errors'
@@ -10,7 +10,9 @@ import { scripted } from './scripted.ts'
 
 const user = new AsyncLocalStorage<string>()
 
-/** A client whose member answers at once, with the context of each call by its name. */
+/**
+ * Creates a client whose server responds immediately, and records the async context of each call.
+ */
 function answered(options: CarriedClientOptions = {}) {
   const calls: Record<string, unknown> = {}
   const connection: Connection = {
@@ -26,7 +28,7 @@ function answered(options: CarriedClientOptions = {}) {
   return { etcd: clientOver(carrier, options), calls }
 }
 
-test('a connection belongs to no caller', async () => {
+test("connections do not inherit the caller's async context", async () => {
   const seen: unknown[] = []
   const tls = (): never => {
     seen.push(user.getStore())
@@ -37,21 +39,21 @@ test('a connection belongs to no caller', async () => {
   expect(seen).toEqual([undefined])
 })
 
-test('a login belongs to no caller', async () => {
+test("authentication does not inherit the caller's async context", async () => {
   const { etcd, calls } = answered({ user: { name: 'root', password: 'secret' } })
   await using _ = etcd
   await user.run('ada', () => etcd.put('a', '1'))
   expect(calls).toEqual({ Authenticate: undefined, Put: 'ada' })
 })
 
-test('the keep-alives of a lease belong to no caller', async () => {
+test("lease keep-alives do not inherit the caller's async context", async () => {
   const { etcd, calls } = answered()
   await using _ = etcd
   await user.run('ada', () => etcd.lease(1))
   await expect.poll(() => calls).toStrictEqual({ LeaseGrant: 'ada', LeaseKeepAlive: undefined })
 })
 
-test('the timer of idle watches belongs to no caller', async () => {
+test("the watch progress timer does not inherit the caller's async context", async () => {
   const seen: unknown[] = []
   const every: typeof systemEnvironment.every = (intervalMs, beat) => {
     if (intervalMs === 5_000) seen.push(user.getStore())
@@ -64,7 +66,7 @@ test('the timer of idle watches belongs to no caller', async () => {
   expect(seen).toEqual([undefined])
 })
 
-test('trace has the context of the creation of the client', async () => {
+test('runs trace in the async context in which the client was created', async () => {
   const seen: unknown[] = []
   const trace = (): void => void seen.push(user.getStore())
   const { etcd, next } = user.run('service', () => scripted({ trace }))

@@ -1,4 +1,4 @@
-/** The client with certificates on both sides. */
+/** Mutual TLS tests. */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createSecureServer } from 'node:http2'
@@ -19,7 +19,7 @@ function writeTemporary(content: string): string {
 }
 
 test.for(PRODUCTS)(
-  '$name: both sides check certificates, before any write is sent',
+  '$name: completes mutual TLS verification before sending a write',
   async (product, { skip }) => {
     skip(!product.canRun)
     const server = certify('server', '127.0.0.1')
@@ -40,7 +40,8 @@ test.for(PRODUCTS)(
       keepaliveTimeoutMs: 30_000,
     }
 
-    // The first connection has no certificate; a renewed one is picked up by the next.
+    // The first connection has no client certificate. The next connection uses the rotated
+    // certificate.
     const renewals: ClientTls[] = [{ ca }]
     await using etcd = etcdClient({ ...patient, tls: () => renewals.pop() ?? { ca, cert, key } })
     await etcd.put('k', Buffer.alloc(1_500_000))
@@ -63,7 +64,7 @@ test.for(PRODUCTS)(
   },
 )
 
-test('NODE_TLS_REJECT_UNAUTHORIZED=0 counts only for a client that names no CA', async () => {
+test('ignores NODE_TLS_REJECT_UNAUTHORIZED=0 when a CA is configured', async () => {
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
   const stranger = createSecureServer(certify('stranger', '127.0.0.1'))

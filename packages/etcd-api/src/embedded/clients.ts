@@ -1,33 +1,36 @@
-/** The clients of embedded members. They fail over, outlive restarts, and share a clock that a test moves. */
+/**
+ * In-process clients for embedded members. They support failover, survive restarts and share a
+ * test-controlled clock.
+ */
 import type { ClientOptions } from '@coracle/etcd-client'
 import { type Carrier, type Connection, NotSentError } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../protocol/errors.ts'
 import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
-import { MovableClock } from './movable-clock.ts'
+import { AdjustableClock } from './adjustable-clock.ts'
 
-/** Holds whichever run of a member is current, so that its clients outlive a restart. */
+/** A stable reference to a member across restarts. */
 export interface MemberSlot {
   readonly name: string
-  /** Null while it is stopped. */
+  /** Null while the member is stopped. */
   readonly member: Member | null
 }
 
 export class Clients {
-  readonly #clock: MovableClock
+  readonly #clock: AdjustableClock
   readonly #ended = new AbortController()
   readonly #keepAlives = new Set<Promise<unknown>>()
 
   constructor(environment: Environment) {
-    this.#clock = new MovableClock(environment)
+    this.#clock = new AdjustableClock(environment)
   }
 
   connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {
     return inProcessClient(this.#carrier(slots), { ...options, environment: this.#clock })
   }
 
-  /** Resolves when the keep-alives that fell due have been answered, and their leases know it. */
+  /** Advances the clock and waits for any triggered keep-alives to complete. */
   async advance(ms: number): Promise<void> {
     this.#clock.advance(ms)
     await Promise.allSettled(this.#keepAlives)

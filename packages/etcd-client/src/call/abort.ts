@@ -1,33 +1,35 @@
-/** Cancellation. */
+/** AbortSignal helpers. */
 
-/** One listener on each signal serves all its calls: Node warns of more than ten. */
-const audiences = new WeakMap<AbortSignal, Audience>()
+/** Calls share one listener per signal, to avoid Node's MaxListenersExceededWarning. */
+const listenersBySignal = new WeakMap<AbortSignal, AbortListeners>()
 
-class Audience extends Set<() => void> {
+class AbortListeners extends Set<() => void> {
   handleEvent(): void {
     for (const listener of this) listener()
   }
 }
 
-/** Calls `listener` when the signal aborts, or now if it has, unless the returned function is called. */
+/**
+ * Calls `listener` on abort, or immediately if already aborted. Returns an unsubscribe function.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener()
   if (!signal || signal.aborted) return () => {}
-  const audience = audiences.get(signal) ?? new Audience()
-  if (audience.size === 0) {
-    audiences.set(signal, audience)
-    signal.addEventListener('abort', audience)
+  const listeners = listenersBySignal.get(signal) ?? new AbortListeners()
+  if (listeners.size === 0) {
+    listenersBySignal.set(signal, listeners)
+    signal.addEventListener('abort', listeners)
   }
-  audience.add(listener)
+  listeners.add(listener)
   return () => {
-    audience.delete(listener)
-    if (audience.size === 0) signal.removeEventListener('abort', audience)
+    listeners.delete(listener)
+    if (listeners.size === 0) signal.removeEventListener('abort', listeners)
   }
 }
 
 /**
- * Iterations whose `return` ends a pending `next` by aborting `left`. A plain generator would first
- * wait for its next item, which may never come.
+ * Creates an async iterable whose `return()` interrupts a pending `next()` by aborting `left`. A
+ * plain generator would block until its next item, possibly forever.
  */
 export function interruptible<Item>(
   generate: (left: AbortSignal) => AsyncGenerator<Item, void>,

@@ -1,32 +1,32 @@
-/** Turns the text of a stream into the requests of its method. */
+/** Parses a JSON stream into requests. */
 import type { DuplexCall, Receiver } from '../../services/call/call.ts'
 import { unexpected } from '../../protocol/errors.ts'
 import { malformedJson } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { JsonSplitter } from '../encoding/json-splitter.ts'
 
-/** A call whose requests arrive as text. */
+/** A streaming call with JSON-encoded requests. */
 export interface TextCall extends DuplexCall<object, object> {
-  /** It takes no more requests. */
+  /** Whether the call has stopped accepting requests. */
   readonly hasEnded: boolean
 }
 
-/** What has arrived while the caller is being checked. */
-interface Held {
+/** Input buffered while authentication is pending. */
+interface BufferedInput {
   readonly texts: string[]
   length: number
   isFinished: boolean
 }
 
-/** A request that is malformed, too large or not admitted ends the call. */
+/** Fails the call on a malformed, oversized or unauthenticated request. */
 export class JsonRequests {
   readonly #call: TextCall
   readonly #codec: JsonCodec
   readonly #receiver: Receiver<object>
   readonly #splitter: JsonSplitter
   #isCallerKnown = false
-  /** Null unless the caller is being checked. */
-  #held: Held | null = null
+  /** Non-null while authentication is pending. */
+  #held: BufferedInput | null = null
 
   constructor(call: TextCall, codec: JsonCodec, receiver: Receiver<object>) {
     this.#call = call
@@ -35,20 +35,20 @@ export class JsonRequests {
     this.#splitter = new JsonSplitter(codec.limits)
   }
 
-  /** Adds text, and delivers the requests that are complete. */
+  /** Appends input and dispatches any completed requests. */
   push(text: string): void {
     this.#attempt(() => {
       if (this.#held === null && !this.#isCallerKnown) this.#maybeCheckCaller(text)
       if (this.#held === null) return this.#deliver(text)
       this.#held.texts.push(text)
       this.#held.length += text.length
-      // One request of the largest size, and the next one.
+      // Buffer at most two maximum-size requests.
       if (this.#held.length > 2 * this.#codec.maxTextBytes)
         throw this.#codec.tooLarge(this.#held.length)
     })
   }
 
-  /** The end of the text. */
+  /** Signals the end of input. */
   finish(): void {
     if (this.#held !== null) this.#held.isFinished = true
     else
@@ -61,7 +61,7 @@ export class JsonRequests {
   #maybeCheckCaller(text: string): void {
     const check = this.#codec.admit(this.#splitter.rest.length + text.length, this.#call)
     if (check === null) return
-    const held: Held = { texts: [], length: 0, isFinished: false }
+    const held: BufferedInput = { texts: [], length: 0, isFinished: false }
     this.#held = held
     check.then(
       () => this.#release(held),
@@ -69,7 +69,7 @@ export class JsonRequests {
     )
   }
 
-  #release({ texts, isFinished }: Held): void {
+  #release({ texts, isFinished }: BufferedInput): void {
     this.#isCallerKnown = true
     this.#held = null
     for (const text of texts) this.push(text)
@@ -83,7 +83,7 @@ export class JsonRequests {
     }
     const { rest, hasStrayText } = this.#splitter
     if (rest.length > this.#codec.maxTextBytes) throw this.#codec.tooLarge(rest.length)
-    // The rest can never become a request, so it is rejected immediately.
+    // Fail early, because the buffered input can never become a valid request.
     if (hasStrayText) this.#codec.decode(rest)
   }
 

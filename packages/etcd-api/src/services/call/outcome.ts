@@ -1,4 +1,4 @@
-/** Results of the state machine; its failures are thrown as EtcdErrors. */
+/** Unwraps state machine results, throwing failures as EtcdErrors. */
 import type { KvFailure, KvResult } from '@coracle/kv-state-machine'
 import { kvError } from '../../protocol/errors.ts'
 
@@ -14,7 +14,7 @@ function isFailure(result: { readonly type: string }): result is KvFailure {
   return result.type === 'failure'
 }
 
-/** Returns the result of a command of this type. Throws an EtcdError for a failure. */
+/** Narrows a command result to the expected type. Throws an EtcdError on failure. */
 export function outcome<Type extends KvResult['type']>(
   result: KvResult,
   type: Type,

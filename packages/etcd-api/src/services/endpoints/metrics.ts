@@ -12,7 +12,7 @@ export function metricsEndpoint(metrics: EtcdMetrics): Endpoint {
 }
 
 /**
- * The text of `/metrics`.
+ * Renders the `/metrics` response body.
  *
  * @internal
  */

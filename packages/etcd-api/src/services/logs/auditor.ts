@@ -7,10 +7,13 @@ import { type EndedCall, FEW_ITEMS, isDenial, toRecord } from './call-record.ts'
 import { callGuarded } from './guarded.ts'
 import type { Redaction } from './redaction.ts'
 
-/** All that a transaction may have by default. A refused one gets few, since anybody can send it. */
+/**
+ * Matches the default transaction operation limit. Denied requests use a lower limit, because
+ * anyone can send them.
+ */
 const MAX_ITEMS = 128
 
-/** Returns the function to call with each call that has ended. It never throws. */
+/** Returns a callback that audits completed calls and never throws. */
 export function auditor(
   log: AuditLog,
   context: ServiceContext,
@@ -24,8 +27,16 @@ export function auditor(
   }
   const metric = (name: string, help: string) => ({ name: `coracle_audit_${name}`, help })
   counter(registry, metric('records_total', 'Calls that were audited.'), () => records)
-  counter(registry, metric('records_lost_total', 'Records that the log refused.'), () => lost)
-  gauge(registry, metric('pending_bytes', 'Records not written yet.'), () => log.pendingBytes ?? 0)
+  counter(
+    registry,
+    metric('records_lost_total', 'Audit records that could not be written.'),
+    () => lost,
+  )
+  gauge(
+    registry,
+    metric('pending_bytes', 'Bytes of audit records waiting to be written.'),
+    () => log.pendingBytes ?? 0,
+  )
   return (ended) => {
     const isDenied = isDenial(ended.result)
     if (!isDenied && !ended.topic.isAudited(ended.request as never)) return

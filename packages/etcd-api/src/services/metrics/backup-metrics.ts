@@ -1,4 +1,4 @@
-/** What the runner of a continuous backup has last written into the cluster. Absent without one. */
+/** Metrics derived from the backup agent's status key. Omitted if there is no continuous backup. */
 import {
   BACKUP_KEYS,
   type BackupStatus,
@@ -18,7 +18,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
       help,
       registers: [registry],
       async collect() {
-        // A disk that fails has metrics of its own, which must still be served.
+        // A disk error must not fail the scrape, which also carries the disk fault metrics.
         const found = await readStatus(context).catch(() => null)
         if (found === null) metric.remove({})
         else metric.set(read(found))
@@ -27,7 +27,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
   }
   gauge(
     'coracle_backup_age_seconds',
-    'For how long writes may have gone without a continuous backup.',
+    'Continuous backup lag in seconds.',
     ({ status, isLastWrite }) => {
       const now = context.options.auth.environment.timeOfDay()
       return measureBackupAge(status, { isLastWrite, now }) / 1_000
@@ -35,7 +35,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
   )
   gauge(
     'coracle_backup_gap_timestamp_seconds',
-    'When the continuous backup last had a gap, since 1970; 0 if never.',
+    'Unix time of the last continuous backup gap, or 0 if there was none.',
     ({ status }) => status.gapTime / 1_000,
   )
   gauge(
@@ -53,7 +53,8 @@ interface Found {
 async function readStatus({ options }: ServiceContext): Promise<Found | null> {
   const { stateMachine, environment } = options
   const store = stateMachine.cooperative(environment)
-  // Unlike a range, this is not counted among the reads of a cluster that has no backup.
+  // Check for the key first, so that scrapes do not inflate the range counter when there is no
+  // backup.
   const [newest] = store.inspect?.().versions(KEY, stateMachine.revision) ?? []
   if (newest === undefined) return null
   const result = await store.range({ key: KEY })

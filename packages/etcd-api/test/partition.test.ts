@@ -2,14 +2,14 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { startCluster } from '../src/index.ts'
 
-/** As in the time before the member notices that it has no leader. */
+/** Simulates the window before the member detects leader loss. */
 const UNAWARE = { timeoutMs: 100, metadata: { hasleader: 'false' } }
 const UNANSWERED = {
   code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
   outcome: 'not-applied',
 }
 
-test('a member that is cut off answers neither a read nor a transaction that only compares', async () => {
+test('a partitioned member does not serve reads or compare-only transactions', async () => {
   await using cluster = await startCluster({ members: 3 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!

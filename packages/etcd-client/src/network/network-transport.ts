@@ -1,4 +1,4 @@
-/** Chooses the endpoint and its address: one at a time, and the next when it fails. */
+/** The network transport. Uses one endpoint address at a time and fails over to the next. */
 import { detached } from '../call/async-context.ts'
 import { type Carrier, type Connection, NotSentError } from '../call/carrier.ts'
 import { Addresses } from './addresses.ts'
@@ -8,28 +8,27 @@ import { Http2Connection } from './http2-connection.ts'
 import type { NetworkSettings } from './options.ts'
 
 /**
- * Proxies limit the streams of a connection, nginx to 128. If watches held them all, no call would get
- * through, so the carrier opens further connections, up to this number.
+ * Maximum connection pool size. Proxies limit streams per connection (128 in nginx), so extra
+ * connections prevent watches from starving other calls.
  */
 const MAX_CONNECTIONS = 128
-/** For this long after all endpoints have failed, calls get that failure and start no new round. */
+/** How long calls fail with the cached error after all endpoints have failed. */
 const REDIAL_PAUSE_MS = 20
 
-/** Where a connection goes. */
-interface Place {
+interface DialTarget {
   readonly endpoint: Endpoint
   readonly addresses: Addresses
-  /** Once one has accepted the connection. */
+  /** The remote IP address, set once connected. */
   address?: string | undefined
 }
 
-export class NetworkCarrier implements Carrier {
+export class NetworkTransport implements Carrier {
   readonly #settings: NetworkSettings
-  /** Also those that only finish their calls. */
+  /** All open connections, including draining connections. */
   readonly #connections = new Set<Http2Connection>()
   readonly #closed = new AbortController()
   #current = 0
-  /** Of the current endpoint. */
+  /** The current endpoint's resolved addresses. */
   #addresses = new Addresses()
   #dialing: Promise<void> | null = null
   #failure: { readonly error: NotSentError; readonly until: number } | null = null
@@ -43,12 +42,12 @@ export class NetworkCarrier implements Carrier {
   }
 
   ready(): Connection | null {
-    for (const connection of this.#connections) if (connection.hasRoom) return connection
+    for (const connection of this.#connections) if (connection.hasCapacity) return connection
     return null
   }
 
   connect(): Promise<void> {
-    return (this.#dialing ??= detached(() => this.#dialInTurn()).finally(() => {
+    return (this.#dialing ??= detached(() => this.#dialEndpoints()).finally(() => {
       this.#dialing = null
     }))
   }
@@ -59,25 +58,26 @@ export class NetworkCarrier implements Carrier {
     await Promise.all([...this.#connections].map((connection) => connection.close()))
   }
 
-  async #dialInTurn(): Promise<void> {
+  async #dialEndpoints(): Promise<void> {
     if (this.#failure !== null && performance.now() < this.#failure.until) throw this.#failure.error
-    if ([...this.#connections].filter(({ isRetired }) => !isRetired).length >= MAX_CONNECTIONS)
+    if ([...this.#connections].filter(({ isDraining }) => !isDraining).length >= MAX_CONNECTIONS)
       throw new NotSentError(`all streams of ${MAX_CONNECTIONS} connections are in use`)
     const { endpoints } = this.#settings
     const reasons: string[] = []
-    // A round that begins among the addresses of an endpoint ends with those that it has left out.
+    // If some of the current endpoint's addresses are skipped as failed, revisit the endpoint at
+    // the end.
     let turns = endpoints.length + (this.#addresses.hasFailures ? 1 : 0)
     while (turns > 0 && !this.#closed.signal.aborted) {
-      const place: Place = {
+      const target: DialTarget = {
         endpoint: endpoints[this.#current] as Endpoint,
         addresses: this.#addresses,
       }
       try {
-        return await this.#add(place)
+        return await this.#add(target)
       } catch (error) {
-        reasons.push(`${formatPlace(place)} (${reasonOf(error)})`)
-        this.#leave(place)
-        if (this.#addresses !== place.addresses) turns -= 1
+        reasons.push(`${formatTarget(target)} (${reasonOf(error)})`)
+        this.#failOver(target)
+        if (this.#addresses !== target.addresses) turns -= 1
       }
     }
     const error = new NotSentError(`cannot connect to ${[...new Set(reasons)].join(', ')}`)
@@ -85,23 +85,25 @@ export class NetworkCarrier implements Carrier {
     throw error
   }
 
-  async #add(place: Place): Promise<void> {
-    const { endpoint, addresses } = place
+  async #add(target: DialTarget): Promise<void> {
+    const { endpoint, addresses } = target
     const route: Route = {
       lookup: addresses.lookup,
-      reached: (address) => (place.address = address),
+      reached: (address) => (target.address = address),
     }
     const dialed = await dial(endpoint, route, this.#settings, this.#closed.signal)
     const connection: Http2Connection = new Http2Connection(endpoint, dialed, this.#settings, {
-      failed: () => this.#leave(place),
+      failed: () => this.#failOver(target),
       closed: () => this.#connections.delete(connection),
     })
     this.#connections.add(connection)
-    if (!connection.hasRoom) throw new Error('it accepts no calls')
+    if (!connection.hasCapacity) throw new Error('the server is not accepting streams')
   }
 
-  /** A single address gets a new connection too: behind a load balancer, that is another member. */
-  #leave({ endpoint, addresses, address }: Place): void {
+  /**
+   * Reconnects even if there is only one address, because a load balancer may pick another member.
+   */
+  #failOver({ endpoint, addresses, address }: DialTarget): void {
     if (addresses === this.#addresses && !addresses.leave(address)) {
       this.#current = (this.#current + 1) % this.#settings.endpoints.length
       this.#addresses = new Addresses()
@@ -111,7 +113,7 @@ export class NetworkCarrier implements Carrier {
   }
 }
 
-/** Names the address only where the endpoint does not. */
-function formatPlace({ endpoint: { name }, address }: Place): string {
+/** Appends the IP address unless the endpoint name already contains it. */
+function formatTarget({ endpoint: { name }, address }: DialTarget): string {
   return address === undefined || name.includes(address) ? name : `${name} at ${address}`
 }
