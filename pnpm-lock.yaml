@@ -399,9 +399,6 @@ importers:
         specifier: 'catalog:'
         version: 7.1.2
     devDependencies:
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes

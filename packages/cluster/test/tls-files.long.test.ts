@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'

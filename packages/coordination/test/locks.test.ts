@@ -277,7 +277,7 @@ describe('lock', () => {
     expect((await etcd.get('data'))?.text).toBe('new')
   })
 
-  test('refuses misuse', async () => {
+  test('rejects invalid arguments', async () => {
     await expect(locks.lock('a/b', () => {})).rejects.toThrow(RangeError)
     await expect(locks.lock('a', {} as never)).rejects.toThrow('callback must be a function')
     await expect(locks.lock('a', { steal: true } as never, () => {})).rejects.toThrow(

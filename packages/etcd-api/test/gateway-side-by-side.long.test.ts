@@ -1,4 +1,4 @@
-/** The same requests to etcd itself, if it is installed. The responses must be equal. */
+/** Compares gateway responses with those of a real etcd, if it is installed. */
 import { isEtcdAtLeast, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'

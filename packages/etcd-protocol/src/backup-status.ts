@@ -14,7 +14,7 @@ export const BACKUP_KEYS = {
 } as const
 
 /**
- * The value of the status key, as JSON.
+ * The JSON value stored under the status key.
  *
  * @internal
  */

@@ -7,7 +7,7 @@
  * @internal
  */
 export class TablesLayout {
-  /** The lock through which processes with conflicts take turns. */
+  /** Name of the contention lock, which serialises conflicting processes. */
   static readonly TURN_LOCK = 'turn'
 
   readonly prefix: string
@@ -86,7 +86,10 @@ export class TablesLayout {
     return safe.includes(space) ? '' : key.slice(space.length)
   }
 
-  /** Every commit that deletes from the space of this key also rewrites the marker, or deletes it. */
+  /**
+   * Returns the keyspace's deletion marker. Every commit that deletes from the keyspace updates or
+   * deletes this key.
+   */
   deletionMarker(key: string): string {
     return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)
   }

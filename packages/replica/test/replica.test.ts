@@ -177,7 +177,7 @@ test.each(['closed', 'crashed'])(
   },
 )
 
-test('a migration that fails changes nothing, and can be corrected', async () => {
+test('a failed migration leaves the state unchanged and can be fixed', async () => {
   const run = clusterOf(['a'], { electionTicks: 2 })
   await (await run('a', counter)).commands.add(1)
   await expect(run('a', total)).rejects.toThrow('keep it as `previous`')

@@ -63,7 +63,7 @@ export interface Cluster {
     machine: Machine<State, Own>,
     options?: ReplicaOptions,
   ): Promise<RunningReplica<State, Own>>
-  /** Nothing that the founder does from now on reaches its disk. */
+  /** Simulates a crash by discarding the member's subsequent disk writes. */
   crash(address: string): void
   /** Returns all members' log messages of the given type. */
   logged(type: string): readonly string[]

@@ -1,4 +1,4 @@
-/** Histories of transactions while members are killed and cut off, answers are lost and history is compacted. */
+/** Checks transaction histories under member crashes, partitions, lost responses and compaction. */
 import { PARTITIONED_TARGETS } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** What a transaction and a handler can say about a job. */
+/** Tests job keys, groups, cancellation, retries and timeouts. */
 import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { type Job, JobError, queue } from '../src/index.ts'

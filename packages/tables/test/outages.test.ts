@@ -1,4 +1,4 @@
-/** Waiting for the cluster is never silent, and never keeps a database from closing. */
+/** Outages must be reported and must not block shutdown. */
 import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'

@@ -1,4 +1,7 @@
-/** An index that a process declares holds, whatever happens to the database under it. */
+/**
+ * Declared indexes must stay correct when the database is restored or reset under a running
+ * process.
+ */
 import { pretendFull } from '@coracle/test-fixtures/tables'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'

@@ -1,4 +1,4 @@
-/** Tests about time run on a virtual clock, so they are exact on any machine, and wait for nothing. */
+/** A virtual-time test harness that makes timing tests fast and deterministic. */
 import { VirtualCluster, VirtualLink } from '@coracle/test-fixtures/tables'
 import { virtualWorld } from '@coracle/test-clock'
 import { onTestFinished } from 'vitest'

@@ -1,4 +1,4 @@
-/** One job spoils no other, whether it hangs, loses its claim or kills its process. */
+/** A job that hangs, loses its claim or crashes its process must not affect other jobs. */
 import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { queue } from '../src/index.ts'

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { renameSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:tls'
-import { type Certified, certify } from '@coracle/tooling-certificates'
+import { type Certified, certify } from '@coracle/tooling-test-support/certificates'
 import { readTls, TIMEOUT_MS, tlsFilesIn } from './access.ts'
 
 /** Each call of the result installs a new certificate. Only its predecessor and successor are also trusted. */

@@ -54,9 +54,9 @@ type MemberParts = Pick<
   EtcdServerOptions,
   'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
 > & {
-  /** In the member list. Default: the id. */
+  /** The name shown in the member list. Default: the member id. */
   readonly name: string | undefined
-  /** If false, the server starts before its name is in that list. */
+  /** If false, startup does not wait for the name to be published. */
   readonly waitForMajority: boolean
 }
 

@@ -24,7 +24,9 @@ export interface CompactorOptions {
 
 /** Check interval in revision mode, as in etcd. */
 const REVISION_INTERVAL_MS = 300_000
-/** The age of a note rests on wall clocks, which may thus be wrong by a whole retention. */
+/**
+ * Wait two retention periods before acting on a timestamp, to tolerate one period of clock skew.
+ */
 const RETENTIONS_PER_NOTE = 2
 
 /** Runs compaction periodically and on becoming leader, until disposed. */

@@ -40,7 +40,7 @@ export class Upgrades {
     return blocked.length === 0 ? [] : [formatWarning(blocked)]
   }
 
-  /** Does nothing unless every member has format 2. */
+  /** Switches to format 2 if every member supports it. */
   async reformat(): Promise<void> {
     const entry = this.#findReformat(this.#deps.node.status())
     if (entry !== null) await propose(this.#deps, entry)
@@ -153,7 +153,8 @@ export class Upgrades {
 }
 
 function formatWarning(holdups: readonly Holdup[]): string {
-  const remedy = 'start the new code there, or call remove(id) for a member that is gone for good'
+  const remedy =
+    'deploy the new code to those members, or call remove(id) for any that are permanently down'
   return `${holdups.map(formatHoldup).join('; ')}: ${remedy}`
 }
 

@@ -1,7 +1,7 @@
 /**
- * Fairness between processes. With plain retries, the process nearest to the leader wins nearly every
- * conflict. So one that keeps losing queues for a lock, and the others, which see the queue in their
- * snapshots, line up behind it. Commits are validated all the same: safety never rests on the lock.
+ * Provides fairness between processes under contention. With plain retries, the process closest to
+ * the leader wins almost every conflict. A process with repeated conflicts therefore requests a
+ * lock, and other processes queue behind it. The lock is advisory: every commit is still validated.
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
 import { TablesLayout } from '@coracle/etcd-protocol'
@@ -10,16 +10,22 @@ import { deferred, Scope } from '../base/waiting.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** A conflict adds 1 to the pressure and a commit takes RELIEF away. At the maximum, a turn is due. */
+/**
+ * Each conflict adds 1 to the pressure, and each commit subtracts RELIEF. The lock is requested at
+ * this threshold.
+ */
 const MAX_PRESSURE = 2
 const RELIEF = 0.25
-/** Counted in commits and not in time, so that a process far from the leader gets as much done. */
+/**
+ * Commits per lock acquisition. Counting commits instead of time gives high-latency processes an
+ * equal share.
+ */
 const COMMITS_PER_TURN = 4
-/** No process waits longer for a turn, or keeps one longer. */
+/** Maximum time to wait for or hold the lock. */
 const MAX_TURN_MS = 1_000
-/** In seconds: for so long, the place of a dead process stays in the queue. */
+/** Lease TTL in seconds. Limits how long a crashed process stays in the queue. */
 const TTL = 3
-/** A process that shared no rows with the others stays out of the queue for this long. */
+/** How long to bypass the lock after holding it without seeing contention. */
 const ABSTAIN_MS = 250
 
 interface Turn {
@@ -37,12 +43,15 @@ export class Turns {
 
   constructor(store: Store) {
     this.#store = store
-    // A release that fails is left to the TTL, which costs the others one wait.
+    // Ignore release errors. The lease will expire, which delays other processes only once.
     const options = { prefix: store.layout.locks, ttl: TTL, onError() {} }
     this.#lock = coordination(store.etcd, options).lock
   }
 
-  /** Whether a commit on this snapshot would jump the queue. If so, a turn is due. */
+  /**
+   * Whether this process must queue for the lock before committing. If so, schedules a lock
+   * request.
+   */
   mustYield(snapshot: Snapshot): boolean {
     if (
       !snapshot.hasTurnQueue ||
@@ -54,7 +63,10 @@ export class Turns {
     return true
   }
 
-  /** `isContended`: the batch has read what another process wrote since the last commit of this one. */
+  /**
+   * Records a commit result. `isContended` means the batch read data that another process wrote
+   * after this process's last commit.
+   */
   count(isCommitted: boolean, isContended: boolean): void {
     if (this.#turn === null) {
       this.#pressure = Math.max(0, this.#pressure + (isCommitted ? -RELIEF : 1))
@@ -68,7 +80,7 @@ export class Turns {
     return this.#turn !== null && this.#turn.commits >= COMMITS_PER_TURN
   }
 
-  /** Waits for a turn if one is due, but not for long. Never rejects. */
+  /** Acquires the lock if needed, with a short timeout. Never rejects. */
   async maybeTake(): Promise<void> {
     if (this.#pressure < MAX_PRESSURE) return
     this.#pressure = 0
@@ -84,7 +96,7 @@ export class Turns {
       if (this.#turn === turn) this.end()
     }).catch((error: unknown) => {
       if (!waiting.signal.aborted && !isTransient(error) && !(error instanceof LockLostError))
-        this.#store.report('transactions go on without taking turns', error)
+        this.#store.report('transactions are continuing without the contention lock', error)
     })
     this.#store.tasks.add(held)
     await Promise.race([

@@ -38,7 +38,7 @@ const LATEST_FORMAT = 2
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
   if (text === undefined) return { indexes: [], features: [] }
-  if (text === CLOSED_CATALOG) throw busy('a put-back from a backup is changing the database')
+  if (text === CLOSED_CATALOG) throw busy('an in-place restore (put-back) is in progress')
   const stored = parseJson(key, text)
   const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
   const isKnown = format === 1 || format === LATEST_FORMAT

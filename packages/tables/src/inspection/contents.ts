@@ -218,7 +218,7 @@ function listBeside(spaces: Spaces, name: string): string[] {
   return [...spaces.keys()].filter((space) => space.startsWith(`${name}.`))
 }
 
-/** The first key after a space, whatever bytes it holds: `0` follows the slash. */
+/** Returns a keyspace's exclusive upper bound. `0` is the byte after `/`. */
 function toEnd({ prefix }: TablesLayout, space: string): string {
   return `${prefix}${space}0`
 }

@@ -1,4 +1,7 @@
-/** Reads the keys of a database as they are stored, damaged ones too, without a quorum. A page is read at one revision. */
+/**
+ * Reads raw database keys, including corrupt entries, without a quorum. Each page is read at a
+ * single revision.
+ */
 import { TablesLayout } from '@coracle/etcd-protocol'
 import type { CallOptions, EtcdClient, Pair, RangeOptions } from '@coracle/etcd-client'
 import { Clock } from '@coracle/etcd-client/carrier'
@@ -22,7 +25,7 @@ const VALUES_PER_REQUEST = 10
 
 export class Reader {
   readonly layout: TablesLayout
-  /** The wall clock at the beginning, in milliseconds since 1970. */
+  /** The time the reader was created, in milliseconds since the Unix epoch. */
   readonly date: number
   /** The read revision, or 0 until the first read completes. */
   revision = 0

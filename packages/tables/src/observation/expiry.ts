@@ -1,4 +1,4 @@
-/** How far the deletion of expired rows is behind. It is read from the cluster, so it also shows a stalled sweeper. */
+/** The expiry lag metric. It is computed from stored data, so it also reveals a stalled sweeper. */
 import type { Family } from '@coracle/etcd-protocol/metrics'
 import type { Store } from '../commit/store.ts'
 import { toKeyText } from '../format/bytes.ts'

@@ -1,4 +1,4 @@
-/** Metrics in the text format of Prometheus. */
+/** Prometheus text exposition format. */
 import {
   type Family,
   formatFamilies,
@@ -18,7 +18,7 @@ export function toSamples(
   }))
 }
 
-/** Every sample also gets the `shared` labels. */
+/** Formats metric families, adding the `shared` labels to every sample. */
 export function formatTableMetrics(families: readonly Family[], shared: Labels): string {
   return formatFamilies(
     families.map((family) => ({

@@ -1,4 +1,4 @@
-/** The metrics of queues: what the workers of this process have done, and what the cluster holds. */
+/** Queue metrics: per-process worker counters and cluster-wide job counts. */
 import type { Family } from '@coracle/etcd-protocol/metrics'
 import { prefixRange } from '../format/keys.ts'
 import { countByState, fetchOldest } from '../inspection/jobs.ts'

@@ -18,7 +18,7 @@ import {
   SEPARATOR,
 } from '../format/keys.ts'
 
-/** The keys of a row's entries: none if it is not in the index, and several only with `each`. */
+/** Returns a row's index entry keys. There is at most one, unless the index uses `each`. */
 export function toEntryKeys(
   layout: TablesLayout,
   index: StoredIndex,

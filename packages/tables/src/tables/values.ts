@@ -1,4 +1,4 @@
-/** The values of one database: its catalog, and what fits into its commits. */
+/** Catalog access and size-checked value serialisation. */
 import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -58,7 +58,8 @@ function recallCatalog(attempt: Attempt, text: string | undefined): Catalog {
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
   if (text === CLOSED_CATALOG) {
-    const reason = 'calls wait for a put-back from a backup; if that has stopped, repeat it'
+    const reason =
+      'calls are waiting for an in-place restore (put-back); if it was interrupted, run it again'
     store.warn(reason)
     attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed), new Error(reason))
   }

@@ -65,7 +65,7 @@ export class SlowRequests implements Disposable {
     this.#redaction.noteRequest(request)
   }
 
-  /** For a call that has taken longer than `requestMs`. */
+  /** Logs a call that exceeded `requestMs`. */
   warnOfCall(ended: EndedCall, startedAt: number): void {
     const { options, leadership, proposals, reads } = this.#context
     const now = options.environment.now()

@@ -16,9 +16,9 @@ interface WithKeys {
   readonly toKeyText: KeyFormatter
 }
 
-/** What a description may read besides the request. */
+/** Context available when describing a request. */
 export interface Circumstances<Response = never> extends WithKeys {
-  /** Null if the call has failed. */
+  /** Null if the call failed. */
   readonly response: Response | null
   /** Maximum number of list items to log. */
   readonly maxItems: number

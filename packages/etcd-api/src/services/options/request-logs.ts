@@ -1,4 +1,4 @@
-/** The options of the audit log and of the log of slow requests, and what both say of a call. */
+/** Options and record types for the audit log and the slow request log. */
 import { checkMethods, checkOptional } from '@coracle/raft-core/checks'
 import { checkWholeNumber } from './whole-number.ts'
 
