@@ -51,7 +51,8 @@ function enumeration(type) {
 
 function message(type) {
   const fields = type.fieldsArray.map(
-    (field) => `${comment(field, '  ')}  readonly ${field.name}: ${typeOf(field)}\n`,
+    (field) =>
+      `${comment(field, '  ')}  readonly ${field.name}${field.partOf?.oneof.length === 1 ? '?' : ''}: ${typeOf(field)}\n`,
   )
   const chosen = type.oneofsArray.map(({ name, oneof }) => {
     const members = oneof.map((member) => `'${member}'`).join(' | ')

@@ -14,7 +14,7 @@ import {
   randomSteps,
   type Step,
 } from '@coracle/test-fixtures/tables'
-import { History, LOST_ANSWER, unreliable } from './history.ts'
+import { History, LOST_RESPONSE, unreliable } from './history.ts'
 
 let cluster: EmbeddedCluster
 let databases = 0

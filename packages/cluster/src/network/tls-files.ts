@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { checkObject, checkString } from '@coracle/raft-core/checks'
 import type { TlsMaterial } from '@coracle/transport-tcp'
-import type { Log } from '../log.ts'
+import type { Log } from '@coracle/raft-core/log'
 import { fileWatcher } from '../file-watcher.ts'
 
 /** The paths of PEM files. */

@@ -899,7 +899,7 @@ export interface ReportResponse {
   readonly leader_changes: readonly LeaderChange[]
   /** Empty unless the member is the leader. */
   readonly silences: readonly Silence[]
-  readonly leader_priority: Int64 | null
+  readonly leader_priority?: Int64 | null
   /** The member that is set. */
   readonly priority?: 'leader_priority'
 }

@@ -4,9 +4,9 @@
  * lock, and other processes queue behind it. The lock is advisory: every commit is still validated.
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
+import { TablesLayout } from '@coracle/etcd-protocol'
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope } from '../base/waiting.ts'
-import { TURN_LOCK } from '../format/layout.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -87,7 +87,7 @@ export class ContentionLock {
     if (this.#hold !== null) return
     const granted = deferred()
     using waiting = new Scope(this.#store.closed)
-    const held = this.#lock(TURN_LOCK, { signal: waiting.signal }, async () => {
+    const held = this.#lock(TablesLayout.TURN_LOCK, { signal: waiting.signal }, async () => {
       if (waiting.signal.aborted) return
       using scope = new Scope(this.#store.closed)
       const turn = (this.#hold = { scope, commits: 0, isContended: false })

@@ -62,7 +62,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     if (!warnings.has(what)) report(what)
     warnings.add(what)
   }
-  const link = new Link({ etcd, clock, closed: closed.signal, report })
+  const link = new ClusterLink({ etcd, clock, closed: closed.signal, report })
   const layout = new TablesLayout(settings.prefix)
   const probe = (): Promise<unknown> => link.txn({ success: [{ get: layout.catalog }] })
   const limits = new Limits({ etcd, clock, closed: closed.signal, probe }, settings.limits)
