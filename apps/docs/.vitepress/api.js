@@ -5,19 +5,22 @@ import { Application, Converter } from 'typedoc'
 import { libraries, publicExports } from '../../../tooling/tasks/libraries.js'
 import { ROOT, SITE } from './routes.js'
 
-/** These repeat the .proto files, which document them better. */
+/** Omitted entry points: generated code that the .proto files already document. */
 const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
 
-/** In the order of the manual. */
-const CORE = [
-  'raft-core',
-  'storage-memory',
-  'storage-level',
-  'transport-tcp',
-  'transport-grpc',
-  'kv-state-machine',
-]
-const LIBRARIES = ['tables', 'embedded', 'coordination', 'etcd-client', 'replica']
+/** The packages in each section of the manual. Unlisted packages appear under Internals. */
+const SECTIONS = {
+  'Raft libraries': [
+    'raft-core',
+    'storage-',
+    'transport-',
+    'kv-state-machine',
+    'cluster',
+    'replica',
+  ],
+  'Key-value server': ['etcd-client', 'coordination', 'backup', 'etcd-api'],
+  'Tables and embedded': ['tables', 'embedded'],
+}
 
 const ENTRY_POINTS = libraries(ROOT)
   .flatMap(({ folder, manifest }) =>
@@ -37,7 +40,7 @@ export async function writeApi() {
     out: join(SITE, 'api'),
     plugin: ['typedoc-plugin-markdown'],
     logLevel: 'Error',
-    // `pnpm check` does that.
+    // `pnpm typecheck` reports type errors.
     skipErrorChecking: true,
     excludeExternals: true,
     excludeInternal: true,
@@ -50,7 +53,7 @@ export async function writeApi() {
     hidePageHeader: true,
     useCodeBlocks: true,
     expandParameters: true,
-    // VitePress numbers equal headings in another way.
+    // VitePress and TypeDoc generate different anchors for duplicate headings.
     useHTMLAnchors: true,
     anchorPrefix: 'api-',
     sanitizeComments: true,
@@ -72,7 +75,7 @@ export async function writeApi() {
   writeFileSync(index, groupIndex(readFileSync(index, 'utf8')))
 }
 
-/** TypeDoc's index goes by the alphabet. The sidebar is made from the result, too. */
+/** Regroups TypeDoc's alphabetical index by audience. The sidebar uses the same groups. */
 function groupIndex(index) {
   const items = index.split('\n')
   const formatItem = ({ name, description }) => {
@@ -80,29 +83,27 @@ function groupIndex(index) {
     if (item === undefined) throw new Error(`TypeDoc's index lacks ${name}`)
     return description === null ? item : `${item}: ${description}`
   }
-  const [core, built] = [CORE, LIBRARIES].map((packages) =>
-    packages.flatMap((each) => ENTRY_POINTS.filter(({ name }) => name.split('/')[0] === each)),
+  const listed = Object.entries(SECTIONS).map(([title, prefixes]) => ({
+    title,
+    entries: prefixes.flatMap((prefix) =>
+      ENTRY_POINTS.filter(({ name }) => name.startsWith(prefix)),
+    ),
+  }))
+  const others = ENTRY_POINTS.filter(
+    (each) => !listed.some(({ entries }) => entries.includes(each)),
   )
-  const others = ENTRY_POINTS.filter((each) => !core.includes(each) && !built.includes(each))
+  const sections = [...listed, { title: 'Internals', entries: others }].map(
+    ({ title, entries }) => `## ${title}\n\n${entries.map(formatItem).join('\n')}`,
+  )
   return `# API
 
 The [package guide](../start/choosing.md) explains which packages to use. All names begin with \`@coracle/\`.
 
-## Core packages
-
-${core.map(formatItem).join('\n')}
-
-## Libraries
-
-${built.map(formatItem).join('\n')}
-
-## Other packages
-
-${others.map(formatItem).join('\n')}
+${sections.join('\n\n')}
 `
 }
 
-/** TypeDoc drops the tag of `export { name as oldName }`, so a second name counts as deprecated. */
+/** TypeDoc drops tags on `export { name as oldName }`, so every alias is treated as deprecated. */
 function isDeprecated(reflection) {
   const target = reflection.isReference() ? reflection.tryGetTargetReflection() : reflection
   return reflection.isDeprecated() || reflection.name !== target?.name

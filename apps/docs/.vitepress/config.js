@@ -4,28 +4,47 @@ import { defineConfig } from 'vitepress'
 import { anchorOf } from '../../../tooling/tasks/markdown.js'
 import { linksToRoutes, MANUAL, routeOf, SITE, targetOf } from './routes.js'
 
-/** A table of contents as a sidebar: a heading for each section that lists pages. */
-function sidebarOf(page) {
-  const [, ...parts] = readFileSync(join(SITE, page), 'utf8').split(/^## /m)
-  return parts
-    .filter((part) => /^- \[/m.test(part))
-    .map((part) => ({
-      text: part.split('\n')[0],
-      collapsed: false,
-      items: [...part.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text, link]) => ({
-        text,
-        link: `/${routeOf(targetOf(MANUAL + page, link))}`,
-      })),
-    }))
+/** Builds sidebar groups from the headings and link lists of an index page. */
+function groupsOf(page, source = readFileSync(join(SITE, page), 'utf8'), level = '##') {
+  const [, ...sections] = source.split(`\n${level} `)
+  return sections
+    .filter((section) => /^- \[/m.test(section))
+    .map((section) => {
+      const links = [...section.split('\n#')[0].matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(
+        ([, text, link]) => ({ text, link: `/${routeOf(targetOf(MANUAL + page, link))}` }),
+      )
+      const items = [...links, ...groupsOf(page, section, `${level}#`)]
+      // VitePress expands the group that contains the current page.
+      return { text: section.split('\n')[0], collapsed: true, items }
+    })
 }
 
-/** The search finds the API by its names, and leaves out listings and indexes of tests. */
+/** Returns one group per audience, each ending with its API reference. */
+function sidebar() {
+  const api = groupsOf('api/index.md')
+  return groupsOf('README.md').map((group) => {
+    const reference = api.find(({ text }) => text === group.text)
+    if (reference === undefined) throw new Error(`api.js has no section "${group.text}"`)
+    return { ...group, items: [...group.items, { ...reference, text: 'API reference' }] }
+  })
+}
+
+/** Renders `mermaid` code blocks as diagrams, as GitHub does. */
+function diagrams(markdown) {
+  const { fence } = markdown.renderer.rules
+  markdown.renderer.rules.fence = (tokens, index, ...rest) =>
+    tokens[index].info === 'mermaid'
+      ? `<Diagram source="${markdown.utils.escapeHtml(tokens[index].content)}" />`
+      : fence(tokens, index, ...rest)
+}
+
+/** Returns the text to index: only headings for API pages, and nothing for file listings. */
 function searchable(source, route) {
   if (route.startsWith('api/')) return source.match(/^(#|###) .*/gm).join('\n\nAPI\n\n') + '\n\nAPI'
   return /^repository\/(?!.*[A-Z]\.md$)/.test(route) ? '' : source
 }
 
-/** Vue would take a `<name>` in a sentence for an element. Only TypeDoc writes HTML. */
+/** Escapes `<name>` in prose, which Vue would parse as an element. TypeDoc's HTML tags are kept. */
 function bracketsAsText(markdown) {
   markdown.renderer.rules.html_inline = (tokens, place) => {
     const { content } = tokens[place]
@@ -43,9 +62,9 @@ export default defineConfig({
   markdown: {
     anchor: { slugify: anchorOf },
     attrs: { disable: true },
-    config: (markdown) => markdown.use(linksToRoutes).use(bracketsAsText),
+    config: (markdown) => markdown.use(linksToRoutes).use(bracketsAsText).use(diagrams),
   },
-  // The index of the search is large, and loads only when it is used.
+  // The search index is large, but loads on demand.
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {
     logo: '/icon.svg',
@@ -55,16 +74,22 @@ export default defineConfig({
       { text: 'API', link: '/api/', activeMatch: '^/api/' },
       { text: 'Playground', link: '/playground/index.html', target: '_self' },
     ],
-    sidebar: { '/api/': sidebarOf('api/index.md'), '/': sidebarOf('README.md') },
+    sidebar: sidebar(),
     search: {
       provider: 'local',
       options: {
         miniSearch: {
           searchOptions: {
             combineWith: 'AND',
-            // Who searches for "downgrade" wants the guide, and not the types of that name.
+            // Rank guides above design pages, and both above API symbols.
             boostDocument: (id) =>
-              id.startsWith('/operate/') ? 3 : id.startsWith('/api/') ? 0.5 : 1,
+              /^\/(start|build|operate)\//.test(id)
+                ? 2
+                : id.startsWith('/api/')
+                  ? 0.3
+                  : /^\/(design|internals)\//.test(id)
+                    ? 1
+                    : 1.5,
           },
         },
         _render: (source, env, markdown) =>

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { linksOf } from '../../../tooling/tasks/markdown.js'
 import { isFolder, MANUAL, ROOT, routeOf, SITE, targetOf } from './routes.js'
 
-/** Copies into the site what a reader can reach from its first page. */
+/** Copies every repository file that is reachable from the home page into the site. */
 export function copyLinkedFiles() {
   const reached = new Set([`${MANUAL}README.md`])
   for (const path of reached) {

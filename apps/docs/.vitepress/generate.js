@@ -1,4 +1,4 @@
-/** Writes the parts of the site that are not committed. */
+/** Generates the API reference, the playground and the copies of linked files. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

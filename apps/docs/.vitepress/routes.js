@@ -13,7 +13,7 @@ export const COPIES = 'repository/'
 
 export const isFolder = (path) => statSync(join(ROOT, path)).isDirectory()
 
-/** Where a link leads: a folder stands for its README. Null for a URL or a place on the page. */
+/** Resolves a link to a file, or to a directory's README. Returns null for URLs and anchors. */
 export function targetOf(page, link) {
   if (/^(\w+:|#|\/)/.test(link)) return null
   const path = posix.join(posix.dirname(page), link.split('#')[0]).replace(/\/$/, '')
@@ -29,7 +29,7 @@ export function routeOf(path) {
 
 const pathOf = (route) => (route.startsWith(COPIES) ? route.slice(COPIES.length) : MANUAL + route)
 
-/** A plugin of markdown-it that turns links to files into routes. */
+/** A markdown-it plugin that converts file links to site routes. */
 export function linksToRoutes(markdown) {
   markdown.core.ruler.push('routes', ({ tokens, env }) => {
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {

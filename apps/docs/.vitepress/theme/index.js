@@ -1,5 +1,6 @@
 import Theme from 'vitepress/theme-without-fonts'
-// oxlint-disable-next-line import/no-unassigned-import -- Vite takes styles this way
+import { Diagram } from './diagram.js'
+// oxlint-disable-next-line import/no-unassigned-import -- Vite loads stylesheets through imports
 import './style.css'
 
-export default Theme
+export default { extends: Theme, enhanceApp: ({ app }) => app.component('Diagram', Diagram) }
