@@ -2,16 +2,16 @@ packages:
   - packages/*
   - apps/*
   - tooling/*
-  # The site installs its own tools, so that only who builds it waits for them.
+  # The site is installed separately, because few contributors need its tools.
   - '!apps/docs'
 
-# One version of each outside dependency for the whole workspace.
+# One version of each external dependency for the whole workspace.
 catalog:
   '@arethetypeswrong/core': 0.18.5
   # Its versions from 2027 on need Node 22.
   '@aws-sdk/client-s3': 3.1194.0
   '@changesets/cli': ^2.29.0
-  # Later versions depend on a cookie that needs Node 22.
+  # Later versions depend on a `cookie` release that needs Node 22.
   '@fastify/cookie': ~11.0.2
   '@fastify/session': ^11.2.2
   '@grpc/grpc-js': ~1.14.7
@@ -80,12 +80,12 @@ catalog:
   yauzl: ^3.2.0
   zod: ^4.6.7
 
-# Fastify's, in demo-shop. Later ones depend on a cookie that needs Node 22.
+# Used by Fastify in demo-shop. Later versions depend on a `cookie` release that needs Node 22.
 overrides:
   light-my-request: ~6.6.0
 
-# The root has what a server needs and no more, since npm installs it by its URL. What configurations
-# and scripts of all packages take from there belongs to tooling/tasks.
+# The root lists only the server's dependencies, because npm installs it from a git URL. Shared
+# development tools are dependencies of tooling/tasks, hoisted here for all packages.
 publicHoistPattern:
   - '@changesets/cli'
   - '@coracle/tooling-tsup'
@@ -112,11 +112,11 @@ workspaceConcurrency: 1
 # `npx -y pnpm@12 <script>` on a fresh clone installs by itself.
 verifyDepsBeforeRun: install
 pmOnFail: ignore
-# With shellEmulator, pnpm would end at Ctrl-C before the script has.
-# Only errors speak, so that the last line of a script is the script's own.
+# With shellEmulator, pnpm would exit on Ctrl-C before the script does.
+# Print only errors, so that a script's own summary is the last line.
 reporter: silent
 
-# Refuses dependencies that need a newer Node than the one we promise.
+# Reject dependencies that do not support our minimum Node version.
 nodeVersion: 20.19.0
 engineStrict: true
 

@@ -1,4 +1,4 @@
-# What .ci/run and .ci/nightly share: the programs that the tests need, and how steps are run.
+# Shared by .ci/run and .ci/nightly: installs test dependencies and runs steps.
 #
 # A step that fails does not stop the later ones, so that one run reports every failure. Call
 # `finish` last: it repeats the end of each failed step's output, prints the time of each step, and
@@ -11,7 +11,7 @@ export CI=true TURBO_TELEMETRY_DISABLED=1
 # No step may query the metadata service of the machine that runs it.
 export AWS_EC2_METADATA_DISABLED=true
 unset AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI
-# A test that is left out because a program is missing counts as failed.
+# A test that is skipped because a program is missing counts as failed.
 export CORACLE_ALL_TESTS=true
 
 scratch=$(mktemp -d)
@@ -40,7 +40,7 @@ step() {
   printf '%6d s  %-6s  %s\n' $((SECONDS - began)) "$outcome" "$name" | tee -a "$scratch/steps"
 }
 
-# in_background FUNCTION: runs the steps of the function beside the following ones. They have a low
+# in_background FUNCTION: runs the steps of the function concurrently with later steps. They have a low
 # priority, so they use the time in which the others wait. `finish` prints their output.
 in_background() {
   set -m

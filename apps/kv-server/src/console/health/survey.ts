@@ -177,7 +177,7 @@ export function toReport({
   version,
   fsync_micros,
   leader_changes,
-  leader_priority: priority,
+  leader_priority: priority = null,
   silences,
 }: ReportResponse): Report {
   const facts = toStatus(status as StatusResponse)
