@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
-import { ChangeLog, forEachChange } from '../src/engine/log/change-log.ts'
+import { forEachChange } from '../src/engine/log/change-log.ts'
 import { readKey, readSub } from '../src/engine/log/record.ts'
+import { Segment } from '../src/engine/log/segment.ts'
 import { toBounds, toKey } from '../src/engine/key.ts'
 import { keysIn, select } from '../src/engine/mvcc/reading.ts'
 import { finish } from '../src/tasks/task.ts'
@@ -94,11 +95,12 @@ describe('the change log', () => {
   test('finds any of n versions of a key in O(log n) steps', () => {
     const store = new Store(PACE)
     for (let at = 0; at < 10_000; at++) put(store, 'hot')
-    const steps = vi.spyOn(ChangeLog.prototype, 'locate')
+    const steps = vi.spyOn(Segment.prototype, 'jump')
     const bounds = toBounds({ key: bytes('hot'), rangeEnd: new Uint8Array(0) })
     for (let revision = 2; revision <= 10_001; revision += 111) {
       steps.mockClear()
       expect(selectNow(store, bounds, { revision, limit: 1 })).toEqual([(revision - 1) * 2])
+      expect(steps).toHaveBeenCalled()
       expect(steps.mock.calls.length).toBeLessThan(4 * Math.log2(10_000))
     }
     steps.mockRestore()
