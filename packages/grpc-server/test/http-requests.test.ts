@@ -314,6 +314,20 @@ describe('HTTP/2 response', () => {
 })
 
 describe('HTTP/2 request body', () => {
+  test.each([2 ** 29, 2 ** 30 - 1])(
+    'is accepted with a stream window of %i',
+    async (windowBytes) => {
+      const client = session(await startServer(held().handler, { limits: { windowBytes } }))
+      const call = {
+        ':method': 'POST',
+        ':path': '/test.Test/Echo',
+        'content-type': 'application/grpc',
+      }
+      await sendRequest(client, call, hello)
+      expect(client.state.remoteWindowSize).toBe(2 ** 31 - 1 - hello.length)
+    },
+  )
+
   test('is held back by flow control until the handler reads it', async () => {
     const { handler, exchange } = held()
     const limits = { windowBytes: 100_000 }

@@ -71,7 +71,7 @@ export class IncomingFrames {
     readonly events: FrameEvents
   }) {
     const { maxHeaderListBytes, windowBytes } = parts.limits
-    this.windowBytes = WINDOWS_PER_CONNECTION * windowBytes
+    this.windowBytes = Math.min(WINDOWS_PER_CONNECTION * windowBytes, MAX_WINDOW_BYTES)
     this.#streams = parts.streams
     this.#sender = parts.sender
     this.#guard = parts.guard
