@@ -2,7 +2,7 @@ import { figure, type Row } from './report.ts'
 import { median } from './statistics.ts'
 import { measureInTurns, MEMBER, startTrio, type Trio } from './trio.ts'
 
-/** The cost of each storage and transport: one adapter at a time replaces a default. */
+/** Benchmarks each storage and transport by replacing one default adapter at a time. */
 export async function* benchAdapters(): AsyncGenerator<Row> {
   const start = (adapters: string): Promise<Trio> => startTrio(process.execPath, [MEMBER, adapters])
   await using defaults = await start('file+tcp')

@@ -35,7 +35,7 @@ async function* compare(kind: string, open: () => Promise<Storage>): AsyncGenera
   }
 }
 
-/** The archive starts with one day more than it keeps, so retention does one day's work. */
+/** The archive starts one day longer than the retention period, so one day of files expires. */
 async function measure(
   open: () => Promise<Storage>,
   days: number,
@@ -51,7 +51,7 @@ async function measure(
     `--endpoints=${cluster.leader}`,
     `--keep=${days}d`,
   ]
-  // Each padded day takes one revision below the first real backup.
+  // Reserve one revision per synthetic day, below the first real backup.
   for (let day = 0; day <= days; day++) await etcd.put('key', '')
   await using first = backup(...run)
   await untilSaved(etcd, first)

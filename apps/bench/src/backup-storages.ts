@@ -21,7 +21,7 @@ export async function directoryStorage(): Promise<Storage> {
   return {
     location,
     env: process.env,
-    // Hard links need no inodes.
+    // Use hard links to avoid running out of inodes.
     pad([first = '', ...rest]) {
       const original = join(location, first)
       padded.add(dirname(original))
@@ -38,7 +38,7 @@ export async function directoryStorage(): Promise<Storage> {
   }
 }
 
-/** A mock on loopback: filling a real S3 server would take hours. */
+/** Starts a mock S3 server on loopback, because populating a real server would take hours. */
 export async function s3Storage(): Promise<Storage> {
   const bucket = new MemoryBucket()
   const server = createServer((request, response) => {

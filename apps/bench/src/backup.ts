@@ -1,4 +1,7 @@
-/** What a continuous backup costs the writers, and how its memory and a restore grow with the store. */
+/**
+ * Measures the write overhead of continuous backup, and how memory usage and restore time scale
+ * with store size.
+ */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -27,7 +30,10 @@ export async function* benchBackup(progress: (what: string) => void): AsyncGener
   }
 }
 
-/** Turns with and without a runner. Each runner first catches up with the turn before, which warms its code. */
+/**
+ * Alternates runs with and without a backup agent. Each agent warms up by backing up the previous
+ * run's writes.
+ */
 async function* measurePuts(): AsyncGenerator<Row> {
   await using generator = await loadGenerator()
   await using cluster = await startCluster(CORACLE, 3)
@@ -94,7 +100,7 @@ async function* measureRestore(keys: number): AsyncGenerator<Row> {
   const size = `${figure(keys)} keys and changes`
   const { peakBytes } = await fillArchive(from, keys)
   yield { what: `backup: most memory of the runner, ${size}`, value: peakBytes / MIB, unit: 'MiB' }
-  // The restore is to replay all changes, also if they have led to another full backup.
+  // Delete later full backups to force the restore to replay every change.
   const fulls = (await readdir(from, { recursive: true })).filter((name) => name.endsWith('.full'))
   for (const name of fulls.sort().slice(1)) await rm(join(from, name))
   const begun = performance.now()
@@ -115,7 +121,7 @@ async function* measureRestore(keys: number): AsyncGenerator<Row> {
   await rm(directory, { recursive: true })
 }
 
-/** A full backup of so many keys, and then a change of each, ten to a revision. */
+/** Takes a full backup of `keys` keys, then updates every key, ten per revision. */
 async function fillArchive(to: string, keys: number): Promise<Usage> {
   await using cluster = await startCluster(CORACLE, 1)
   await using etcd = etcdClient({ endpoints: cluster.leader, timeoutMs: 120_000 })
@@ -164,7 +170,7 @@ export async function untilSaved(etcd: EtcdClient, runner: Child): Promise<void>
 
 type Usage = Record<'cpuMs' | 'peakBytes', number>
 
-/** Looks every 20 ms until the process has ended. Rejects if it has failed. */
+/** Samples resource usage every 20 ms until the process exits. Rejects if the process fails. */
 export async function watchUsage({ pid, exited }: Child): Promise<Usage> {
   const usage = { cpuMs: 0, peakBytes: 0 }
   for (;;) {

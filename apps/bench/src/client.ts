@@ -1,4 +1,4 @@
-/** The CPU time that a call costs the client, beside the package `etcd3`, against one member. */
+/** Compares client CPU time per request with the `etcd3` package, using a single member. */
 import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { CORACLE, startCluster } from './etcd/servers.ts'

@@ -10,7 +10,7 @@ export interface GoProgram extends AsyncDisposable {
   readonly path: string
 }
 
-/** Compiles the Go module in this folder of apps/bench. */
+/** Compiles the Go module in the given subdirectory of apps/bench. */
 export async function buildGoProgram(folder: string): Promise<GoProgram> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
   const path = join(directory, folder)

@@ -6,13 +6,13 @@ import type { Row } from './report.ts'
 const COMMAND = new Uint8Array(256)
 const BATCH = 64
 const SIZES: readonly LogIndex[] = [1_000, 10_000, 100_000, 1_000_000, 10_000_000]
-/** Entries that are measured at each size. */
+/** Number of entries measured at each log size. */
 const SAMPLE = 200_000
 const WINDOW_BYTES = 1 << 20
 
 /**
- * The cost of an entry in a growing log without compaction, and the memory of the log: a bounded window of
- * entries, and a term table that does not grow with them.
+ * Measures time per entry and memory usage as the log grows without compaction. Memory should stay
+ * constant, because only a bounded entry window and the term table are kept.
  */
 export function benchGrowingLog(progress: (what: string) => void): readonly Row[] {
   commit(startPair(), 100_000)
@@ -80,7 +80,8 @@ function commit(pair: Pair, count: number): number {
   const from = pair.leader.lastIndex
   const end = from + count
   while (pair.leader.lastIndex < end) {
-    // Separate buffers, as clients send them: the window must release them.
+    // Allocate a buffer per command, as real clients do, so that leaked entries show up in memory
+    // usage.
     pair.leader.propose(Array.from({ length: BATCH }, () => COMMAND.slice()))
     settle(pair)
   }

@@ -13,11 +13,11 @@ import type { Row } from './report.ts'
 const COMMAND = new Uint8Array(256)
 const SECONDS = 3
 
-/** The nodes besides the voters, and a slow one. */
+/** A cluster configuration with optional learners and an optional slow voter. */
 interface Situation {
   readonly what: string
   readonly learners: readonly NodeId[]
-  /** This voter's disk has this latency for every write. */
+  /** A voter whose disk writes are delayed by `writeMs`. */
   readonly slow: { readonly id: NodeId; readonly writeMs: number } | null
 }
 
@@ -27,7 +27,7 @@ const SITUATIONS: readonly Situation[] = [
   { what: 'one of them with a disk of 20 ms', learners: [], slow: { id: 'c', writeMs: 20 } },
 ]
 
-/** Nodes in one process, in memory: the cost of consensus without disks and sockets. */
+/** Measures consensus overhead with in-memory storage and transport in a single process. */
 export async function benchInProcess(progress: (what: string) => void): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const situation of SITUATIONS) rows.push(...(await measure(situation, progress)))
@@ -73,7 +73,10 @@ async function startNodes({ learners, slow }: Situation): Promise<readonly RaftN
   )
 }
 
-/** The leader, which must not be the node with the slow disk: its clients are measured. */
+/**
+ * Returns the leader, first transferring leadership away from the slow node so that it does not
+ * skew the results.
+ */
 async function leaderOf(nodes: readonly RaftNode[]): Promise<RaftNode> {
   await (nodes[0] as RaftNode).propose(COMMAND)
   const leader = nodes.find((node) => node.status().role === 'leader')
@@ -100,7 +103,7 @@ function slowed(storage: Storage, writeMs: number): Storage {
   }
 }
 
-/** Counts commands: a minimal state machine, so that the rest is measured. */
+/** A state machine that only counts commands, to keep its overhead negligible. */
 function tally(): StateMachine<number> {
   let count = 0
   return {
@@ -115,7 +118,7 @@ function tally(): StateMachine<number> {
   }
 }
 
-/** Acknowledged proposals per second, with this many in flight. The first second warms up. */
+/** Measures proposals per second at the given concurrency, after a one-second warm-up. */
 async function rate(leader: RaftNode, inFlight: number): Promise<number> {
   let answered = 0
   const over = new AbortController()

@@ -6,8 +6,8 @@ import { measureInTurns, MEMBER, startTrio } from './trio.ts'
 const IN_FLIGHT = [1, 16, 256, 4_096]
 
 /**
- * Proposals at the leader, beside two libraries written in Go. Each runs as three processes, with
- * fsync and TCP without encryption, and all take turns.
+ * Compares proposal throughput with two Go libraries in interleaved rounds. Each cluster has three
+ * processes and uses fsync and plaintext TCP.
  */
 export async function* benchLibraries(progress: (what: string) => void): AsyncGenerator<Row> {
   progress('building hashicorp/raft and dragonboat')

@@ -44,7 +44,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   ...WAN_BENCHES,
 }
 
-/** A prefix such as `tables` or `wan:80ms` selects all its parts. */
+/** A prefix such as `tables` or `wan:80ms` selects all benchmarks in that group. */
 const chosen = process.argv.slice(2).flatMap((name) => {
   const parts = Object.keys(BENCHES).filter((each) => each.startsWith(`${name}:`))
   return parts.length > 0 && !(name in BENCHES) ? parts : name

@@ -5,7 +5,7 @@ import type { Row } from './report.ts'
 const COMMAND = new Uint8Array(256)
 const ROUNDS = 40_000
 
-/** The protocol alone: messages are function calls, and writes finish at once. */
+/** Benchmarks the protocol without I/O: messages and writes complete synchronously. */
 export function benchProtocol(progress: (what: string) => void): readonly Row[] {
   return [1, 16, 256].map((batch) => {
     progress(`protocol, batches of ${batch}`)

@@ -6,9 +6,9 @@ export interface Row {
   readonly value: number
   /** The unit of `value`: `/s`, `ns`, `MiB`. */
   readonly unit: string
-  /** The value of etcd in the same run. */
+  /** etcd's result in the same run. */
   readonly etcd?: number
-  /** The value divided by that of etcd: the median of all rounds. */
+  /** Median ratio of `value` to etcd's result across all rounds. */
   readonly ratio?: number
   readonly note?: string
 }
@@ -18,7 +18,7 @@ export type Bench = (
   progress: (what: string) => void,
 ) => AsyncIterable<Row> | Iterable<Row> | Promise<Iterable<Row>>
 
-/** The hardware, without which a figure has no meaning. */
+/** Describes the hardware and Node.js version for the report. */
 export function machine(): string {
   const [cpu] = cpus()
   const memory = Math.round(totalmem() / 2 ** 30)
@@ -37,7 +37,7 @@ export function line({ what, value, unit, etcd, ratio, note = '' }: Row): string
   return `| ${what} | ${figure(value)} ${unit} | ${theirs} | ${ratio?.toFixed(2) ?? ''} | ${note} |`
 }
 
-/** Three significant digits: the precision of a measurement. */
+/** Formats a value to three significant digits, or as an integer if it is 100 or more. */
 export function figure(value: number): string {
   if (value >= 100 || value === 0) return Math.round(value).toLocaleString('en')
   return value.toPrecision(3)

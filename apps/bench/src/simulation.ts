@@ -3,7 +3,7 @@ import type { Row } from './report.ts'
 
 const SEEDS = 40
 
-/** The speed of the simulation on one core, with all faults and invariants. */
+/** Measures single-core simulator throughput with all faults and invariant checks enabled. */
 export async function benchSimulation(progress: (what: string) => void): Promise<readonly Row[]> {
   progress('simulated clusters')
   for (let seed = 1; seed <= 5; seed += 1) await simulate({ seed })

@@ -5,11 +5,11 @@ const RESOLUTION_MS = 5
 
 export type WithStall<Result> = Result & { readonly longestStallMs: number }
 
-/** Adds the longest time for which the event loop of this process stood still during the work. */
+/** Runs `work` and adds the maximum event-loop delay to its result. */
 export async function watchStalls<Result>(work: () => Promise<Result>): Promise<WithStall<Result>> {
   const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
   delays.enable()
-  // The monitor sees a stall only between two of its samples.
+  // The monitor needs a sample before and after a stall to detect it.
   await setTimeout(2 * RESOLUTION_MS)
   const result = await work()
   await setTimeout(2 * RESOLUTION_MS)

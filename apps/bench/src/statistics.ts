@@ -3,8 +3,8 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * The two figures of the round whose ratio is the median. The machine changes its speed between rounds, so
- * the medians of the two sides could come from different ones, and their quotient would mislead.
+ * Returns the round with the median ratio. Dividing two independent medians would be misleading,
+ * because machine speed varies between rounds.
  */
 export function middleRound<Round>(
   rounds: readonly Round[],

@@ -8,21 +8,21 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { freeAddresses } from '@coracle/tooling-test-support'
 
-/** The program of a Coracle member: replica/member.ts, when it is built. */
+/** Path to the compiled replica/member.ts. */
 export const MEMBER: string = fileURLToPath(new URL('replica-member.js', import.meta.url))
-/** The code that runs once per entry needs some 4,000 entries to be compiled. */
+/** JIT warm-up takes about 4,000 entries. */
 const WARM_UP_ROUNDS = 3
 const ROUNDS = 3
 
 export interface Load {
   readonly inFlight: number
-  /** Whether calls are made in the same task of the event loop, or each in its own. */
+  /** Whether calls share an event-loop task or run in separate tasks. */
   readonly pace: 'together' | 'apart'
 }
 
-/** Three processes that speak the lines of replica/member.ts. */
+/** Three processes that implement the line protocol in replica/member.ts. */
 export interface Trio extends AsyncDisposable {
-  /** The calls per second at the leader, over one second. */
+  /** Measures the leader's throughput for one second. */
   rate(load: Load): Promise<number>
 }
 
@@ -68,8 +68,8 @@ export async function startTrio(program: string, args: readonly string[]): Promi
 }
 
 /**
- * The rates of each trio, round by round. They take turns, so that a change of the machine's speed
- * affects all.
+ * Returns each cluster's throughput per round. Runs are interleaved so that noise affects all
+ * clusters equally.
  */
 export async function measureInTurns(
   trios: readonly Trio[],

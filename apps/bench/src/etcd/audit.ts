@@ -1,4 +1,7 @@
-/** What the audit log adds to the CPU time of a put, on one member, which then audits all of them. */
+/**
+ * Measures the CPU overhead of audit logging per put. Uses a single member, which logs every
+ * request.
+ */
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Bench, figure } from '../report.ts'

@@ -1,4 +1,7 @@
-/** Our server beside the etcd on the path, if there is one: three members each, with fsync, on one machine. */
+/**
+ * Compares Coracle with etcd, if it is on the PATH. Each cluster has three local members with fsync
+ * enabled.
+ */
 import type { Bench, Row } from '../report.ts'
 import { measureCleaning } from './cleaning.ts'
 import { measureFailover } from './failover.ts'
@@ -29,17 +32,17 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   yield await measureOutage(clusters.all, 'after this load')
 }
 
-/** Lists, watches from the past and larger values: a part of {@link benchEtcd}. */
+/** Benchmarks lists, historical watches and large values. Included in {@link benchEtcd}. */
 export async function* benchObjects(progress: (what: string) => void): AsyncGenerator<Row> {
   await using clusters = await startClusters(findProducts(progress), 3)
   progress('50,000 values of 2 kB')
   yield* measureObjects(clusters.all)
 }
 
-/** The pause and the failed puts when the leader is killed. Needs Go. */
+/** Measures downtime and failed puts when the leader is killed. Requires Go. */
 export const benchFailover: Bench = (progress) => measureFailover(findProducts(progress))
 
-/** Watchers, leases and much data. */
+/** Benchmarks watchers, leases and large data sets. */
 export const benchCapacity: Bench = async function* benchCapacity(progress) {
   await using clusters = await startClusters(findProducts(progress), 3)
   for (const trial of TRIALS) {
@@ -48,14 +51,17 @@ export const benchCapacity: Bench = async function* benchCapacity(progress) {
   }
 }
 
-/** The cost of a write, a start and a new member, by the size of the store. Needs Go and 40 GB of disk. */
+/**
+ * Measures how writes, startup and adding a member scale with store size. Requires Go and 40 GB of
+ * disk space.
+ */
 export const benchScale: Bench = async function* benchScale(progress) {
   await using generator = await goClient()
   const products = findProducts(progress)
   for (const dataSet of dataSets('1e3,1e6,1e7')) yield* measureScale(products, generator, dataSet)
 }
 
-/** The cost of a write when cleaning keeps up with it. Needs Go. */
+/** Measures write performance during steady-state garbage collection. Requires Go. */
 export const benchCleaning: Bench = async function* benchCleaning(progress) {
   await using generator = await goClient()
   const products = findProducts(progress)

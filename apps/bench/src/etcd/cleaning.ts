@@ -1,11 +1,14 @@
-/** One member whose keys have been overwritten so often that it frees as much space as it takes. */
+/**
+ * Benchmarks a member in steady state, where garbage collection reclaims space as fast as writes
+ * consume it.
+ */
 import { figure, type Row } from '../report.ts'
 import type { DataSet, DataSetLoad, Generator } from './load.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
 import { FLAGS, KEY_BYTES, MAX_SECONDS, overwrite, runnerOf, writtenPerByte } from './scale.ts'
 import { type Cluster, type Product, startClusters } from './servers.ts'
 
-/** Cleaning begins when half of the bytes are dead: after one pass. */
+/** Garbage collection starts when half of the data is obsolete, which takes one pass. */
 const AGEING_PASSES = 2
 const MEASURED_PASSES = 2
 const ROUNDS = 5

@@ -1,4 +1,4 @@
-/** What clients notice when the leader is killed. */
+/** Measures the impact of a leader crash on clients. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildGoProgram } from '../go-program.ts'
 import type { Row } from '../report.ts'

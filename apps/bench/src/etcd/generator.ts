@@ -4,7 +4,10 @@ import { buildGoProgram } from '../go-program.ts'
 import { runClients } from './node-clients.ts'
 import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 
-/** etcd's Go client if Go can build it; otherwise clients in this process, which need several times the CPU time. */
+/**
+ * Uses etcd's Go client if it builds. Falls back to in-process clients, which use several times
+ * more CPU.
+ */
 export async function loadGenerator(): Promise<Generator> {
   try {
     return await goClient()
@@ -24,7 +27,7 @@ export async function goClient(): Promise<Generator<Load | DataSetLoad>> {
   }
 }
 
-/** Each field is a flag: `valueBytes` is `--value-bytes`. */
+/** Converts fields to flags, e.g. `valueBytes` to `--value-bytes`. */
 function flagsOf(load: Load | DataSetLoad): readonly string[] {
   return Object.entries(load).map(
     ([name, value]) => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}=${String(value)}`,

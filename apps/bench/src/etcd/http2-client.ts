@@ -1,7 +1,6 @@
 /**
- * A minimal HTTP/2 client for load tests: it splits the received bytes into messages without copying them. The
- * client of a library costs several times as much as the server under test, and would take that from the same
- * machine.
+ * A minimal HTTP/2 client for load tests, which parses messages in place. A general-purpose client
+ * would use several times more CPU than the server under test, on the same machine.
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -19,7 +18,7 @@ const END_HEADERS = 0x4
 const HEADER_BYTES = 9
 const PREFIX_BYTES = 5
 const DEFAULT_WINDOW_BYTES = 65_535
-/** Flow control window for the server: large enough that it never waits. */
+/** Receive window, large enough that flow control never blocks the server. */
 const WINDOW_BYTES = 0x4000_0000
 /** The default maximum frame size (RFC 9113, section 4.2). */
 const MAX_FRAME_BYTES = 9 + 16_384
@@ -27,22 +26,22 @@ const READ_BYTES = 262_144
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 
 export interface Http2Sink {
-  /** A message of any stream: `bytes` in [start, end), valid only until this returns. */
+  /** Called for each received message. `bytes[start, end)` is valid only during the call. */
   message(bytes: Uint8Array, start: number, end: number): void
-  /** The server closed the connection or a stream, which it must not do. */
+  /** Called when the server unexpectedly closes the connection or a stream. */
   failed(error: Error): void
 }
 
 /** A connection with bidirectional gRPC streams, which stay open as long as the connection. */
 export interface Http2Client extends Disposable {
-  /** Opens a stream for the method with this path. Returns its id. */
+  /** Opens a stream for the given method path and returns the stream ID. */
   open(path: string): number
   send(stream: number, message: Uint8Array): void
 }
 
 export async function http2Client(address: string, sink: Http2Sink): Promise<Http2Client> {
   const url = new URL(`http://${address}`)
-  // A single read buffer: an allocation for each read would cost more than counting its events.
+  // Reuse one read buffer, because per-read allocation would dominate the client's CPU time.
   let read = (_bytes: Uint8Array): void => {}
   const socket = connect({
     host: url.hostname,
@@ -66,10 +65,10 @@ class HttpClient implements Http2Client {
   readonly #socket: Socket
   readonly #authority: string
   readonly #sink: Http2Sink
-  /** The last read, after the incomplete frame before it. */
+  /** Receive buffer: any leftover partial frame, followed by the latest read. */
   readonly #arrived: Buffer = Buffer.allocUnsafe(READ_BYTES + MAX_FRAME_BYTES)
   #leftBytes = 0
-  /** The incomplete message of each stream. */
+  /** Partial messages by stream ID. */
   readonly #cut = new Map<number, Buffer>()
   #nextStream = 1
   #receivedBytes = 0

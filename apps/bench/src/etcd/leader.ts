@@ -4,8 +4,8 @@ import { call, connect } from './streams.ts'
 const TIMEOUT_MS = 20_000
 
 /**
- * Transfers leadership to the first member. A put through a follower wakes more processes than one at the
- * leader, so clusters are only comparable if the same member leads.
+ * Transfers leadership to the first member. Puts sent to a follower need an extra hop, so results
+ * are only comparable if both clusters have the same leader.
  */
 export async function leadFirst(addresses: readonly string[]): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS
@@ -48,14 +48,14 @@ export async function statusOf(address: string): Promise<Status | null> {
 async function moveLeader(address: string, targetID: Int64): Promise<void> {
   const { requests } = codecsOf('etcdserverpb.Maintenance/MoveLeader')
   const client = connect(address)
-  // If it fails, the caller retries it.
+  // Ignore errors, because the caller retries.
   await call(client, '/etcdserverpb.Maintenance/MoveLeader', requests.encode({ targetID })).catch(
     () => {},
   )
   client.close()
 }
 
-/** Resolves with the function that removes the learner. */
+/** Adds a learner and returns a function that removes it. */
 export async function addLearner(
   address: string,
   peerUrl: string,

@@ -1,29 +1,28 @@
-/** Load on servers with etcd's API: closed loops of one operation on random keys. */
+/** Closed-loop workloads for the etcd API. Each workload runs one operation type on random keys. */
 
 /** `txn`: a comparison, a put and a get. */
 export type Operation = 'get' | 'put' | 'txn'
 
 export interface Load {
   readonly operation: Operation
-  /** Connections go to these members in turn. */
+  /** Connections are distributed round-robin across these members. */
   readonly addresses: readonly string[]
   readonly connections: number
-  /** In total. */
+  /** Total number of clients across all connections. */
   readonly clients: number
   readonly seconds: number
 }
 
-/** The keys of a load. */
 export interface DataSet {
   readonly keys: number
   readonly valueBytes: number
-  /** The puts between two compactions. */
+  /** Number of puts between compactions. */
   readonly compactEvery: number
 }
 
 /**
- * `fill` writes each key once, in transactions of up to 100 puts, and then ends. `churn` writes as many,
- * at random, and compacts.
+ * `fill` writes each key once, in transactions of up to 100 puts. `churn` performs the same number
+ * of puts on random keys, with compaction.
  */
 export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
   readonly operation: Operation | 'churn' | 'fill'

@@ -12,7 +12,7 @@ const CALLS: Readonly<Record<Operation, readonly [string, (key: string) => Uint8
   txn: ['/etcdserverpb.KV/Txn', txnRequest],
 }
 
-/** Clients in this process. */
+/** Runs the workload with in-process clients. */
 export async function runClients(load: Load): Promise<Measured> {
   const { operation, addresses, connections, clients, seconds } = load
   const connected = Array.from({ length: connections }, (_, i) =>

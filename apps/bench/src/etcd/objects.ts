@@ -1,4 +1,4 @@
-/** The work of a store like that of Kubernetes: lists, watches from the past, and larger values. */
+/** A Kubernetes-like workload: lists, historical watches and large values. */
 import { randomBytes, randomInt } from 'node:crypto'
 import { codecOf, codecsOf, fieldNumber, type Init } from '@coracle/etcd-protocol'
 import {
@@ -28,9 +28,12 @@ const ALL = prefix('/pods')
 interface Work {
   readonly what: string
   readonly clients: number
-  /** Open during the work. */
+  /** Watches to keep open while the workload runs. */
   readonly watches?: readonly Init<WatchCreateRequest>[]
-  /** Responses are not decoded, because that would take longer than the server does. */
+  /**
+   * Sends one request. The response is not decoded, because decoding would dominate the
+   * measurement.
+   */
   readonly call: (client: Client, address: string) => Promise<unknown>
 }
 
@@ -67,7 +70,7 @@ const WORK: readonly Work[] = [
   { what: 'put 500 kB', clients: 8, call: put(500_000) },
 ]
 
-/** The clusters must be new. */
+/** Requires empty clusters. */
 export async function* measureObjects(clusters: Round<Cluster>): AsyncGenerator<Row> {
   await inTurn(clusters, 1, fill)
   for (const work of WORK) {
@@ -79,7 +82,7 @@ export async function* measureObjects(clusters: Round<Cluster>): AsyncGenerator<
 }
 
 async function fill({ leader }: Cluster): Promise<void> {
-  // A prime stride, so that neighbouring keys are not neighbours in the history.
+  // Use a prime stride so that adjacent keys are not written consecutively.
   const objects = Array.from({ length: OBJECTS }, (_, at) => keyOf((at * 7_919) % OBJECTS))
   const quiet = Array.from({ length: QUIET_PREFIXES }, (_, at) => Buffer.from(`/quiet/${at}/key`))
   const puts = [...objects, ...quiet].map((key) => ({ request_put: { key, value: VALUE } }))
@@ -92,7 +95,7 @@ async function fill({ leader }: Cluster): Promise<void> {
   }
 }
 
-/** Calls per second, and the CPU time of all members for each. */
+/** Measures throughput and the cluster's total CPU time per request. */
 async function run(
   work: Work,
   cluster: Cluster,
@@ -138,7 +141,7 @@ function update(client: Client): Promise<unknown> {
   })
 }
 
-/** Watches from the first revision on, until so many events have arrived. */
+/** Watches from revision 1 until the given number of events is received. */
 function replay(intervals: readonly Init<WatchCreateRequest>[], events: number): Work['call'] {
   return async (_, address) => {
     using watching = watch(

@@ -1,4 +1,4 @@
-/** Requests of the benchmarks, encoded once and sent many times. */
+/** Encoders for benchmark requests. */
 import { codecOf, codecsOf, type Init } from '@coracle/etcd-protocol'
 import {
   Compare_CompareResult,
@@ -20,7 +20,7 @@ export function rangeRequest(key: string, isSerializable: boolean): Uint8Array {
   return ranges.encode({ key: Buffer.from(key), serializable: isSerializable })
 }
 
-/** If the key is there or not, puts it and reads it back. */
+/** Encodes a transaction that puts the key and reads it back in both branches. */
 export function txnRequest(name: string): Uint8Array {
   const key = Buffer.from(name)
   const exists = {
@@ -33,7 +33,7 @@ export function txnRequest(name: string): Uint8Array {
   return txns.encode({ compare: [exists], success: operations, failure: operations })
 }
 
-/** All the puts at once. */
+/** Encodes a single transaction that puts all the keys. */
 export function putAllRequest(keys: readonly string[]): Uint8Array {
   return txns.encode({ success: keys.map(put) })
 }
@@ -42,7 +42,7 @@ function put(key: string): Init<RequestOp> {
   return { request_put: { key: Buffer.from(key), value: VALUE } }
 }
 
-/** How many fields of this number a message in [start, end) has; nothing is made of them. */
+/** Counts occurrences of a field in the message at [start, end), without decoding the values. */
 export function countOf(field: number, bytes: Uint8Array, start: number, end: number): number {
   let count = 0
   let at = start

@@ -1,4 +1,4 @@
-/** How soon a server is back. */
+/** Measures startup and crash recovery time. */
 import { connect as connectTo } from 'node:net'
 import type { Row } from '../report.ts'
 import { putRequest } from './requests.ts'
@@ -9,7 +9,7 @@ import { call, connect } from './streams.ts'
 const ROUNDS = 5
 const RETRY_MS = 5
 
-/** The CPU time of a start until the client port accepts connections. */
+/** Measures CPU time from startup until the client port accepts connections. */
 export async function measureStart(products: Round<Product>): Promise<Row> {
   await using clusters = await startClusters(products, 1)
   const rounds = await inTurn(clusters.all, ROUNDS, async (cluster) => {
@@ -25,7 +25,10 @@ export async function measureStart(products: Round<Product>): Promise<Row> {
   }
 }
 
-/** The time from the restart of all members, after SIGKILL, until the next write. `data` says how much they load. */
+/**
+ * Kills and restarts all members, and measures the time to the first successful write. `data`
+ * describes the data set in the report.
+ */
 export async function measureOutage(
   clusters: Round<Cluster>,
   data: string,
@@ -57,7 +60,7 @@ function accepts(address: string): Promise<boolean> {
   })
 }
 
-/** Puts one small key, and tells whether that succeeded. */
+/** Puts a small key and returns whether the write succeeded. */
 export async function writes(address: string): Promise<boolean> {
   const client = connect(address)
   try {

@@ -1,12 +1,12 @@
 import type { Row } from '../report.ts'
 import { median, middleRound } from '../statistics.ts'
 
-/** The results of one round: of our server, and of etcd if it is installed. */
+/** One round's results for Coracle and, if installed, etcd. */
 export type Round<Result> = readonly [Result, Result?]
 
 /**
- * Measures the servers in turn, so that other load on the machine affects all of them. The order alternates,
- * because each affects the one after it: dirty pages, and the frequency of the processor.
+ * Interleaves measurements so that background load affects both servers equally. The order
+ * alternates to cancel out carry-over effects from dirty pages and CPU frequency scaling.
  */
 export async function inTurn<Server, Result>(
   servers: Round<Server>,
@@ -26,7 +26,7 @@ export async function inTurn<Server, Result>(
   return results
 }
 
-/** Both servers in the middle round, or the median of ours if it was measured alone. */
+/** Returns the round with the median ratio, or Coracle's median if etcd was not measured. */
 export function compare<Result>(
   rounds: readonly Round<Result>[],
   valueOf: (result: Result) => number,

@@ -1,4 +1,7 @@
-/** One member with many keys: they are written once, then overwritten at random and compacted. */
+/**
+ * Benchmarks a single member with a large data set: an initial load, then random overwrites with
+ * compaction.
+ */
 import { figure, type Row } from '../report.ts'
 import type { DataSet, DataSetLoad, Generator, Measured } from './load.ts'
 import { measureOutage } from './restarts.ts'
@@ -49,7 +52,7 @@ export async function* measureScale(
   yield await measureOutage(all, size, 1)
 
   const megabytes = (keys * (KEY_BYTES + valueBytes)) / 1e6
-  // A small store is there before the new member has started.
+  // Skip small stores, where process startup dominates the transfer time.
   if (megabytes >= 100) {
     const idle = await inTurn(all, 1, (cluster) => transfer(cluster, megabytes))
     yield row(['transfer to a new member', 'MB/s'], idle, (seconds) => megabytes / seconds)
@@ -64,7 +67,7 @@ export async function* measureScale(
   yield row(['graceful shutdown', 's'], await inTurn(all, 1, stop), (seconds) => seconds)
 }
 
-/** Runs a load, by default that of puts to random keys for a round. */
+/** Returns a workload runner. The default workload is one round of puts to random keys. */
 export function runnerOf(
   generator: Generator<DataSetLoad>,
   { keys, valueBytes }: Omit<DataSet, 'compactEvery'>,
@@ -74,7 +77,10 @@ export function runnerOf(
     generator.run({ ...LOAD, ...dataSet, addresses, operation: 'put', seconds: SECONDS, ...load })
 }
 
-/** Of all rounds together: a checkpoint of a large store falls into only one of them. */
+/**
+ * Computes write amplification across all rounds, because a large store may checkpoint in only one
+ * round.
+ */
 export function writtenPerByte(
   rounds: readonly Round<Written>[],
   pairBytes: number,
@@ -88,7 +94,10 @@ export function writtenPerByte(
   return compare([hasEtcd ? [perByte(0), perByte(1)] : [perByte(0)]], (bytes) => bytes)
 }
 
-/** In turn, because the speed of a shared machine changes more within minutes than by the size. */
+/**
+ * Interleaves the large and small stores, because noise on a shared machine exceeds the effect of
+ * store size.
+ */
 async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promise<Row> {
   await using small = await startCluster(CORACLE, 1, FLAGS)
   const loads = [
@@ -96,7 +105,7 @@ async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promi
     { addresses: small.addresses, keys: FEW_KEYS },
   ] as const
   const rounds = await inTurn(loads, 13, (load) => run(large, { ...load, seconds: 2 }))
-  // The first rounds warm the new member up.
+  // Discard the warm-up rounds.
   const { ratio = 0 } = compare(rounds.slice(2), ({ calls, seconds }) => calls / seconds)
   return {
     what: `put, ${figure(keys)} keys relative to ${figure(FEW_KEYS)}`,

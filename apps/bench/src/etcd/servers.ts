@@ -1,4 +1,4 @@
-/** Clusters of processes on this machine: of our server, and of etcd. */
+/** Starts local Coracle and etcd clusters. */
 import { spawnSync } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import {
@@ -16,18 +16,18 @@ import { cpuMsOf, diskBytesOf, memoryOf, writtenBytesOf } from './usage.ts'
 export type { Product }
 
 /**
- * In the session of this process, as etcd is: Linux schedules sessions as groups (`sched_autogroup_enabled`), so
- * servers in sessions of their own would wait longer for a processor.
+ * Not detached, to match etcd. Linux schedules each session as a group (`sched_autogroup_enabled`),
+ * so detached servers would have higher scheduling latency.
  */
 export const CORACLE: Product = {
   name: 'Coracle',
   get command() {
-    // As the image and the archives start it.
+    // Use the same V8 flag as the container image and release archives.
     return coracle().command.toSpliced(1, 0, '--max-semi-space-size=8')
   },
 }
 
-/** The etcd on the path, or null. */
+/** Looks up etcd on the PATH. Returns null if it is not installed. */
 export function findEtcd(): Product | null {
   const { stdout } = spawnSync('etcd', ['--version'])
   const version = /^etcd Version: (\S+)/.exec(String(stdout))?.[1]
@@ -41,31 +41,31 @@ export interface Learner extends AsyncDisposable {
   readonly process: Child
 }
 
-/** Running members with data on the disk and fsync. */
+/** A running cluster with on-disk storage and fsync enabled. */
 export interface Cluster extends AsyncDisposable {
-  /** That of the product. */
+  /** The product name. */
   readonly name: string
   /** The client addresses. */
   readonly addresses: readonly string[]
-  /** The first member, which leads after the start. */
+  /** Address of the first member, which is the initial leader. */
   readonly leader: string
-  /** The CPU time of each member so far. */
+  /** Cumulative CPU time per member. */
   cpuMs(): Promise<readonly number[]>
   /** The resident memory of each member, in bytes. */
   memory(): Promise<readonly number[]>
-  /** What each member has written to the disk so far. */
+  /** Cumulative bytes written to disk per member. */
   writtenBytes(): Promise<readonly number[]>
   /** The size of all data directories. */
   diskBytes(): Promise<number>
   /** Adds a learner and starts it. Disposal removes it. */
   join(): Promise<Learner>
-  /** Ends the first member with SIGKILL. Resolves with the function that starts it again. */
+  /** Kills the first member with SIGKILL and returns a function that restarts it. */
   killLeader(): Promise<() => void>
-  /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
+  /** Stops all members with the given signal and restarts them, without waiting for readiness. */
   restart(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
 }
 
-/** Resolves when the first member leads. */
+/** Starts a cluster and waits until the first member is the leader. */
 export async function startCluster(
   product: Product,
   size: number,
@@ -83,7 +83,7 @@ export async function startCluster(
   const ofEach = (measure: (pid: number) => Promise<number>) => () =>
     Promise.all(members.map(({ process }) => measure(process.pid)))
   try {
-    // At this level of the log, members do not say when they are ready.
+    // The readiness message is suppressed at this log level, so poll instead.
     const leads = leadFirst(addresses)
     await Promise.all(members.map(({ process }) => process.started(leads)))
   } catch (error) {
@@ -126,7 +126,7 @@ export async function startCluster(
   }
 }
 
-/** A cluster of each product. */
+/** Starts one cluster per product. */
 export async function startClusters(
   [ours, other]: Round<Product>,
   size: number,

@@ -1,4 +1,4 @@
-/** Puts that start at a fixed interval, whether or not the earlier ones have ended. */
+/** An open-loop workload that sends puts at a fixed rate. */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { GoProgram } from '../go-program.ts'
@@ -13,10 +13,12 @@ export interface Outage {
   readonly failed: number
 }
 
-/** Starts the puts, and resolves with the function that ends them. The first address is the leader's. */
+/**
+ * Starts the workload and returns a function that stops it. The first address must be the leader's.
+ */
 export type StartPuts = (addresses: readonly string[]) => Promise<() => Promise<Outage>>
 
-/** The puts go to the followers in turn, and are not retried. */
+/** Sends puts to the followers round-robin, without retries. */
 export const putAtFollowers: StartPuts = async (addresses) => {
   const clients = addresses.slice(1).map(connect)
   const puts: Promise<unknown>[] = []
@@ -40,7 +42,9 @@ export const putAtFollowers: StartPuts = async (addresses) => {
   }
 }
 
-/** etcd's Go client spreads the puts over all members, and repeats only those that it has not sent. */
+/**
+ * Uses etcd's Go client, which load-balances across all members and retries only unsent requests.
+ */
 export function putByGoClient({ path }: GoProgram): StartPuts {
   return async (addresses) => {
     const args = [`--addresses=${addresses.join(',')}`, `--every=${PUT_EVERY_MS}ms`]

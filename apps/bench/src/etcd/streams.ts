@@ -1,4 +1,4 @@
-/** Bidirectional streams to a member, with messages as bytes. */
+/** Bidirectional gRPC streams that carry raw bytes. */
 import { Client, type ClientDuplexStream, credentials } from '@grpc/grpc-js'
 
 const identity = (bytes: Buffer): Buffer => bytes
@@ -29,7 +29,7 @@ export function openStreams(
   }
 }
 
-/** A separate connection. */
+/** Creates a client with a dedicated connection. */
 export function connect(address: string): Client {
   return new Client(address, credentials.createInsecure(), {
     'grpc.use_local_subchannel_pool': 1,

@@ -1,4 +1,4 @@
-/** Closed loops of puts, reads and transactions. */
+/** Closed-loop throughput benchmarks for puts, reads and transactions. */
 import { figure, type Row } from '../report.ts'
 import { leadFirst } from './leader.ts'
 import type { Generator, Load, Measured } from './load.ts'
@@ -7,7 +7,7 @@ import { type Cluster, type Product, startCluster } from './servers.ts'
 
 const SECONDS = 2
 const ROUNDS = 5
-/** V8 compiles hot code, and servers usually run for long. */
+/** Allow for JIT warm-up, so that results reflect a long-running server. */
 const WARM_UP_SECONDS = 10
 
 interface LoadKind extends Omit<Load, 'addresses' | 'seconds'> {
@@ -48,7 +48,7 @@ interface Result extends Measured {
   readonly leaderCpuMs: number
 }
 
-/** The first seconds of new clusters. */
+/** Measures throughput immediately after a cold start. */
 export async function measureFresh(
   products: Round<Product>,
   generator: Generator,
@@ -65,7 +65,7 @@ export async function measureFresh(
   })
 }
 
-/** Clusters that have served for a while. */
+/** Measures throughput after warm-up. */
 export async function* measureWarm(
   clusters: Round<Cluster>,
   generator: Generator,
@@ -80,7 +80,7 @@ export async function* measureWarm(
   }
 }
 
-/** The resident memory, as the mean of the members. `when` says what they have done so far. */
+/** Measures mean resident memory per member. `when` names the benchmark phase in the report. */
 export async function measureMemory(clusters: Round<Cluster>, when: string): Promise<Row> {
   const memory = await inTurn(clusters, 1, (cluster) => cluster.memory())
   const what = `memory of a member, ${when}`

@@ -1,4 +1,4 @@
-/** A new member receives the state, while the leader is nearly idle or under full load. */
+/** Measures snapshot transfer to a new member, with the leader nearly idle or under full load. */
 import { setTimeout } from 'node:timers/promises'
 import { describeExit } from '@coracle/tooling-processes'
 import { statusOf } from './leader.ts'
@@ -6,16 +6,16 @@ import type { Measured } from './load.ts'
 import { writes } from './restarts.ts'
 import type { Cluster, Learner } from './servers.ts'
 
-/** A transfer that is slower than this has stalled. */
+/** Slower transfers are considered stalled. */
 const MIN_MEGABYTES_PER_SECOND = 2
-/** The receiver is paused after so many seconds. */
+/** How long the receiver runs between pauses. */
 const SECONDS_PER_PAUSE = 4
 /** etcd accepts connections long before it responds. */
 const STATUS_TIMEOUT_MS = 1_000
 
 /**
- * The seconds until a new member has the revision that the leader had when it was added. Rejects with the
- * output of that member if it exits or stalls.
+ * Adds a member and returns the seconds it takes to reach the leader's initial revision. Rejects
+ * with the member's output if it exits or stalls.
  */
 export async function transfer(
   cluster: Cluster,
@@ -43,14 +43,18 @@ export async function transfer(
   }
 }
 
-/** A member of etcd 3.7 that has received a snapshot serves only after the next write. */
+/**
+ * Sends occasional writes, because etcd 3.7 does not serve requests after installing a snapshot
+ * until the next write.
+ */
 async function trickle({ leader }: Cluster): Promise<void> {
   await Promise.all([writes(leader), setTimeout(100)])
 }
 
 /**
- * `share` is the rate of clients relative to that while the receiver is paused: the speed of a shared
- * machine changes too much to compare it with a rate before the transfer. `seconds` are without the pauses.
+ * Measures a transfer under load. `seconds` excludes pauses. `share` is client throughput relative
+ * to a baseline taken while the receiver is paused. A shared machine is too noisy to take the
+ * baseline in advance.
  */
 export async function transferUnderLoad(
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** Measurements other than closed loops: of watchers, leases and much data. */
+/** Capacity benchmarks for watchers, leases and large data sets. */
 import { codecsOf, type Int64 } from '@coracle/etcd-protocol'
 import type { Client } from '@grpc/grpc-js'
 import type { Row } from '../report.ts'
@@ -25,7 +25,7 @@ const PUT = '/etcdserverpb.KV/Put'
 const RANGE = '/etcdserverpb.KV/Range'
 const TXN = '/etcdserverpb.KV/Txn'
 
-/** In this order, on one cluster: the ones with much data come last. */
+/** The trials run in order on one cluster, so large data sets come last. */
 export const TRIALS: readonly Trial[] = [
   { what: 'events to 1,000 watchers of a key', run: fanOut },
   { what: 'lease keep-alives, 1,000 clients', run: keepAlives },
@@ -45,7 +45,7 @@ export async function measureTrial(trial: Trial, clusters: Round<Cluster>): Prom
   return { what, ...ours, etcd: etcd.value, ratio: ours.value / etcd.value, note }
 }
 
-/** Fan-out: puts of one key with a thousand watchers. The first ones warm up the server. */
+/** Measures watch fan-out with 1,000 watchers on one key, after a warm-up. */
 async function fanOut(cluster: Cluster): Promise<Figure> {
   const watcherCount = 1_000
   const putCount = 1_000
@@ -147,7 +147,10 @@ async function untilServed(address: string): Promise<void> {
   client.close()
 }
 
-/** The server does not listen yet, or has no leader. Any other error fails the trial. */
+/**
+ * Ignores gRPC errors, which are expected until the server is listening and has a leader. Rethrows
+ * other errors.
+ */
 function refused(error: unknown): false {
   const { code } = error as { readonly code?: number }
   if (code === undefined) throw error
@@ -162,7 +165,7 @@ async function leaderMemory(cluster: Cluster): Promise<number> {
   return (await cluster.memory())[0] ?? Number.NaN
 }
 
-/** Runs `work` `count` times, with this concurrency. */
+/** Runs `work` `count` times, with at most `width` concurrent calls. */
 async function parallel(width: number, count: number, work: () => Promise<unknown>): Promise<void> {
   let left = count
   const worker = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** What the kernel reports about a process and its files. */
+/** Process and disk usage statistics. */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
@@ -11,7 +11,7 @@ export async function memoryOf(pid: number): Promise<number> {
   return Number(kibibytes) * 1_024
 }
 
-/** In user and kernel mode. The kernel counts in steps of 10 ms. */
+/** Returns user plus system CPU time, with a resolution of 10 ms. */
 export async function cpuMsOf(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
   // The program's name, in brackets, may contain spaces.
@@ -19,7 +19,7 @@ export async function cpuMsOf(pid: number): Promise<number> {
   return (Number(fields[11]) + Number(fields[12])) * 10
 }
 
-/** The bytes that the process has caused to be written to disks. */
+/** Returns the total bytes written to disk by the process. */
 export async function writtenBytesOf(pid: number): Promise<number> {
   const io = await readFile(`/proc/${pid}/io`, 'utf8')
   return Number(/^write_bytes: (\d+)$/m.exec(io)?.[1])
@@ -27,7 +27,7 @@ export async function writtenBytesOf(pid: number): Promise<number> {
 
 /** The allocated size of a directory. */
 export async function diskBytesOf(directory: string): Promise<number> {
-  // A file that is removed meanwhile makes `du` fail, after it has counted the others.
+  // `du` fails if a file is deleted during the scan, but still prints the total.
   const { stdout } = await promisify(execFile)('du', ['-sk', directory]).catch(
     (failure: { readonly stdout: string }) => failure,
   )

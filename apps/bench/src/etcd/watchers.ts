@@ -1,4 +1,4 @@
-/** Many watchers of one member, and a counter of their events. */
+/** Opens many watchers on one member and counts their events. */
 import { codecOf, fieldNumber } from '@coracle/etcd-protocol'
 import { type Http2Client, http2Client, type Http2Sink } from './http2-client.ts'
 import { countOf } from './requests.ts'
@@ -10,9 +10,9 @@ const EVENTS = fieldNumber('etcdserverpb.WatchResponse', 'events')
 const requests = codecOf('etcdserverpb.WatchRequest')
 
 export interface Watchers extends Disposable {
-  /** The events received so far. */
+  /** Number of events received so far. */
   readonly events: number
-  /** Resolves when so many events were received. */
+  /** Resolves once the event count reaches `events`. */
   arrived(events: number): Promise<void>
 }
 
@@ -57,7 +57,7 @@ export async function openWatchers(
     const create = requests.encode({ create_request: { key: Buffer.from(keyOf(number)) } })
     const { client, id } = streams[number % streams.length] as (typeof streams)[number]
     client.send(id, create)
-    // In batches: all requests at once would queue up in this process.
+    // Create watchers in batches to bound the send queue.
     if (number % 5_000 === 4_999) await until(() => created > number - 5_000)
   }
   await until(() => created === count)

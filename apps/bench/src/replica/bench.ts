@@ -18,7 +18,10 @@ export async function* benchReplica(progress: (what: string) => void): AsyncGene
   yield* measureLargeState()
 }
 
-/** A replica beside bare `propose`: three processes, on files with fsync and TCP with a secret. */
+/**
+ * Compares replica commands with raw `propose` calls, using three processes, fsync and encrypted
+ * TCP.
+ */
 async function* measureCalls(progress: (what: string) => void): AsyncGenerator<Row> {
   const peer = await pySyncObjRates(progress)
   await using replica = await startTrio(process.execPath, [MEMBER, 'replica'])
@@ -43,7 +46,10 @@ async function* measureCalls(progress: (what: string) => void): AsyncGenerator<R
   }
 }
 
-/** The rate of the better tuning, for each load that it can make; none if it is not installed. */
+/**
+ * Returns PySyncObj's best throughput for each supported workload, or an empty map if it is not
+ * installed.
+ */
 async function pySyncObjRates(
   progress: (what: string) => void,
 ): Promise<ReadonlyMap<Load, number>> {

@@ -1,4 +1,7 @@
-/** What one replica takes to write, load, migrate and read a state near the default of `maxStateBytes`. */
+/**
+ * Measures the time to save, load, migrate and read a replica state close to the default
+ * `maxStateBytes`.
+ */
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

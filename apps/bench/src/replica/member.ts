@@ -1,6 +1,6 @@
 /**
- * One of three processes. It prints a line when it is ready. For each line `IN_FLIGHT SECONDS PACE` it
- * prints its calls per second if it leads, and 0 otherwise.
+ * A benchmark cluster member. Prints a line when ready, then runs a workload for each input line
+ * `IN_FLIGHT SECONDS PACE`. The leader prints its throughput, and followers print 0.
  */
 import { createInterface } from 'node:readline'
 import { setImmediate as nextTask } from 'node:timers/promises'
@@ -33,7 +33,7 @@ const { call, status } = await (kind === 'replica' ? replica() : bareNode())
 console.log('ready')
 for await (const line of createInterface(process.stdin)) {
   const [inFlight, seconds, pace] = line.split(' ')
-  // As in an HTTP server, where each call has its own task.
+  // Issue each call from a separate event-loop task, as an HTTP server would.
   const paced = pace === 'apart' ? () => nextTask().then(call) : call
   console.log(status().role === 'leader' ? await rate(paced, Number(inFlight), Number(seconds)) : 0)
 }
@@ -68,7 +68,7 @@ async function bareNode(): Promise<Subject> {
   return { call: () => node.propose(command), status: () => node.status() }
 }
 
-/** For a kind such as `level+tcp`. Resolves when there is a leader. */
+/** Starts a node with the adapters named by `kind`, e.g. `level+tcp`, and waits for a leader. */
 async function withAdapters(stateMachine: StateMachine<number>): Promise<RaftNode<number>> {
   const [host = '', port] = address.split(':')
   const createTransport = kind.endsWith('+grpc') ? grpcTransport : tcpTransport

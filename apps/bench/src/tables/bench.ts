@@ -1,4 +1,4 @@
-/** Transactions of `@coracle/tables` on three embedded members with fsync. */
+/** Benchmarks `@coracle/tables` transactions on three embedded members with fsync enabled. */
 import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { type Bench, figure, type Row } from '../report.ts'
@@ -8,7 +8,7 @@ import { findPostgres, startPostgres } from './postgres.ts'
 import { type Service, type ServiceOptions, startService } from './service.ts'
 import { type Account, increment, locateRow, measure, openAccounts } from './workload.ts'
 
-/** V8 has compiled all of a transaction's path after some 100,000 of them. */
+/** JIT warm-up takes about 100,000 transactions. */
 const WARM_UP_ROUNDS = 5
 const IN_FLIGHT = 256
 
@@ -44,7 +44,7 @@ const COMPARISONS: readonly Comparison[] = [
   { what: 'insert 10,000 such rows at once', call: 'import' },
 ]
 
-/** The process of the leader makes the calls of tables, and this one those of Postgres. */
+/** The tables workload runs in the leader's process. The Postgres client runs in this process. */
 async function* benchPostgres(progress: (what: string) => void): AsyncGenerator<Row> {
   const programs = findPostgres()
   if (programs === null) return progress('Postgres is not installed: PG_BIN names its programs')
@@ -104,7 +104,7 @@ async function* benchFairness(): AsyncGenerator<Row> {
   }
 }
 
-/** Both libraries run in this process, and reach the leader over gRPC. */
+/** Both libraries run in this process and connect to the leader over gRPC. */
 async function* benchStm(): AsyncGenerator<Row> {
   await using service = await startService({ ...DATA, rows: SMALL, servesClients: true })
   const [leader] = await service.listMembers()
@@ -133,7 +133,7 @@ async function* benchStm(): AsyncGenerator<Row> {
   }
 }
 
-/** A large table beside a small one in another cluster. */
+/** Compares a large table with a small table, in separate clusters. */
 async function* benchSize(progress: (what: string) => void): AsyncGenerator<Row> {
   const rows = `${figure(LARGE)} rows`
   progress(`${rows} of ${DATA.rowBytes} bytes`)
@@ -172,7 +172,10 @@ async function* benchSize(progress: (what: string) => void): AsyncGenerator<Row>
   }
 }
 
-/** Each process has a third of the rows for itself. `inFlight` begins with the leader's. */
+/**
+ * Gives each process a disjoint third of the rows. `inFlight` lists the concurrency per process,
+ * leader first.
+ */
 async function runApart(
   service: Service,
   rows: number,
@@ -191,7 +194,7 @@ async function runApart(
   }
 }
 
-/** In seconds, for each member in turn. */
+/** Restarts the members one at a time and returns each restart time in seconds. */
 async function measureRestarts(service: Service): Promise<number[]> {
   const seconds: number[] = []
   for (const member of await service.listMembers()) {
@@ -203,7 +206,10 @@ async function measureRestarts(service: Service): Promise<number[]> {
   return seconds
 }
 
-/** Within a round the subjects take turns, so that a change of the machine's speed affects all. */
+/**
+ * Runs all rounds and discards the warm-up. Each round measures every system, so that noise affects
+ * them equally.
+ */
 async function repeat<Round>(run: () => Promise<Round>): Promise<Round[]> {
   const rounds: Round[] = []
   while (rounds.length < WARM_UP_ROUNDS + ROUNDS) rounds.push(await run())

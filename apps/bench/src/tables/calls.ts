@@ -1,4 +1,4 @@
-/** The calls of an ordinary service, which tables and Postgres both answer, and how they are timed. */
+/** A typical application workload, used to compare tables with Postgres. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { database, table } from '@coracle/tables'
 import { percentile } from '../statistics.ts'
@@ -9,11 +9,11 @@ export const PADDING: string = 'x'.repeat(180)
 
 export interface Shop {
   get(key: string): Promise<unknown>
-  /** The 20 rows of an owner, by an index. */
+  /** Fetches an owner's 20 rows using a secondary index. */
   list(owner: number): Promise<unknown>
   /** Reads two rows, and writes both. */
   transfer(from: string, to: string): Promise<unknown>
-  /** Adds rows with an ordinary and a unique index, in one transaction. */
+  /** Inserts rows in one transaction, updating a unique and a non-unique index. */
   insert(ids: readonly number[]): Promise<unknown>
 }
 
@@ -66,7 +66,9 @@ export async function timeCalls(
 
 export type Consistency = 'linearizable' | 'local'
 
-/** Fills the tables. The result gives the shop whose reads have a consistency. */
+/**
+ * Populates the tables and returns a factory that creates a `Shop` for a given read consistency.
+ */
 export async function openShop(etcd: EtcdClient): Promise<(consistency: Consistency) => Shop> {
   const db = database(etcd, {
     prefix: 'shop/',

@@ -1,4 +1,7 @@
-/** A process with an embedded member. It answers each `Order` with one message, and sends one when it serves. */
+/**
+ * A child process that runs an embedded member. Sends an IPC message when ready, and one response
+ * per `Order`.
+ */
 import { on } from 'node:events'
 import { type EmbeddedOptions, startEmbedded } from '@coracle/embedded'
 import { watchStalls, type WithStall } from '../stalls.ts'

@@ -1,4 +1,7 @@
-/** Postgres with the promise of three members: a commit is on the primary's disk and on one of two standbys'. */
+/**
+ * Runs Postgres with the same durability as a three-member cluster: commits are flushed on the
+ * primary and on one of two standbys.
+ */
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,20 +14,23 @@ const CONNECTIONS = 32
 
 export interface Postgres extends AsyncDisposable {
   readonly version: string
-  /** A transfer is a serializable transaction that the service drives. */
+  /** Runs each transfer as an interactive serializable transaction. */
   readonly shop: Shop
-  /** A transfer is one statement, as it can be if the service decides nothing in between. */
+  /**
+   * Runs each transfer as a single statement, which is possible when no application logic is
+   * involved.
+   */
   readonly terseShop: Shop
 }
 
-/** The directory of its programs; null if it is not installed. */
+/** Returns the Postgres binary directory, or null if Postgres is not installed. */
 export function findPostgres(): string | null {
   const newest = existsSync(DEBIAN) ? Math.max(...readdirSync(DEBIAN).map(Number)) : null
   return process.env['PG_BIN'] ?? (newest === null ? null : join(DEBIAN, `${newest}`, 'bin'))
 }
 
 export async function startPostgres(programs: string): Promise<Postgres> {
-  // Not in the scratch directory, which the user `postgres` cannot enter.
+  // Use /tmp, because the `postgres` user cannot access the scratch directory.
   const top = mkdtempSync('/tmp/coracle-postgres-')
   chmodSync(top, 0o777)
   const run = (name: string, ...args: string[]): void => {
@@ -112,7 +118,7 @@ async function transfer(pool: Pool, from: string, to: string): Promise<void> {
   }
 }
 
-/** A statement with a name is prepared once on each connection. */
+/** Runs a named statement, which is prepared once per connection. */
 function ask(
   on: Pool | PoolClient,
   name: keyof typeof STATEMENTS,
@@ -121,7 +127,7 @@ function ask(
   return on.query({ name, text: STATEMENTS[name], values })
 }
 
-/** The codes of class 40 are conflicts and deadlocks. */
+/** Retries on serialization failures and deadlocks (SQLSTATE class 40). */
 async function retry(transact: () => Promise<unknown>): Promise<unknown> {
   for (;;)
     try {

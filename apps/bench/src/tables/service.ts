@@ -1,4 +1,4 @@
-/** Three processes with an embedded member each, on files with fsync and TCP with a secret. */
+/** A cluster of three embedded members in separate processes, using fsync and encrypted TCP. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import type { Orders } from './member.ts'
 export interface ServiceOptions {
   readonly rows: number
   readonly rowBytes: number
-  /** A directory in which the data stays for the next run. Default: it is deleted. */
+  /** Directory in which to keep data between runs. By default, the data is deleted. */
   readonly keepIn?: string | undefined
   readonly servesClients?: boolean
 }
@@ -54,7 +54,7 @@ export class Member implements AsyncDisposable {
     return this.#end((child) => child.kill('SIGKILL'))
   }
 
-  /** Shuts the member down in order. */
+  /** Shuts the member down gracefully. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#end((child) => child.disconnect())
   }
@@ -68,7 +68,10 @@ export class Member implements AsyncDisposable {
   }
 }
 
-/** One member is filled alone, and the others get its files: that saves two thirds of the work. */
+/**
+ * Loads the data into one member, then replicates it by snapshot transfer, which saves two thirds
+ * of the work.
+ */
 export async function startService(options: ServiceOptions): Promise<Service> {
   const { rows, rowBytes, keepIn, servesClients } = options
   const parent = keepIn ?? (await mkdtemp(join(tmpdir(), 'coracle-bench-')))
@@ -79,7 +82,7 @@ export async function startService(options: ServiceOptions): Promise<Service> {
     if (keepIn === undefined) await rm(parent, { recursive: true })
   }
   try {
-    // The file is written when the rows are complete.
+    // This file also marks the initial load as complete.
     const file = join(directory, 'founders.json')
     if (!existsSync(file)) {
       await using alone = new Member({ location: join(directory, '0') })
@@ -102,7 +105,7 @@ export async function startService(options: ServiceOptions): Promise<Service> {
   }
 }
 
-/** Files that were kept are read, so that the run is like one on files that were just written. */
+/** Warms the page cache so that reused data performs like freshly written data. */
 async function fillPageCache(directory: string): Promise<void> {
   const paths = await readdir(directory, { recursive: true })
   for (const path of paths) if (path.includes('segments-')) await readFile(join(directory, path))

@@ -1,4 +1,4 @@
-/** What the measurements of conflicts and of size run: a transaction that reads one row, changes it and puts it back. */
+/** A single-row read-modify-write workload for the contention and table size benchmarks. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { type Database, database, table } from '@coracle/tables'
 
@@ -31,7 +31,7 @@ export function openAccounts(etcd: EtcdClient): Accounts {
   return database(etcd, { prefix: PREFIX, strict: true, tables: TABLES })
 }
 
-/** Writes rows that have `rowBytes` as JSON. */
+/** Inserts rows whose JSON encoding is `rowBytes` long. */
 export async function fill(db: Accounts, rows: number, rowBytes: number): Promise<void> {
   const row = { count: 0, note: 'x'.repeat(rowBytes - '{"count":0,"note":""}'.length) }
   let filled = 0
@@ -55,12 +55,15 @@ export function increment(db: Accounts, row: number): Promise<void> {
   })
 }
 
-/** Where a client of etcd finds the row. */
+/** Returns the row's etcd key. */
 export function locateRow(row: number): string {
   return `${PREFIX}accounts/${formatKey(row)}`
 }
 
-/** Takes the load's time even with nothing in flight, so that it also sees the stalls of a bystander. */
+/**
+ * Runs for the full duration even if `inFlight` is 0, so that stalls can be measured on idle
+ * members.
+ */
 export async function measure(
   transact: (row: number) => Promise<unknown>,
   { inFlight, seconds, from, to }: Load,

@@ -1,4 +1,4 @@
-/** The server on slow links, with each transport, compared with etcd. */
+/** Compares each Coracle transport with etcd over simulated WAN links. */
 import { CORACLE, findEtcd, type Product } from '../etcd/servers.ts'
 import { type Bench, figure, type Row } from '../report.ts'
 import { type Network, startWanCluster } from './cluster.ts'

@@ -6,7 +6,7 @@ import { findCaller } from './sockets.ts'
 
 export interface Network {
   readonly roundTripMs: number
-  /** Per pair of members and direction, shared by all connections. */
+  /** Bandwidth in each direction between two members, shared by all their connections. */
   readonly mbitPerSecond: number
 }
 

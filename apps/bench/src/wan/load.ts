@@ -5,7 +5,7 @@ import { ClientError, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { median } from '../statistics.ts'
 import type { Network, WanCluster } from './cluster.ts'
 
-/** Together they exceed the largest bandwidth-delay product, 2.5 MB. */
+/** Enough writers to exceed the largest bandwidth-delay product, 2.5 MB. */
 const WRITERS = 32
 const VALUE_BYTES = 100_000
 const WARM_UP_MS = 2_000
@@ -14,7 +14,7 @@ const READ_PAUSE_MS = 20
 
 export interface WanResult {
   readonly writtenMbitPerSecond: number
-  /** Medians. A failed read counts with the time until its failure. */
+  /** Median read latency, including failed reads. */
   readonly leaderReadMs: number
   readonly followerReadMs: number
   readonly failedReads: number
@@ -81,7 +81,10 @@ async function repeat(
   return samples
 }
 
-/** Writes complete in batches, so one that crosses a boundary of the interval counts in proportion. */
+/**
+ * Counts writes in the interval. Writes that straddle a boundary are prorated, because they
+ * complete in batches.
+ */
 function countWithin(samples: readonly Sample[], from: number, until: number): number {
   let count = 0
   for (const { startedAt, endedAt, hasFailed } of samples) {

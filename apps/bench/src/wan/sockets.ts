@@ -24,7 +24,7 @@ function listOpenFiles(pid: number): readonly string[] {
   )
 }
 
-/** Files close and processes exit during the scan. */
+/** Ignores errors caused by files closing or processes exiting during the scan. */
 function unlessClosed(read: () => readonly string[]): readonly string[] {
   try {
     return read()
