@@ -25,20 +25,20 @@ export interface Cluster extends AsyncDisposable {
   readonly directory: string
   /** The revision of the empty cluster. */
   readonly firstRevision: number
-  /** The client of a random member, with or without TLS. */
+  /** Returns a client for a random member, with or without TLS. */
   anyClient(): EtcdClient
   /** Writes the last log lines of each member next to its data, and keeps both after disposal. */
   keep(): Promise<void>
 }
 
-/** What a compacted log keeps for followers. */
+/** Number of log entries retained after compaction for slow followers. */
 export const KEPT_ENTRIES = 50
-/** Small numbers, so that logs are compacted and returning members receive snapshots. */
+/** Low thresholds force log compaction, so that lagging members need snapshots. */
 const FLAGS = ['--snapshot-count=1000', `--snapshot-catchup-entries=${KEPT_ENTRIES}`]
 /** Revisions pass 2^32 within the first seconds of load. */
 const BUMP = 2 ** 32 - 500
 
-/** Runs a cluster of one member for the duration of `use`: an empty one, or that of a backup. */
+/** Runs `use` against a temporary single-member cluster, optionally restored from a backup. */
 export async function withSingleMember<Result>(
   { directory, backup }: { readonly directory: string; readonly backup?: Backup },
   use: (client: EtcdClient) => Promise<Result>,
@@ -57,9 +57,9 @@ export async function withSingleMember<Result>(
 export interface ClusterOptions {
   readonly size: number
   readonly hasPriorities: boolean
-  /** The program of the first member, if it is of another version. */
+  /** Alternative executable for the first member, for mixed-version tests. */
   readonly otherProgram: string | null
-  /** The program of an earlier release, which all members run until they are upgraded. */
+  /** Executable of the release to upgrade from. All members run it initially. */
   readonly earlierProgram: string | null
 }
 
@@ -85,7 +85,7 @@ export async function startCluster(
       const member = new Member({ cluster, plan, program, flags: own, listenPort, report })
       const bump = [`--bump-revision=${BUMP}`, '--mark-compacted']
       await restore({ program, file }, [...member.flags, ...flags, ...bump])
-      // The other members connect to the port of the plan, which is that of a proxy.
+      // Peers connect to the advertised port, where a proxy forwards to the real listener.
       await links.forward(plan.name, plan.peerPort, listenPort)
       return member
     }),

@@ -1,4 +1,4 @@
-/** Fault injection. The promise of a fault resolves when the fault is over. */
+/** Fault injection. Each fault function resolves once the fault has been cleared. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -22,7 +22,6 @@ export interface FaultContext {
 
 type Faults = Readonly<Record<string, (context: FaultContext) => Promise<void>>>
 
-/** Process faults. */
 const PROCESS_FAULTS: Faults = {
   'one killed': (context) => killSome(context, 1),
   'some killed': (context) =>
@@ -34,7 +33,6 @@ const PROCESS_FAULTS: Faults = {
   'one stopped': stopOne,
 }
 
-/** Network faults. */
 const NETWORK_FAULTS: Faults = {
   'one isolated': isolate,
   'partition between two': cutBetweenTwo,
@@ -42,14 +40,14 @@ const NETWORK_FAULTS: Faults = {
   'slow links': slowAll,
 }
 
-/** Faults that need all other members. */
+/** Faults that require all other members to be healthy. */
 const EXCLUSIVE_FAULTS: Faults = {
   'one replaced': replaceOne,
   'restored elsewhere': restoreElsewhere,
   'partition until the log is gone': leaveBehind,
 }
 
-/** Which kinds are injected at the same time, and the weight of each combination. */
+/** Weighted combinations of fault types to inject concurrently. */
 const COMBINATIONS: readonly (readonly [weight: number, ...together: Faults[]])[] = [
   [2, EXCLUSIVE_FAULTS],
   [3, NETWORK_FAULTS],
@@ -57,7 +55,7 @@ const COMBINATIONS: readonly (readonly [weight: number, ...together: Faults[]])[
   [2, NETWORK_FAULTS, PROCESS_FAULTS],
 ]
 
-/** Injects one fault, or two at the same time, whose names contain `only`. */
+/** Injects one fault or two concurrent faults. `only` filters faults by name substring. */
 export async function injectFaults(context: FaultContext, only: string): Promise<void> {
   const { random, report } = context
   const lines = COMBINATIONS.map(([weight, ...together]) => ({
@@ -73,7 +71,7 @@ export async function injectFaults(context: FaultContext, only: string): Promise
     together.map(async (faults, i) => {
       const name = random.pick(names[i] ?? [])
       report.count(`faults: ${name}`)
-      // Its own random stream: how often a fault draws depends on timing.
+      // Give each fault its own PRNG, because the number of values it consumes depends on timing.
       await faults[name]?.({ ...context, random: randomFrom(random.between(0, 2 ** 32)) })
     }),
   )
@@ -132,10 +130,16 @@ function cutOff({ links }: Cluster, victim: Member, others: readonly Member[]): 
   return others.flatMap(({ name }) => [links.cut(victim.name, name), links.cut(name, victim.name)])
 }
 
-/** Until members give a silent connection up, a cut one still takes entries, and delivers them later. */
+/**
+ * Time for members to close an unresponsive connection. Until then, a partitioned link buffers
+ * entries for later delivery.
+ */
 const SILENCE_MS = 5_000
 
-/** The others clean their files and compact their logs, so it needs a transfer, however slow the load is. */
+/**
+ * Isolates a member while the others defragment and compact their logs. This forces a snapshot
+ * transfer regardless of load.
+ */
 export async function leaveBehind({ cluster, random, report }: FaultContext): Promise<void> {
   const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
   report.log(`${victim.name} isolated until the others have compacted their logs`)
@@ -193,7 +197,7 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
   await member.kill()
   await rm(member.plan.dataDir, { recursive: true })
   const elsewhere = (): Members => random.pick(others).client.members
-  // A change without an answer may have happened, so the member list decides.
+  // A failed request may still have been applied, so check the member list before retrying.
   await until(`${name} is removed`, async () => {
     const { members } = await elsewhere().list()
     if (members.every(({ id }) => id !== memberId)) return true
@@ -210,7 +214,7 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
   report.log(`${name} joined with an empty disk`)
 }
 
-/** A snapshot is restored as a separate cluster, which must have all data of its revision. */
+/** Restores a snapshot into a separate cluster and compares its data with the original. */
 export async function restoreElsewhere({
   cluster,
   history,
@@ -222,7 +226,7 @@ export async function restoreElsewhere({
   const backup = { program: builtProgram('main'), file: join(cluster.directory, 'backup.db') }
   const revision = await until(`${name} returns a snapshot`, () => save(client, backup))
   report.log(`a snapshot of ${name} at revision ${revision} restored elsewhere`)
-  // At the revision of the snapshot, since leases expire in the copy, too.
+  // Read at the snapshot revision, because leases continue to expire in the restored cluster.
   const options = { revision, timeoutMs: 60_000 }
   expectEqual('a restored snapshot is complete', {
     expected: await list(client, '', options),

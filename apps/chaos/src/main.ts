@@ -96,7 +96,7 @@ function progressOf({ counts }: Report): string {
   return `${total} faults, ${counts.get('writes acknowledged') ?? 0} writes, ${counts.get('reads') ?? 0} reads`
 }
 
-/** Faults last, alphabetically. */
+/** Formats the counters in alphabetical order, with fault counters last. */
 function summaryOf({ counts }: Report): string {
   const [done, faults] = [false, true].map((isFault) =>
     [...counts]

@@ -1,4 +1,4 @@
-/** A member that reports when it ends in a way that no fault explains. */
+/** A member process that reports unexpected exits as violations. */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import {
   type Child,
@@ -17,16 +17,16 @@ export interface MemberOptions {
   readonly plan: MemberPlan
   readonly program: string
   readonly flags: readonly string[]
-  /** Where it listens for the other members, behind its proxy. */
+  /** The peer listener port behind the proxy. */
   readonly listenPort: number
   readonly report: Report
 }
 
 const STOP_TIMEOUT_MS = 60_000
-/** Counted, so that the summary shows whether the load was enough for transfers. */
+/** This log message is counted to show whether the load triggered snapshot transfers. */
 const TRANSFERRED = 'installed snapshot from leader'
 
-/** A client that gives up soon. Members sign their own certificates. */
+/** Creates a client with a short timeout that accepts the members' self-signed certificates. */
 export function connect(endpoints: readonly string[]): EtcdClient {
   const tls = { rejectUnauthorized: false }
   return etcdClient({ endpoints, tls, timeoutMs: 3_000, waitForReady: false })
@@ -34,16 +34,16 @@ export function connect(endpoints: readonly string[]): EtcdClient {
 
 export class Member extends PlainMember {
   readonly name: string = this.plan.name
-  /** For clients, without and with TLS. */
+  /** Plaintext and TLS client URLs. */
   readonly urls: Readonly<Record<'plain' | 'secure', string>> = {
     plain: this.url,
     secure: `https://${this.address}`,
   }
-  /** Calls this member only. */
+  /** A client connected only to this member. */
   readonly client: EtcdClient = connect([this.url])
   readonly #ownFlags: readonly string[]
   readonly #report: Report
-  /** The process that this run has not told to end. */
+  /** The process that is expected to be running, or null after a deliberate stop. */
   #mustRun: Child | null = null
 
   constructor({ cluster, plan, program, flags, listenPort, report }: MemberOptions) {
@@ -64,12 +64,12 @@ export class Member extends PlainMember {
         if (msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
       },
     })
-    // It never rejects.
+    // This promise never rejects.
     this.#expectToRun(this.process).catch(() => {})
     return this
   }
 
-  /** Has every later start run this version of the server. */
+  /** Switches to the current server version on the next start. */
   upgrade(): void {
     this.product = coracle()
   }

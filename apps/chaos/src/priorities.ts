@@ -4,18 +4,20 @@ import type { Member } from './member.ts'
 import type { Report } from './report.ts'
 import { until } from './until.ts'
 
-/** By position in the cluster: a preferred member, a second choice, and an arbiter. */
+/**
+ * Priorities by member index. The first three are the preferred leader, a fallback and an arbiter.
+ */
 const PRIORITIES = [3, 2, 0, 1, 1]
-/** The longest probation of a member that has often taken leadership over, and some time to spare. */
+/** The maximum backoff after repeated leadership takeovers, plus a margin. */
 const RETURN_MS = 400_000
-/** Twice the shortest probation. */
+/** Twice the minimum delay before a leadership takeover. */
 const STAY_MS = 10_000
 
 export function priorityFlag(position: number): string {
   return `--leader-priority=${PRIORITIES[position]}`
 }
 
-/** After the last fault, the preferred member must become the leader, and stay. */
+/** Checks that the preferred member becomes and remains the leader after the last fault. */
 export async function expectPreferredLeader(
   { name, client }: Member,
   report: Report,

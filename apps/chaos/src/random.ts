@@ -1,8 +1,8 @@
 /** Seeded randomness: the same seed gives the same faults in the same order. */
 export interface Random {
-  /** From 0 up to, but not including, 1. */
+  /** Returns a number in [0, 1). */
   next(): number
-  /** A whole number in [from, to). */
+  /** Returns an integer in [from, to). */
   between(from: number, to: number): number
   pick<Item>(items: readonly Item[]): Item
   /** The items in random order. */

@@ -1,4 +1,7 @@
-/** Rounds of archive damage, which the agents must detect and repair. */
+/**
+ * Repeatedly corrupts the archive and checks that the backup agents detect and repair the
+ * corruption.
+ */
 import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -25,7 +28,7 @@ interface Context {
   readonly random: Random
 }
 
-/** The paths of the files that a restore of the latest state needs. */
+/** Paths of the files needed to restore the latest state. */
 interface Chain {
   readonly full: string
   readonly changes: readonly string[]
@@ -49,7 +52,7 @@ const FAULTS: Readonly<Record<string, (context: Context, chain: Chain) => Promis
   'second cluster': runSecondCluster,
 }
 
-/** Resolves with a summary. Rejects with a Violation. */
+/** Returns a summary, or rejects with a `Violation` if a check fails. */
 export async function runDamage(
   product: Product,
   bucket: Bucket,
@@ -60,7 +63,8 @@ export async function runDamage(
   await using client = etcdClient({ endpoints })
   const prefix = `${product.name}-damaged`
   const source = { from: `${bucket.address}/${prefix}`, env: bucket.variables }
-  // No full backup is scheduled during the run, so none can hide undetected damage.
+  // Schedule no periodic full backups during the run, because they would mask undetected
+  // corruption.
   await using runners = new Runners(agentFlags(source, endpoints), bucket)
   const [random, { directory }] = [randomFrom(seed), cluster]
   const context = { product, directory, client, runners, bucket, prefix, source, random }
@@ -70,7 +74,7 @@ export async function runDamage(
   for (const [name, inject] of faults.flat().slice(0, rounds)) {
     try {
       await inject(context, await extendChain(context))
-      // An idle agent must find the damage too.
+      // Sometimes skip the writes, because an idle agent must also detect corruption.
       if (random.next() < 0.5) await write(context)
       if (await checkUpToDate(client, source)) late++
     } catch (error) {
@@ -113,7 +117,10 @@ function fetchStatus(client: EtcdClient): Promise<BackupStatus> {
   )
 }
 
-/** Every upload of a full backup outlasts the cluster's history, and the backup must still catch up. */
+/**
+ * Delays full backup uploads until their revision is compacted, and checks that the backup still
+ * catches up.
+ */
 async function slowDownFullBackup(context: Context): Promise<void> {
   const { bucket, client, prefix } = context
   let { revision } = await client.range('last')
@@ -132,7 +139,10 @@ async function slowDownFullBackup(context: Context): Promise<void> {
   bucket.fault = () => null
 }
 
-/** A restored copy keeps the archive location, with a shorter retention, while the original is idle. */
+/**
+ * Runs a restored cluster that backs up to the same archive with a shorter retention period, while
+ * the original is idle.
+ */
 async function runSecondCluster(context: Context, { full }: Chain): Promise<void> {
   const { bucket, client, prefix, random, source } = context
   const [timelines, files] = [

@@ -1,4 +1,4 @@
-/** The runners of the backup, and what happens to them, to the members and to the bucket. */
+/** Fault injection for backup agents, members and the bucket. */
 import { setTimeout } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'
 import {
@@ -31,7 +31,10 @@ export class Runners implements AsyncDisposable {
     this.#start()
   }
 
-  /** It loses its turn, and then still writes what it has: so files overlap. */
+  /**
+   * Pauses the active agent until its lease expires. On resuming, it uploads buffered changes,
+   * producing overlapping files.
+   */
   async pause(ms: number): Promise<void> {
     const victim = await this.#takeWorking()
     victim.kill('SIGSTOP')
@@ -55,7 +58,7 @@ export class Runners implements AsyncDisposable {
     this.#children.push(child)
   }
 
-  /** Otherwise, on a slow machine, most runners would be killed before they have begun. */
+  /** Waits for an active agent, so that agents on a slow machine are not killed during startup. */
   async #takeWorking(): Promise<Child> {
     const working = await until('a runner works', () => Promise.resolve(this.#working))
     this.#working = null
@@ -71,10 +74,13 @@ interface Victims {
 }
 
 const BUCKET_FAULTS: readonly BucketFault[] = ['fail', 'lose', 'cut', 'slow']
-/** Longer than the lease of a runner. */
+/** Longer than the backup agent's lease TTL. */
 const PAUSE_MS = 3_500
 
-/** Members, runners and the bucket fail independently of each other. Resolves with how often each did. */
+/**
+ * Injects independent faults into members, backup agents and the bucket. Returns a summary of the
+ * fault counts.
+ */
 export async function injectFaults(
   { members, client, runners, bucket }: Victims,
   random: Random,
@@ -102,7 +108,8 @@ export async function injectFaults(
       await setTimeout(random.between(500, 4_000))
       bucket.fault = () => null
     }),
-    // Far enough behind that the runners are rarely overtaken. It fails if it is too early, or a member is down.
+    // Keep enough history that the agents rarely miss revisions. Compaction may fail early in the
+    // run or while a member is down.
     repeat('attempts to compact', () =>
       Promise.allSettled([
         client.status().then(({ revision }) => client.compact(Math.max(revision - 8_000, 1))),

@@ -1,4 +1,7 @@
-/** Writes of every kind, and samples of what the cluster holds. Requests may fail, since members are killed. */
+/**
+ * Runs a mixed write workload and samples the cluster state. Request failures are expected, because
+ * members are killed.
+ */
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
@@ -7,7 +10,7 @@ import type { KeyValue } from '@coracle/kv-state-machine'
 import type { Random } from '../random.ts'
 import { until } from '../until.ts'
 
-/** The digest of all pairs at each of some revisions. */
+/** Keyspace digests by sampled revision. */
 export type Samples = ReadonlyMap<number, string>
 
 const KEYS = 200

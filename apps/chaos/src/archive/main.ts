@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** A continuous backup under load and faults, and restores from it. */
+/** Tests continuous backup and restore under load and fault injection. */
 import { parseArgs } from 'node:util'
 import { coracle, etcd, startBucket } from '@coracle/tooling-processes'
 import { runDamage } from './damage.ts'
@@ -43,7 +43,7 @@ if (
   console.log(USAGE)
   process.exit(values.help ? 0 : 2)
 }
-// The processes that it has started are killed at its exit.
+// Exit explicitly so that the exit handler kills child processes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 await main()
 process.exit(0)

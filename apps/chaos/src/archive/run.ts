@@ -1,4 +1,4 @@
-/** One product under load and faults, and the checks of its archive. */
+/** Backs up one product under load and fault injection, then verifies the archive. */
 import { isDeepStrictEqual } from 'node:util'
 import { listBackups, type MomentOptions, type SourceOptions, verifyBackups } from '@coracle/backup'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -17,7 +17,7 @@ interface Options {
   readonly seed: number
 }
 
-/** Resolves with a summary. Rejects with a Violation. */
+/** Returns a summary, or rejects with a `Violation` if a check fails. */
 export async function runBackup(
   product: Product,
   bucket: Bucket,
@@ -57,14 +57,18 @@ export async function runBackup(
   }
 }
 
-/** Leases without keys, users and roles have no revisions, so they are compared when the cluster is quiet. */
+/**
+ * Compares users, roles and leases once the cluster is idle, because they are not versioned by
+ * revision.
+ */
 function untilLatestIsEqual(client: EtcdClient, source: SourceOptions): Promise<boolean> {
   return until('the latest state has the leases, users and roles of the cluster', async () => {
     const state = await restore(source)
     const leases = await Promise.all(
       (await client.leases.list()).map((id) => client.leases.get(id)),
     )
-    // A short one may have come and gone between two looks of a runner. It ends soon after a restore.
+    // Ignore short leases, which the agent may miss between polls. They expire soon after a restore
+    // anyway.
     const lasting = (all: readonly ({ id: bigint; ttl: number } | null)[]): string[] =>
       all
         .flatMap((lease) => (lease !== null && lease.ttl > 60 ? `${lease.id} ${lease.ttl}` : []))

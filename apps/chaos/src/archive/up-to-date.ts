@@ -1,4 +1,7 @@
-/** The invariant: after the detection interval, "up to date" implies that a restore equals the cluster. */
+/**
+ * Checks that a backup reported as "up to date" matches the cluster once the detection interval has
+ * passed.
+ */
 import { setTimeout } from 'node:timers/promises'
 import type { SourceOptions } from '@coracle/backup'
 import type { EtcdClient } from '@coracle/etcd-client'
@@ -12,12 +15,15 @@ import { listPairs, restore } from './restore.ts'
 export const INTERVAL_MS = 100
 /** Two verification intervals, each of twelve backup intervals. */
 const DETECTION_MS = 2 * 12 * INTERVAL_MS
-/** For requests and agent failover on a busy machine. Uses of this allowance are counted. */
+/**
+ * Grace period for slow requests and agent failover on a busy machine. The summary reports how
+ * often it was needed.
+ */
 const GRACE_MS = 10_000
 
 /**
- * Call this after a fault. Resolves when the status is "up to date" and correct, with whether the status was
- * wrong during the grace period.
+ * Waits for a correct "up to date" status after a fault. Returns true if the status was incorrect
+ * during the grace period.
  */
 export async function checkUpToDate(client: EtcdClient, source: SourceOptions): Promise<boolean> {
   await setTimeout(DETECTION_MS)

@@ -1,4 +1,7 @@
-/** The steps of the manual's page, and the mistakes that it names. Each leaves three healthy members. */
+/**
+ * Deployment procedures and operator mistakes described in the manual. Each scenario ends with
+ * three healthy members.
+ */
 import { cp, lstat, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -6,7 +9,7 @@ import { Violation } from '../report.ts'
 import { finishes, until } from '../until.ts'
 import type { Fleet, Machine } from './fleet.ts'
 
-/** `chosen` is any of the machines. */
+/** A deployment scenario. `chosen` is an arbitrary machine to operate on. */
 type Deployment = (fleet: Fleet, chosen: Machine) => Promise<void>
 
 export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
@@ -74,7 +77,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
     await fleet.awaitReady(machine)
     await fleet.stopAll([machine])
     await expectRefusal(fleet, machine, 'belongs to another cluster')
-    // The members warn of it until it takes the way out.
+    // The members report a warning until the machine rejoins with an empty data directory.
     await rm(machine.data, { recursive: true })
     await fleet.start(machine)
     await fleet.stopAll([machine])
@@ -95,7 +98,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
   },
 
   async 'lose the majority'(fleet, chosen) {
-    // A member that has given a backup has every acknowledged write.
+    // A successful backup proves that this member has every acknowledged write.
     await until('the survivor is up to date', async () => (await fleet.get(chosen, '/backup')).ok)
     await fleet.stopAll(fleet.machines, 'SIGKILL')
     for (const { data } of fleet.machines)
@@ -112,7 +115,10 @@ export async function found(fleet: Fleet): Promise<void> {
   await fleet.takeTicket()
 }
 
-/** Rejects unless the cluster then counts on exactly, and survives a loss. */
+/**
+ * Runs a scenario, then checks that the counter is correct and that the cluster can tolerate one
+ * failure.
+ */
 export async function deploy(fleet: Fleet, name: string, chosen: Machine): Promise<void> {
   const deployment = DEPLOYMENTS[name]
   if (deployment === undefined) throw new RangeError(`there is no deployment ${name}`)

@@ -1,4 +1,4 @@
-/** Processes of the service that the manual's page on deploying replicas prints. */
+/** Runs instances of the example service from the replica deployment guide. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
@@ -21,21 +21,21 @@ export interface Machine {
 
 export interface Process {
   readonly child: ChildProcess
-  /** Resolves with what it has printed to standard error. */
+  /** Resolves with the stderr output when the process exits. */
   readonly ended: Promise<string>
 }
 
 export class Fleet implements AsyncDisposable {
   readonly folder: string
   machines: Machine[] = []
-  /** Without founders, a process joins by the addresses of all machines. */
+  /** Initial members. If empty, new processes join through the existing machines. */
   founders: readonly string[] = []
-  /** The highest number that was handed out. */
+  /** The highest ticket number issued. */
   tickets = 0
   readonly #drawPort: () => Promise<number>
   readonly #processes = new Set<Process>()
 
-  /** `app` is the folder of this app, through which the programs find their packages. */
+  /** `app` is this package's directory, which is used to resolve the examples' dependencies. */
   static async create(app: string, drawPort: () => Promise<number>): Promise<Fleet> {
     const page = await readFile(join(app, '../docs/operate/replicas.md'), 'utf8')
     const folder = await mkdtemp(join(tmpdir(), 'coracle-deploy-'))
@@ -57,7 +57,7 @@ export class Fleet implements AsyncDisposable {
     return `127.0.0.1:${await this.#drawPort()}`
   }
 
-  /** A machine with an empty disk, which is not one of `machines`. */
+  /** Creates a machine with an empty disk, without adding it to `machines`. */
   async createMachine(): Promise<Machine> {
     const port = await this.#drawPort()
     const data = join(this.folder, `data-${port}`)
@@ -71,7 +71,7 @@ export class Fleet implements AsyncDisposable {
     return added
   }
 
-  /** Makes all machines the founders of later starts. */
+  /** Uses the current machines as the initial members for subsequent starts. */
   nameFounders(): void {
     this.founders = this.machines.map(({ address }) => address)
   }
@@ -134,7 +134,7 @@ export class Fleet implements AsyncDisposable {
     return fetch(`http://127.0.0.1:${port}${path}`, { headers })
   }
 
-  /** Takes the next number, as a client behind a load balancer does. */
+  /** Requests the next ticket, retrying round-robin like a client behind a load balancer. */
   async takeTicket(): Promise<void> {
     const expected = this.tickets + 1
     let attempts = expected
@@ -147,7 +147,7 @@ export class Fleet implements AsyncDisposable {
     this.tickets = expected
   }
 
-  /** Resolves when every machine reports that the cluster has this tolerance, and no warning. */
+  /** Waits until every machine reports the expected failure tolerance and no warnings. */
   async awaitTolerance(expected: number): Promise<void> {
     for (const machine of this.machines)
       await until(`${machine.address} reports a tolerance of ${expected}`, async () => {

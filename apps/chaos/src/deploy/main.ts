@@ -1,4 +1,7 @@
-/** Random deployments of a service with replicas: `pnpm chaos:deploy --runs 30 --seed 1 --port 21000`. */
+/**
+ * Runs random deployment scenarios on a replicated service:
+ * `pnpm chaos:deploy --runs 30 --seed 1 --port 21000`.
+ */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { randomFrom } from '../random.ts'
@@ -24,7 +27,7 @@ await using fleet = await Fleet.create(
   async () => port++,
 )
 await found(fleet)
-// Every kind comes once before any comes again.
+// Run every scenario once before repeating any.
 const names: string[] = []
 while (names.length < runs) names.push(...random.shuffled(Object.keys(DEPLOYMENTS)))
 for (const [at, name] of names.slice(0, runs).entries()) {

@@ -1,6 +1,6 @@
 /**
- * One transaction after silence, and silence again: nothing follows that could wake a stalled stream. Current
- * events take another way through a server than past ones, and the way depends on their size.
+ * Writes one transaction to an idle cluster, so that no later traffic can mask a stalled watch
+ * stream. Live events use different code paths from historical events, depending on their size.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Cluster } from '../cluster.ts'
@@ -13,12 +13,18 @@ import { KINDS } from './objects.ts'
 import { valueFor } from './values.ts'
 
 const PREFIX = `${OBJECTS}burst/`
-/** etcd's limit for a transaction. */
+/** etcd's maximum number of operations per transaction. */
 const MAX_PUTS = 128
-/** More than a socket takes at once, and less than makes the client send a window update. */
+/**
+ * Large enough to cause socket backpressure, but too small to trigger a window update from the
+ * client.
+ */
 const BURST_BYTES = 400_000
 
-/** For each size of value, a watcher at each URL must get all of a burst. Needs a cluster without load. */
+/**
+ * Checks that watchers on every endpoint receive a complete burst for each value size. Requires an
+ * idle cluster.
+ */
 export async function expectBurstsEverywhere(cluster: Cluster, report: Report): Promise<void> {
   const urls = cluster.members.flatMap((member) => Object.values(member.urls))
   for (const size of new Set(KINDS.flatMap(({ sizes }) => sizes))) {
@@ -40,7 +46,7 @@ async function burst(
   const prefix = `${PREFIX}${size}/`
   const marker = await until('a marker is written', () => cluster.anyClient().put(prefix, ''))
   const watches = watchers.map((client) => plainWatch(client, prefix, marker.revision))
-  // With the marker, they have caught up.
+  // Wait for the marker event, which shows that the watcher has caught up.
   for (const watch of watches) await watch.next()
   const count = Math.min(MAX_PUTS, Math.ceil(BURST_BYTES / size))
   const success = Array.from({ length: count }, (_, i) => ({
@@ -56,7 +62,7 @@ async function burst(
   )
   for (const watch of watches) {
     const found: Listing = new Map()
-    // A write that was repeated may have been applied twice.
+    // A retried write may have been applied twice.
     for await (const { pair } of watch) {
       if (pair.modRevision === revision) found.set(pair.keyText, summaryOf(pair))
       if (found.size === count) break

@@ -1,4 +1,7 @@
-/** Watchers that resume far behind: an old list and all events since must give the current list. */
+/**
+ * Checks historical watches: replaying events on top of an old listing must produce the current
+ * listing.
+ */
 import { setTimeout } from 'node:timers/promises'
 import { type EtcdClient, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
@@ -30,7 +33,9 @@ export interface CatchUp {
   ) => AsyncIterable<Change>
 }
 
-/** Waits for as long as it takes: the caller knows whether faults excuse a delay. */
+/**
+ * Runs one catch-up check. The caller sets any timeout, because delays are expected during faults.
+ */
 export async function catchUp(
   client: EtcdClient,
   { prefix, history, report, watch }: CatchUp,
@@ -49,7 +54,7 @@ export async function catchUp(
   report.count('watches that caught up')
 }
 
-/** One slow reader after the other, through all faults. */
+/** Repeats the catch-up check with a slow consumer while faults are injected. */
 export async function catchUpRepeatedly(
   cluster: Cluster,
   history: History,
@@ -66,7 +71,10 @@ export async function catchUpRepeatedly(
     })
 }
 
-/** One request, as of etcdctl: no fragments, and no resuming or asking that could wake a stalled stream. */
+/**
+ * Opens a basic watch like etcdctl's, without fragmentation, reconnection or progress requests that
+ * could mask a stall.
+ */
 export async function* plainWatch(
   client: EtcdClient,
   prefix: string,

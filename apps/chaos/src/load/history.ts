@@ -1,4 +1,4 @@
-/** Compacts periodically, so that the data of the members does not grow, but never under a reader. */
+/** Compacts periodically to bound disk usage, preserving revisions pinned by readers. */
 import { setTimeout } from 'node:timers/promises'
 import type { Cluster } from '../cluster.ts'
 import type { Report } from '../report.ts'
@@ -6,10 +6,10 @@ import { backOff } from './back-off.ts'
 import type { WatchChecker } from './watch-checker.ts'
 
 const INTERVAL_MS = 5_000
-/** What all watchers have received is kept for so many intervals: about 50 MB. */
+/** Number of intervals of history to retain behind the slowest watcher (about 50 MB). */
 const KEPT_INTERVALS = 6
 
-/** Keeps the revisions from this one on. */
+/** Protects this revision and later revisions from compaction. */
 export interface Pin extends Disposable {
   readonly revision: number
 }

@@ -1,6 +1,6 @@
 /**
- * Clients that renew leases for a while and then abandon them. A lease lives at least its TTL from the moment
- * when the last acknowledged renewal was sent, across leader changes; and an abandoned lease expires.
+ * Clients renew leases for a while and then abandon them. Checks that abandoned leases expire, but
+ * never within one TTL of sending an acknowledged renewal, even across leader changes.
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
@@ -12,13 +12,15 @@ const CLIENTS = 4
 const TTL_SECONDS = 3
 const TTL_MS = TTL_SECONDS * 1_000
 
-/** A new leader extends every lease, so several elections add up. */
+/** Allows for several elections, each of which extends all leases. */
 export const OVERDUE_MS = 60_000
 
 export interface Leases {
   /** Resolves after the signal has aborted and all clients have stopped. */
   readonly done: Promise<unknown>
-  /** The leases that should have expired so long ago but have not. Needs a cluster that serves. */
+  /**
+   * Returns the keys of leases that are more than `byMs` overdue. Requires an available cluster.
+   */
   overdue(byMs: number): Promise<readonly string[]>
   /** The number of leases that have not expired yet. */
   readonly left: number
@@ -28,9 +30,9 @@ export interface Leases {
 interface Leased {
   readonly key: string
   readonly id: bigint
-  /** The lease must not expire before. */
+  /** Earliest permitted expiry time. */
   livesUntil: number
-  /** The lease must expire after, since no later renewal can have arrived. */
+  /** Latest expected expiry time, allowing for in-flight renewals. */
   expiresBy: number
 }
 
@@ -50,7 +52,7 @@ export function keepLeases(cluster: Cluster, report: Report, signal: AbortSignal
 
   const renew = async (leased: Leased): Promise<void> => {
     const sentAt = performance.now()
-    // The renewal may arrive even if it fails.
+    // A failed renewal may still have been applied.
     leased.expiresBy = sentAt + 2 * TTL_MS
     try {
       await cluster.anyClient().leases.renew(leased.id)
@@ -82,7 +84,7 @@ export function keepLeases(cluster: Cluster, report: Report, signal: AbortSignal
     const renewals = Math.floor(Math.random() * 8)
     for (let i = 0; i < renewals && !signal.aborted; i += 1) {
       await setTimeout(TTL_MS / 4)
-      // After its expiry, the lease may exist or not.
+      // The lease may legitimately have expired by now.
       if (performance.now() > leased.livesUntil) return
       await (Math.random() < 0.7 ? renew : check)(leased).catch(backOff)
     }

@@ -1,16 +1,16 @@
-/** What a prefix holds at one revision, small enough to keep and to compare. */
+/** Compact summaries of a key prefix at one revision, used for comparisons. */
 import { crc32 } from 'node:zlib'
 import type { EtcdClient, Pair, PageOptions } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
 import { isIntact } from './values.ts'
 
-/** The prefix of all keys whose values check themselves. */
+/** Prefix for keys with checksummed values. */
 export const OBJECTS = 'object/'
 
 /** The summary of each key. */
 export type Listing = Map<string, string>
 
-/** Lists page by page. */
+/** Lists a prefix using pagination. */
 export async function list(
   client: EtcdClient,
   prefix: string,
@@ -23,7 +23,7 @@ export async function list(
   return listing
 }
 
-/** Throws a Violation for a damaged value. */
+/** Summarises a key-value pair. Throws a `Violation` if the value is corrupt. */
 export function summaryOf({
   keyText,
   value,
@@ -35,7 +35,7 @@ export function summaryOf({
   return summary
 }
 
-/** Throws a Violation of the rule that names the first difference. */
+/** Throws a `Violation` describing the first difference between the listings. */
 export function expectEqual(rule: string, listings: Record<'expected' | 'found', Listing>): void {
   for (const key of new Set([...listings.expected.keys(), ...listings.found.keys()])) {
     const [expected = 'nothing', found = 'nothing'] = [

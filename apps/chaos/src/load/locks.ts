@@ -1,4 +1,4 @@
-/** Clients that compete for a lock. While one certainly holds it, no other may acquire it. */
+/** Checks mutual exclusion between clients that contend for a lock. */
 import { setTimeout } from 'node:timers/promises'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Cluster } from '../cluster.ts'
@@ -9,7 +9,7 @@ const CONTENDERS = 3
 const TTL_SECONDS = 5
 const NAME = new TextEncoder().encode('lock')
 
-/** The holder of the lock, and until when its lease certainly lives. */
+/** The lock holder and the earliest time its lease can expire. */
 interface Holder {
   readonly contender: number
   readonly until: number
@@ -41,7 +41,7 @@ export async function contendForLock(
       const mine = { contender, until }
       holder = mine
       await setTimeout(Math.min(Math.random() * 200, until - now))
-      // From here on another contender may acquire it.
+      // Clear the holder first, because another client may acquire the lock before Unlock returns.
       if (holder === mine) holder = null
       await cluster.anyClient().raw.call('v3lockpb.Lock/Unlock', { key })
     } finally {

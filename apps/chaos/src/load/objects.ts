@@ -1,6 +1,6 @@
 /**
- * Values of real sizes, rewritten fast enough that members fill segments, clean them, and need a
- * transfer after an absence.
+ * Overwrites realistically sized values fast enough to trigger segment rotation, garbage collection
+ * and snapshot transfers.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Operation } from '@coracle/etcd-client'
@@ -15,11 +15,11 @@ interface Kind {
   readonly prefix: string
   readonly keys: number
   readonly keysPerWrite: number
-  /** A value has one of these sizes, in bytes. */
+  /** Possible value sizes, in bytes. */
   readonly sizes: readonly number[]
 }
 
-/** About 20 MB in all. */
+/** About 20 MB in total. */
 export const KINDS: readonly Kind[] = [
   {
     prefix: `${OBJECTS}small/`,
@@ -41,7 +41,7 @@ export const KINDS: readonly Kind[] = [
   },
 ]
 
-/** Of each kind. */
+/** Write rate per object kind. */
 const BYTES_PER_MS = 600
 const DELETED_SHARE = 0.1
 
@@ -67,7 +67,10 @@ export async function rewriteObjects(
   await Promise.all(writers)
 }
 
-/** Each write checks what it replaces, and resolves with its size in bytes. */
+/**
+ * Returns a function that writes one batch, verifies the previous values and returns the number of
+ * bytes written.
+ */
 function writerOf(
   { prefix, keys, keysPerWrite, sizes }: Kind,
   cluster: Cluster,

@@ -1,6 +1,6 @@
 /**
- * Clients that read, write, delete and compare-and-set a few keys through every member. Each key is used for
- * a short time, then its history is checked: so memory does not grow with the duration.
+ * Runs get, put, delete and compare-and-set operations on a few keys through all members. Keys are
+ * checked for linearizability and retired regularly to bound memory usage.
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
@@ -18,7 +18,7 @@ import type { WatchChecker } from './watch-checker.ts'
 interface Register {
   readonly key: string
   readonly history: Operation<KeyValueInput, KeyValueOutput>[]
-  /** Calls in flight. */
+  /** Number of in-flight requests. */
   running: number
   /** Writes of unknown outcome: each makes the linearizability check more expensive. */
   unknown: number
@@ -63,7 +63,7 @@ export async function useRegisters(
     const isOld = register.history.length >= MAX_OPERATIONS || register.unknown >= MAX_UNKNOWN
     if (isOld && live[place] === register) live[place] = create()
     if (!live.includes(register) && register.running === 0) check(register, report)
-    // Pauses before the next call if the member is unavailable.
+    // Back off if the member is unavailable.
     await setTimeout(isDone ? Math.random() * 10 : 50)
   }
   const clients = Array.from({ length: CLIENTS }, async (_, client) => {
@@ -90,7 +90,7 @@ interface Call {
   readonly report: Report
 }
 
-/** Resolves with whether the call was answered. */
+/** Runs an operation, records it in the history and returns whether it succeeded. */
 async function record({
   register,
   member,
@@ -110,7 +110,7 @@ async function record({
     return true
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
-    // If such a write were applied after all, the history would not be linearizable.
+    // Omit the operation. If it was actually applied, the linearizability check will fail.
     if (error.outcome === 'not-applied') return false
     const { POSITIVE_INFINITY: returnedAt } = Number
     register.history.push({ input, calledAt, returnedAt, output: undefined, client })

@@ -1,10 +1,12 @@
-/** Values that check themselves: any reader can tell whether one is whole and belongs to its key. */
+/**
+ * Checksummed values, which let readers detect corruption or a value stored under the wrong key.
+ */
 import { randomFillSync } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 
 const CHECKSUM_BYTES = 4
 
-/** Random bytes after as much of their checksum as there is room for. */
+/** Returns random bytes prefixed with a checksum, which is truncated for very short values. */
 export function valueFor(key: string, length: number): Uint8Array {
   const value = randomFillSync(new Uint8Array(length))
   value.set(checksumOf(key, value))

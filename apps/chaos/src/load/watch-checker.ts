@@ -1,13 +1,13 @@
 /**
- * Checks that all watchers receive the same events: every change, once, in order. The first watcher to
- * receive a revision records it, and the others are compared with it. It must contain every acknowledged write.
+ * Checks that all watchers receive every acknowledged write exactly once and in order. The first
+ * delivery of each revision is the reference for the other watchers.
  */
 import type { Report } from '../report.ts'
 
 export interface WatchChecker {
   /** Adds a watcher, which must receive every change from now on. */
   subscribe(name: string): Subscription
-  /** Watchers must receive this acknowledged write. */
+  /** Records an acknowledged write that all watchers must receive. */
   acknowledged(revision: number, key: string, value: string): void
   /** The last revision that every watcher has received. */
   readonly receivedByAll: number
@@ -15,12 +15,12 @@ export interface WatchChecker {
 
 /** The progress of one watcher. */
 export interface Subscription {
-  /** The last revision it received. */
+  /** The last revision received. */
   readonly revision: number
   receive(revision: number, changes: string): void
 }
 
-/** The number of revisions kept: more than are created while a response is in flight. */
+/** Must exceed the number of revisions that can be created while a response is in flight. */
 const KEPT_REVISIONS = 20_000
 
 const RULE = 'watches deliver every change once, in order'
@@ -28,7 +28,7 @@ const RULE = 'watches deliver every change once, in order'
 export function newWatchChecker(report: Report): WatchChecker {
   /** Changes by revision, in ascending order: a Map keeps the order of insertion. */
   const changesAt = new Map<number, string>()
-  /** The revisions in `changesAt`, from the first one that some watcher has not received. */
+  /** The revisions in `changesAt`, starting from the slowest watcher's position. */
   let revisions: number[] = []
   const listeners: { name: string; revision: number; place: number }[] = []
   const awaited = new Map<number, string>()

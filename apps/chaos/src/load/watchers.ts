@@ -1,4 +1,4 @@
-/** One watcher of all registers per member. It resumes on the next member when its own fails. */
+/** Starts one register watcher per member. Each watcher fails over to the next member. */
 import type { WatchedEvent } from '@coracle/etcd-client'
 import type { Cluster } from '../cluster.ts'
 import { connect } from '../member.ts'

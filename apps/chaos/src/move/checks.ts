@@ -1,4 +1,4 @@
-/** Compares the clusters as a client, independent of what the command reports. */
+/** Compares the clusters through the client API, independently of `coracle migrate`. */
 import { createHash } from 'node:crypto'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
@@ -8,7 +8,7 @@ export interface Clients {
   readonly next: EtcdClient
 }
 
-/** The key that measures pauses, and so differs between the clusters. */
+/** Key used to measure write downtime. Its value differs between the clusters. */
 export const PROBE = 'probe'
 
 export async function revisionOf(client: EtcdClient): Promise<number> {

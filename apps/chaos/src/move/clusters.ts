@@ -1,4 +1,4 @@
-/** The two clusters of a move, of three members each. */
+/** The source and target clusters of a migration, with three members each. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -17,7 +17,7 @@ export async function startOld(directory: string, program: string): Promise<Side
   return start(await planMembers(etcd(program), join(directory, 'old')))
 }
 
-/** Step 1 of the guide. */
+/** Starts the target cluster from a snapshot (step 1 of the migration guide). */
 export async function startNew(
   directory: string,
   old: Side,
@@ -25,7 +25,7 @@ export async function startNew(
 ): Promise<Side> {
   const snapshot = join(directory, 'snapshot.db')
   await writeFile(snapshot, old.client.snapshot())
-  // Scheduled as etcd is, since the pauses of both are measured.
+  // Do not detach, so that Coracle and etcd get the same CPU scheduling.
   const members = await planMembers({ ...coracle(), isDetached: false }, join(directory, 'new'))
   for (const member of members) {
     const own = member.flags.filter((flag) => /^--(?:name|data-dir|initial-)/.test(flag))

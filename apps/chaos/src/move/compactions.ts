@@ -1,4 +1,7 @@
-/** Compacts the old cluster far more often than Kubernetes does, but never what is still to be copied. */
+/**
+ * Compacts the source cluster far more often than Kubernetes does, but only up to the last
+ * replicated revision.
+ */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { type Clients, PROBE, revisionOf } from './checks.ts'
 import { repeat } from './repeat.ts'
@@ -8,7 +11,7 @@ export function compactBehind({ old, next }: Clients, pauseMs: number): AsyncDis
   return repeat(pauseMs, async () => {
     const earlier = revision
     revision = await revisionOf(next)
-    // With many keys, etcd takes longer than the pause, and would queue the compactions.
+    // Wait for physical compaction. On a large store, compactions would otherwise queue up.
     await old.compact(earlier, { physical: true })
   })
 }

@@ -5,7 +5,7 @@ const KEYS_PER_TXN = 100
 const WORKERS = 8
 const VALUE = Buffer.alloc(100, 'v')
 
-/** Writes keys of 100 bytes. Each of the first `leases` of them has a lease of an hour. */
+/** Writes keys with 100-byte values. The first `leases` keys each get a one-hour lease. */
 export async function fill(
   client: EtcdClient,
   { keys, leases }: { readonly keys: number; readonly leases: number },

@@ -25,7 +25,7 @@ export async function kubeApiserver(
     `--secure-port=${port}`,
     `--bind-address=${HOST}`,
     `--advertise-address=${HOST}`,
-    // The reconciler refuses an address on loopback.
+    // The endpoint reconciler rejects loopback addresses.
     '--endpoint-reconciler-type=none',
     '--service-cluster-ip-range=10.0.0.0/24',
     '--event-ttl=15s',

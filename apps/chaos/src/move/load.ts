@@ -1,4 +1,7 @@
-/** 100 writes a second: most of a few kB, some with a lease, and some of 900 kB. */
+/**
+ * Generates 100 writes per second. Most values are a few kB, some are 900 kB, and some have a
+ * lease.
+ */
 import { etcdClient } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
 
@@ -6,9 +9,9 @@ import { Violation } from '../report.ts'
 export interface Application extends AsyncDisposable {
   /** Resolves with the revision of the write. */
   write(name: string, value: string): Promise<number>
-  /** Writes something that expires. */
+  /** Writes an event with a TTL. */
   writeEvent(name: string): Promise<unknown>
-  /** The revision of the last write of this name; 0 if there is none. */
+  /** Returns the object's modification revision, or 0 if it does not exist. */
   revisionOf(name: string): Promise<number>
 }
 
@@ -41,7 +44,7 @@ export class Load implements AsyncDisposable {
     this.#application = application
   }
 
-  /** Acknowledged writes a second. */
+  /** Acknowledged writes per second. */
   get rate(): number {
     return Math.round((1_000 * this.#acknowledged) / (performance.now() - this.#begun))
   }
@@ -52,7 +55,7 @@ export class Load implements AsyncDisposable {
     return `${this.rate} writes/s; ${length} have failed${example}`
   }
 
-  /** Rejects unless this application sees every acknowledged write, or a later one. */
+  /** Checks through `application` that no acknowledged write was lost. */
   async checkAt(application: Application): Promise<void> {
     for (const [name, revision] of this.#revisions)
       if ((await application.revisionOf(name)) < revision)

@@ -1,4 +1,7 @@
-/** A lock whose holder never leaves the old cluster, and a contender at the new one. */
+/**
+ * Checks mutual exclusion between a lock holder on the source cluster and a contender on the target
+ * cluster.
+ */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
 import { until } from '../until.ts'
@@ -7,9 +10,12 @@ import { repeat } from './repeat.ts'
 const KEY = 'lock'
 
 export interface HeldLock extends AsyncDisposable {
-  /** Tries to take the lock until disposal. */
+  /** Keeps trying to acquire the lock until disposed. */
   contendAt(client: EtcdClient): AsyncDisposable
-  /** Resolves when the contender has the lock. Rejects if it had it while the holder did, or never gets it. */
+  /**
+   * Waits for the contender to acquire the lock. Rejects on timeout or if mutual exclusion was
+   * violated.
+   */
   handedOver(): Promise<void>
 }
 

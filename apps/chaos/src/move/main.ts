@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** A live move from etcd under load. */
+/** Tests live migration from etcd under load. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

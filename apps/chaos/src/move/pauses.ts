@@ -1,4 +1,4 @@
-/** The times in which no cluster acknowledges a write, as a client measures them. */
+/** Measures write downtime as seen by a client. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
 import { until } from '../until.ts'
@@ -11,14 +11,14 @@ interface Write {
 }
 
 export interface SwitchPauses {
-  /** From the last acknowledgement of the old cluster to the first of the new one. */
+  /** Time between the source's last acknowledged write and the target's first. */
   readonly switchMs: number
-  /** The longest while the command prepares the switch, and while it ends. */
+  /** Longest write stalls before and after the cutover. */
   readonly beforeMs: number
   readonly afterMs: number
 }
 
-/** Writes to both clusters during the switch. Rejects unless the new one continues where the old one ends. */
+/** Writes to both clusters during the cutover and checks that their revisions are contiguous. */
 export async function pausesOfSwitch(
   { old, next }: Clients,
   switchOver: () => Promise<unknown>,
@@ -42,7 +42,7 @@ export async function pausesOfSwitch(
   }
 }
 
-/** In milliseconds. */
+/** Returns the longest write stall during `work`, in milliseconds. */
 export async function longestPauseDuring(
   client: EtcdClient,
   work: () => Promise<unknown>,

@@ -1,14 +1,14 @@
-/** The commands that an operator runs. */
+/** Helpers for running CLI commands. */
 import { Child, coracle, describeExit } from '@coracle/tooling-processes'
 
-/** A command that never catches up must fail the run, and show its lag. */
+/** Timeout that fails the run and prints the replication lag if a command never catches up. */
 const LONGEST_COMMAND_MS = 600_000
 
 export function startCoracle(...args: readonly string[]): Child {
   return new Child([...coracle().command, ...args])
 }
 
-/** Resolves with the output. Rejects if the program exits with another code, or has to be killed. */
+/** Returns the program's output. Rejects on an unexpected exit code or a timeout. */
 export async function outputOf(program: Child, expected = 0): Promise<string> {
   const overdue = setTimeout(() => program.kill('SIGKILL'), LONGEST_COMMAND_MS)
   const exit = await program.exited

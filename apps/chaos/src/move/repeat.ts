@@ -1,7 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
 import { ClientError } from '@coracle/etcd-client'
 
-/** Repeats a step until disposal. Failed requests are part of a move; any other error rejects the disposal. */
+/**
+ * Repeats a step until disposed. Client errors are expected during migration and ignored. Other
+ * errors are rethrown on disposal.
+ */
 export function repeat(pauseMs: number, step: () => Promise<unknown>): AsyncDisposable {
   const end = new AbortController()
   const run = async (): Promise<void> => {

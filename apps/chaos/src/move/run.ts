@@ -1,4 +1,4 @@
-/** One live move by the steps of the guide. */
+/** Runs one live migration, following the migration guide. */
 import { setTimeout } from 'node:timers/promises'
 import type { Child } from '@coracle/tooling-processes'
 import { Violation } from '../report.ts'
@@ -15,19 +15,19 @@ import { outputOf, startCoracle } from './programs.ts'
 
 export interface MoveOptions {
   readonly etcd: string
-  /** Null: plain clients. */
+  /** Path to kube-apiserver, or null to use plain etcd clients. */
   readonly kubeApiserver: string | null
-  /** Between two steps. */
+  /** Delay between migration steps. */
   readonly waitSeconds: number
   readonly maxPauseMs: number
-  /** Acknowledged writes a second, at each cluster. */
+  /** Minimum acknowledged writes per second for each cluster. */
   readonly minRate: number
   readonly keys: number
   readonly leases: number
   readonly interruption: AbortSignal
 }
 
-/** Rejects if the move fails, with a {@link Violation} if it breaks a promise. */
+/** Rejects if the migration fails. Invariant failures are reported as a {@link Violation}. */
 export async function runMove(directory: string, options: MoveOptions): Promise<void> {
   const { waitSeconds, kubeApiserver: program, interruption: signal } = options
   const begun = performance.now()
@@ -56,7 +56,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   note('the new cluster is started')
   await wait()
 
-  // Most kills fall into the time of catching up.
+  // Bias the kill time towards the initial catch-up phase.
   const share = Math.random() ** 3
   const restored = await revisionOf(next.client)
   await using killed = migrate()
