@@ -1,6 +1,6 @@
-/** The trace and the counters of a run, and its first violation. */
+/** Collects a run's event trace, counters and first violation. */
 
-/** A violated invariant, which ends the run. */
+/** An invariant violation. Aborts the run. */
 export class Violation extends Error {
   override readonly name = 'Violation'
   readonly rule: string
@@ -14,9 +14,9 @@ export class Violation extends Error {
 export interface Report {
   /** Aborts with the first {@link Violation}. */
   readonly signal: AbortSignal
-  /** Adds a line with its time to the trace. */
+  /** Appends a timestamped line to the trace. */
   log(line: string): void
-  /** Reports a violation. Only the first one counts. */
+  /** Reports a violation. Only the first violation is recorded. */
   violation(rule: string, details: string): void
   count(what: string, by?: number): void
   readonly counts: ReadonlyMap<string, number>

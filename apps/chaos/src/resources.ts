@@ -1,4 +1,4 @@
-/** A member whose clients and keys are gone must give back what it took for them. */
+/** Checks that members release resources after clients disconnect and all keys are deleted. */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Cluster } from './cluster.ts'
@@ -8,15 +8,15 @@ import { until, WaitTimeout } from './until.ts'
 
 const MIB = 1 << 20
 
-/** How far each may stay above its level in the empty member. None grows with the duration of a run. */
+/** Allowed usage above an empty member's baseline, independent of run duration. */
 const ALLOWANCES = {
   watchers: 0,
-  /** Segments of the log, and the connections of idle clients. */
+  /** Allows for open log segments and idle client connections. */
   descriptors: 24,
   'MiB of state': 8,
-  /** Three segments. */
+  /** Allows for three log segments. */
   'MiB of log': 50,
-  /** Compiled code, a grown heap, and what the allocator keeps. */
+  /** Allows for JIT code, heap growth and memory retained by the allocator. */
   'MiB of memory': 250,
 }
 
@@ -36,7 +36,7 @@ export async function resourcesOf({ urls, plan }: Member): Promise<Resources> {
   }
 }
 
-/** Empties the cluster, and waits until each member is back at its level. */
+/** Deletes all keys and waits for each member's resource usage to return to its baseline. */
 export async function expectGivenBack(
   cluster: Cluster,
   levels: ReadonlyMap<Member, Resources>,
@@ -60,14 +60,14 @@ export async function expectGivenBack(
   }
 }
 
-/** What is beyond its allowance, or could not be measured. */
+/** Describes each resource that exceeds its allowance or could not be measured. */
 export function excessOf(now: Resources, level: Resources): readonly string[] {
   return (Object.keys(ALLOWANCES) as (keyof Resources)[])
     .filter((what) => !(now[what] <= level[what] + ALLOWANCES[what]))
     .map((what) => `it has ${now[what]} ${what}, and had ${level[what]}`)
 }
 
-/** Small writes push the large ones out of the part of the log that is kept for followers. */
+/** Reclaims disk space. First writes small entries to evict large entries from the retained log. */
 async function tidy({ client }: Member): Promise<void> {
   const options = { timeoutMs: 30_000 }
   const puts = await Promise.all(Array.from({ length: 500 }, () => client.put('tidy', '', options)))

@@ -1,4 +1,4 @@
-/** A run: constant load, one fault after the other, and checks of the whole cluster after each. */
+/** Injects a sequence of faults under constant load, checking the cluster after each fault. */
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, startCluster } from './cluster.ts'
@@ -28,13 +28,13 @@ import { finishes, until, WaitTimeout } from './until.ts'
 export interface RunOptions extends ClusterOptions {
   readonly seconds: number
   readonly seed: number
-  /** A part of the names of the faults to inject; empty for all. */
+  /** Substring filter for fault names. An empty string selects all faults. */
   readonly only: string
   /** Ends the run early, with a summary. */
   readonly interruption: AbortSignal
 }
 
-/** Resolves when time is up or an invariant is violated, which the report contains. */
+/** Runs until the time limit or the first violation, which is recorded in `report`. */
 export async function run(options: RunOptions, report: Report): Promise<void> {
   await using cluster = await startCluster(options, report)
   const history = new History(cluster.firstRevision)
@@ -86,12 +86,12 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
       await injectFaults(context, options.only)
       await expectRecovery()
     }
-    // So that the shortest run has a transfer.
+    // Ensure that even a short run includes a snapshot transfer.
     await leaveBehind(context)
     await expectRecovery()
   }
   const outdated = options.earlierProgram === null ? [] : context.random.shuffled(cluster.members)
-  // Every mixture of two versions gets its share of the faults.
+  // Divide the time evenly between the stages of the rolling upgrade.
   const share = options.seconds / (outdated.length + 1)
   await injectFor(share)
   for (const member of outdated) {
@@ -112,7 +112,7 @@ function fail(report: Report, error: unknown): void {
   report.violation(rule, error instanceof Error ? (error.stack ?? error.message) : String(error))
 }
 
-/** Waits until every member serves a write and a read that returns it. */
+/** Waits until every member can write a key and read it back. */
 async function settle({ cluster, report }: FaultContext): Promise<void> {
   await Promise.all(
     cluster.members.map(({ name, client }) =>
@@ -163,7 +163,10 @@ async function expectWatchersCurrent(
   )
 }
 
-/** In a quiet cluster and on new connections, where no other traffic wakes a stream that has stalled. */
+/**
+ * Checks historical watches on an idle cluster with new connections, so that other traffic cannot
+ * mask a stall.
+ */
 async function expectCatchUpEverywhere({ cluster, history, report }: FaultContext): Promise<void> {
   for (const url of cluster.members.flatMap(({ urls }) => Object.values(urls)))
     for (const { prefix } of KINDS) {

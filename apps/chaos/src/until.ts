@@ -6,10 +6,10 @@ export class WaitTimeout extends Error {
   override readonly name = 'WaitTimeout'
 }
 
-/** A cluster without faults must meet every condition within this time, on the slowest machine. */
+/** Upper bound for any wait on a healthy cluster, even on a slow machine. */
 const TIMEOUT_MS = 60_000
 
-/** Polls until the result is neither null nor false. Retries after errors but a Violation. */
+/** Polls until the result is neither null nor false. Retries on any error except `Violation`. */
 export async function until<Answer>(
   what: string,
   poll: () => Promise<Answer | null | false>,
@@ -31,7 +31,7 @@ export async function until<Answer>(
   }
 }
 
-/** Rejects with a Violation if work that no fault hinders does not end in time. */
+/** Waits for `work`, rejecting with a `Violation` on timeout. Use only while no fault is active. */
 export async function finishes<Result>(what: string, work: Promise<Result>): Promise<Result> {
   const finished = new AbortController()
   const overdue = async (): Promise<never> => {

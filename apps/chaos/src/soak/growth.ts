@@ -1,4 +1,4 @@
-/** Decides whether resource use is flat. */
+/** Detects growth in resource usage. */
 
 export interface Sample {
   readonly time: string
@@ -34,7 +34,8 @@ const GENERIC_TYPES = [
 /** The tolerated growth, by metric or by kind. It does not depend on the length of the run. */
 const TOLERANCES: Readonly<Record<string, number>> = {
   objects: 100,
-  // Bounded buffers, such as the receipts of 2,048 to 4,096 forwarded writes, consist of these.
+  // Allow more growth for types used in bounded buffers, such as the receipts for the last 2,048 to
+  // 4,096 forwarded writes.
   ...Object.fromEntries(GENERIC_TYPES.map((type) => [`objects: ${type}`, 6_000])),
   'heap bytes': 1 << 20,
   timers: 5,

@@ -23,7 +23,7 @@ export function summarizeHeap({ snapshot, nodes, strings }: HeapSnapshot): Recor
     const type = types[0][field('type')] ?? ''
     if (ENGINE_TYPES.has(type)) continue
     const name = type === 'object' ? strings[field('name')] : `(${type})`
-    // Unlike `process.getActiveResourcesInfo`, the heap also has unreferenced timers.
+    // Count timers in the heap, because `process.getActiveResourcesInfo` omits unref'd timers.
     add(name === 'Timeout' ? 'timers' : `objects: ${name}`, 1)
     add('heap bytes', field('self_size'))
   }

@@ -1,4 +1,4 @@
-/** A process that must live for the whole run, and its resource use. */
+/** Runs a long-lived process and samples its resource usage. */
 import { EventEmitter, once } from 'node:events'
 import { appendFileSync, readdirSync, statSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import type { Command } from './service.ts'
 
 interface MeasuredOptions {
   readonly name: string
-  /** For the log and the latest heap snapshot. */
+  /** Output directory for the log and the latest heap snapshot. */
   readonly directory: string
   /** The script and its arguments. */
   readonly args: readonly string[]
@@ -60,7 +60,8 @@ export class MeasuredProcess implements AsyncDisposable {
   }
 
   async measure(): Promise<Record<string, number>> {
-    // Before the snapshot, whose garbage collection closes leaked file handles.
+    // Count descriptors first, because a heap snapshot triggers garbage collection, which closes
+    // leaked file handles.
     const descriptors = readdirSync(`/proc/${this.#child.pid}/fd`).length
     await rm(this.#snapshot, { force: true })
     this.#child.kill('SIGUSR2')

@@ -13,7 +13,7 @@ export async function enableAuthentication(etcd: EtcdClient): Promise<void> {
   await etcd.auth.enable()
 }
 
-/** Starts an election that the next member wins. */
+/** Transfers leadership to the next member. */
 export async function rotateLeader(members: readonly EtcdClient[]): Promise<void> {
   const statuses = await Promise.all(members.map((etcd) => etcd.status()))
   const index = statuses.findIndex(({ memberId, leader }) => memberId === leader)
@@ -30,7 +30,7 @@ export async function downloadSnapshot(etcd: EtcdClient): Promise<void> {
   await finished(Readable.from(etcd.snapshot({ timeoutMs: TIMEOUT_MS })).resume())
 }
 
-/** A backup agent that has stopped working would look flat. */
+/** Checks that backups are still running, because a stalled agent would pass the leak check. */
 export async function expectRecentBackup(archive: string): Promise<void> {
   const { problems } = await verifyBackups({ from: archive, maxAgeMs: 120_000 })
   ok(problems.length === 0, problems.join('; '))

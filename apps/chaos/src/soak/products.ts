@@ -1,4 +1,7 @@
-/** The processes of each product. Retention periods are short, so that the warm-up covers them. */
+/**
+ * Process setup for each product. Retention periods are short so that usage reaches steady state
+ * during warm-up.
+ */
 import { join } from 'node:path'
 import { builtProgram, flagsOf, type MemberPlan } from '@coracle/tooling-processes'
 import { ROOT, tlsFilesIn } from './access.ts'
@@ -21,10 +24,10 @@ export const PRODUCTS: ReadonlyMap<string, Deploy> = new Map([
   ['embedded', deployEmbedded],
 ])
 
-/** Of history and of login tokens. */
+/** Retention period for history and auth tokens. */
 export const RETENTION_MS = 10_000
 const BACKUP_KEEP_MS = 60_000
-/** Members cache their log in memory. With the default lengths, it would dominate the samples. */
+/** Keep the log short so that the in-memory log cache does not dominate the samples. */
 export const LOG = { snapshotEntries: 500, keepEntries: 2_000 } as const
 const BCRYPT_COST = 4
 
@@ -75,7 +78,7 @@ function deployServer(directory: string, members: readonly MemberPlan[]): Deploy
   const args = serviceArgs({ directory, urls })
   const client = new MeasuredProcess({ name: 'client', directory, args })
   const tlsPorts = members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])
-  // Clients are sampled first, because the heap snapshot of a member can make them reconnect.
+  // Sample clients first, because taking a member's heap snapshot can make them reconnect.
   return { urls, tlsPorts, processes: [agent, client, ...servers], services: [client] }
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** Elections and heap snapshots interrupt requests, and an overloaded machine stalls for long. */
+/** A generous limit that allows for elections, heap snapshots and an overloaded machine. */
 export const STALL_LIMIT_MS = 600_000
 
 /** Retries until the operation succeeds or the stall limit passes. */

@@ -24,7 +24,7 @@ interface SoakOptions {
   readonly cycles: number
   /** The cycles are spread over this time. A slow machine takes longer. */
   readonly durationMs: number
-  /** Batches without maintenance then cycle only the cheap resources. */
+  /** Restricts batches without maintenance to `CHEAP_RESOURCES`. */
   readonly isLight: boolean
 }
 
@@ -82,7 +82,7 @@ async function drive(run: Run): Promise<void> {
   }
 }
 
-/** The election and the renewal happen while `work` is in flight. */
+/** Runs maintenance tasks. Leadership transfer and certificate renewal overlap with `work`. */
 async function maintain(run: Run, work: readonly Promise<void>[]): Promise<void> {
   run.renewCertificates()
   await Promise.all([...work, retry('transfer leadership', () => rotateLeader(run.clients))])
@@ -98,10 +98,10 @@ async function maintain(run: Run, work: readonly Promise<void>[]): Promise<void>
 
 async function record({ processes, clients, directory }: Run, cycles: number): Promise<void> {
   await retry('verify the backup', () => expectRecentBackup(archiveIn(directory)))
-  // Gives the cached log the same content in every sample.
+  // Overwrite the log cache so that it has the same contents in every sample.
   const share = Math.ceil((LOG.snapshotEntries + LOG.keepEntries) / clients.length)
   for (const etcd of clients) await retry('fill the log', () => writeEntries(etcd, share))
-  // Lets leases and tokens expire, and history be compacted.
+  // Wait for lease expiry, token expiry and compaction.
   await setTimeout(1.5 * RETENTION_MS)
   const metrics: Record<string, Record<string, number>> = {}
   for (const each of processes) metrics[each.name] = await each.measure()

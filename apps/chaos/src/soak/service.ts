@@ -39,7 +39,7 @@ for await (const line of createInterface({ input: process.stdin })) {
 process.exit(0)
 
 async function runCycles({ first, count, isLight }: Batch): Promise<void> {
-  // Not at the start, when the driver has yet to enable authentication.
+  // Open lazily, after the driver has enabled authentication.
   cycles ??= openWorkloads()
   const chosen = Object.entries(cycles).filter(([name]) => !isLight || CHEAP_RESOURCES.has(name))
   const running = chosen.flatMap(([name, cycle]) =>

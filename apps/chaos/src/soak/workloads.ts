@@ -1,4 +1,7 @@
-/** A cycle acquires a resource, uses it and releases it. Names are never reused, to expose maps that keep them. */
+/**
+ * A cycle acquires, uses and releases a resource. Names are unique so that leaked map entries
+ * accumulate.
+ */
 import { EventEmitter, once } from 'node:events'
 import { coordination } from '@coracle/coordination'
 import type { EtcdClient } from '@coracle/etcd-client'
@@ -13,7 +16,7 @@ interface Context {
   readonly etcd: EtcdClient
   readonly url: string
   readonly directory: string
-  /** Receives errors of background work that continues. */
+  /** Receives non-fatal background errors. */
   readonly onError: (error: unknown) => void
 }
 
