@@ -1,8 +1,8 @@
-/** Bundles the page. The server's build calls this, and serves the files. */
+/** Bundles the web console. Called by the server build. */
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
-/** Writes the files to `outdir`. Resolves with the paths of all that was bundled, relative to this folder. */
+/** Writes the bundle to `outdir` and returns the input file paths, relative to this directory. */
 export async function buildConsole(outdir) {
   const { metafile } = await build({
     absWorkingDir: fileURLToPath(new URL('.', import.meta.url)),

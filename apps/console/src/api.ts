@@ -1,6 +1,6 @@
 /**
- * What the page asks of the server that serves it: `POST api/NAME`, with JSON both ways. Both come from one
- * build, so this is no public interface.
+ * Types for the console's JSON API (`POST api/NAME`). The API is internal, because the console and
+ * server are built together.
  */
 import type { RequestName, RequestOf } from './requests.ts'
 import type { Contents, Jobs, Rows } from './tables-api.ts'
@@ -8,13 +8,16 @@ import type { Contents, Jobs, Rows } from './tables-api.ts'
 export type * from './tables-api.ts'
 export type { RequestName, RequestOf }
 
-/** A key as text, without loss: `\xNN` for bytes that are not printable UTF-8, and `\\` for a backslash. */
+/**
+ * A losslessly escaped key: `\xNN` for bytes that are not printable UTF-8, and `\\` for a
+ * backslash.
+ */
 export type Key = string
 export type Base64 = string
-/** In hexadecimal. */
+/** A hexadecimal ID. */
 export type Id = string
 
-/** The response to each request of `requests.ts`, except for the stream `changes`. */
+/** Response types for the requests in `requests.ts`, except the `changes` stream. */
 interface Responses {
   signIn: { token: string }
   grants: readonly Grant[]
@@ -62,9 +65,11 @@ export type ResponseOf<Name extends Operation> = Responses[Name]
 export interface Failure {
   readonly reason:
     | 'unauthenticated'
-    /** The user's roles do not allow it. */
+    /** The user lacks the required permission. */
     | 'denied'
-    /** It did not get as far as the cluster, whoever the user is. */
+    /**
+     * The request was rejected before reaching the cluster, regardless of the user's permissions.
+     */
     | 'refused'
     | 'conflict'
     | 'unsupported'
@@ -73,11 +78,11 @@ export interface Failure {
   readonly message: string
 }
 
-/** A line of the response of `api/changes`, which stays open. */
+/** One line of the streaming `api/changes` response. */
 export interface ChangeBatch {
-  /** The keys that have changed since the previous line; null if they are too many. */
+  /** Keys changed since the previous batch, or null if there are too many to list. */
   readonly keys: readonly Key[] | null
-  /** The last few changes below `listed`, the newest first. */
+  /** Recent changes under the `listed` prefix, newest first. */
   readonly changes: readonly Change[]
 }
 
@@ -97,9 +102,11 @@ export interface Cluster {
   readonly leaderId: Id | null
   readonly members: readonly Member[]
   readonly alarms: readonly Alarm[]
-  /** The newest first. etcd does not tell. */
+  /** Leader changes, newest first. Not available on etcd. */
   readonly elections?: readonly { leaderId: Id; term: number; ageMs: number }[]
-  /** Of a continuous backup, if the user may read of it. The revision is 0 before the first. */
+  /**
+   * Continuous backup status, if the user has read access. `revision` is 0 until the first backup.
+   */
   readonly backup?: { to: string | null; revision: number; ageMs: number }
   readonly findings: readonly {
     severity: 'ok' | 'warning' | 'critical'
@@ -113,7 +120,7 @@ export interface Member {
   readonly name: string
   readonly clientUrls: readonly string[]
   readonly isLearner: boolean
-  /** Null if it does not answer. */
+  /** Null if the member is unreachable. */
   readonly status: MemberStatus | null
 }
 
@@ -121,32 +128,35 @@ export interface MemberStatus {
   readonly leaderId: Id | null
   readonly term: number
   readonly revision: number
-  /** 0, like the sizes, for a member of a release that does not tell. */
+  /** The applied index and sizes are 0 if the member's version does not report them. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeBytes: number
   readonly sizeInUseBytes: number
-  /** 0 if there is none, or the member does not tell. */
+  /** 0 if the quota is disabled or not reported. */
   readonly quotaBytes: number
-  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  /** Bytes counted against the quota: the file size on etcd, or the size in use on Coracle. */
   readonly quotaUsedBytes: number
-  /** 0 without recent writes. etcd does not tell. */
+  /** p99 fsync latency, or 0 if there were no recent writes. Not available on etcd. */
   readonly fsyncMs?: number
-  /** etcd and releases up to 0.4 do not report it. */
+  /** Not reported by etcd, or by Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
 }
 
 export interface Alarm {
   readonly memberId: Id
   readonly type: 'NOSPACE' | 'CORRUPT'
-  /** `coracle migrate` has raised it to stop the writes, and `memberId` names no member. */
+  /**
+   * True if `coracle migrate` raised the alarm to block writes. In that case, `memberId` is a
+   * placeholder.
+   */
   readonly isFreeze: boolean
 }
 
 export interface Children {
-  /** `count` is the number of keys of a prefix, and null for a key. */
+  /** `count` is the number of keys under a prefix, or null for a leaf key. */
   readonly children: readonly { key: Key; count: number | null }[]
-  /** The `from` of the next page. */
+  /** Cursor to pass as `from` for the next page. */
   readonly next: Key | null
 }
 
@@ -158,7 +168,7 @@ export interface Pair {
   readonly lease: Id | null
 }
 
-/** A number of keys, and the first of them. */
+/** A total key count and the first few keys. */
 export interface Preview {
   readonly count: number
   readonly keys: readonly Key[]
@@ -166,22 +176,25 @@ export interface Preview {
 
 export interface Version {
   readonly revision: number
-  /** A revision at which it can be read, since its own may be compacted; null for a deletion. */
+  /**
+   * A revision at which this version is readable, because `revision` may be compacted. Null for a
+   * deletion.
+   */
   readonly readAt: number | null
 }
 
 export interface History {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly versions: readonly Version[]
   readonly hasMore: boolean
-  /** False for etcd, whose history is followed only back to the creation of the key. */
+  /** False on etcd, where history only goes back to the key's most recent creation. */
   readonly hasDeletions: boolean
 }
 
 export interface Deletion {
   readonly revision: number
   readonly count: number
-  /** What the keys have in common. */
+  /** The common prefix of the deleted keys. */
   readonly prefix: Key
 }
 
@@ -193,9 +206,9 @@ export interface Lease extends Preview {
 
 export interface Lock {
   readonly name: Key
-  /** The holder and those who wait. */
+  /** Number of contenders, including the holder. */
   readonly count: number
-  /** The first of them, in order. */
+  /** The first few contenders, in queue order. */
   readonly queue: readonly { key: Key; lease: Id; revision: number; value: string }[]
 }
 
@@ -208,18 +221,21 @@ export interface Size {
 export interface Usage {
   readonly prefix: Key
   readonly total: Size
-  /** The largest first. */
+  /** Sorted by descending size. */
   readonly children: readonly (Size & { key: Key; isPrefix: boolean })[]
-  /** The sum of all smaller children. */
+  /** Combined size of the children that are not listed. */
   readonly rest: Size | null
   /** False for etcd. */
   readonly hasHistory: boolean
 }
 
-/** Of all members that answer. */
+/** Request statistics aggregated across all reachable members. */
 export interface Activity {
   readonly intervalMs: number
-  /** The oldest first. Rates are per second; latencies are those of the slowest member, in milliseconds. */
+  /**
+   * Time series, oldest first. Rates are per second. Latencies are in milliseconds, from the
+   * slowest member.
+   */
   readonly series: Readonly<Record<SeriesName, readonly (number | null)[]>>
   readonly prefixes: readonly Load[]
   readonly clients: readonly Load[]
@@ -237,13 +253,15 @@ export interface Activity {
     key: Key
     revisions: number
   }[]
-  /** The names of the members that are left out. */
+  /** Names of members whose statistics are unavailable. */
   readonly missing: readonly string[]
 }
 
 export type SeriesName = 'reads' | 'writes' | 'failures' | `${'read' | 'write'}${'Median' | 'P99'}`
 
-/** Rates per second of a prefix with its busiest client, or of a client with its busiest prefix. */
+/**
+ * Per-second traffic for a prefix or client. The other field identifies its top client or prefix.
+ */
 export interface Load {
   readonly prefix: Key
   readonly client: string

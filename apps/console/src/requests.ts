@@ -1,10 +1,12 @@
 /**
- * The schema of each request of the page. The server checks every body against it. The page imports
- * only the types that follow from it, so its bundle has none of this code.
+ * Request schemas, which the server uses to validate request bodies. The frontend imports only the
+ * inferred types, so this code is not in its bundle.
  */
 import * as z from 'zod/mini'
 
-/** Of a key as text. Turning bytes into text costs by the character, and holds up the member. */
+/**
+ * Maximum length of an escaped key. Escaping takes linear time and blocks the member's event loop.
+ */
 const MAX_KEY_LENGTH = 65_536
 const MAX_NAME_LENGTH = 4_096
 
@@ -18,7 +20,7 @@ const whole = z.int(WHOLE).check(z.nonnegative(WHOLE))
 const HEX = 'must be up to 16 hexadecimal digits'
 const id = z.string(HEX).check(z.regex(/^[\da-f]{1,16}$/i, HEX))
 const BASE64 = 'must be base64'
-/** Its length is limited by that of the body. */
+/** Bounded by the request body size limit. */
 const base64 = z.string(BASE64).check(z.regex(/^[A-Za-z\d+/]*={0,2}$/, BASE64))
 const key = text(MAX_KEY_LENGTH)
 const name = text(MAX_NAME_LENGTH)
@@ -33,40 +35,45 @@ const deadVerb = z.enum(['retry', 'discard'], 'must be retry or discard')
 
 export const REQUESTS = {
   signIn: object({ user: name, password: name }),
-  /** What a user may read; by default the one that the server connects as. */
+  /** Lists a user's read permissions. Defaults to the user that the console server connects as. */
   grants: object({ user: z.nullable(name) }),
 
   cluster: nothing,
   moveLeader: object({ id }),
   disarm: object({ memberId: id, type: z.enum(['NOSPACE', 'CORRUPT'], 'must name an alarm') }),
-  /** Starts a backup. The relative URL of the response serves it once, and expires in seconds. */
+  /**
+   * Starts a backup and returns a relative, single-use download URL that expires within seconds.
+   */
   backup: nothing,
 
   children: object({ prefix: key, from: key, range }),
-  /** Stays open. `listed` is the prefix whose changes the page lists: busier ones do not crowd them out. */
+  /**
+   * Streams changes. Details are limited to the `listed` prefix, so that busier prefixes do not
+   * displace them.
+   */
   changes: object({ prefix: key, range, listed: key }),
-  /** `revision` is 0 for the current one. */
+  /** A `revision` of 0 reads the latest value. */
   get: object({ key, revision: whole }),
   /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
   put: object({ key, value: base64, modRevision: whole }),
   delete: object({ key, modRevision: whole }),
   previewDelete: object({ prefix: key }),
-  /** Fails with `conflict` if a key below the prefix was written after `revision`. */
+  /** Fails with `conflict` if a key under the prefix was modified after `revision`. */
   deletePrefix: object({ prefix: key, revision: whole }),
 
-  /** The versions up to `revision`, which is 0 for the current one. */
+  /** Lists versions up to `revision`, where 0 means the latest revision. */
   history: object({ key, revision: whole }),
   deletions: object({ prefix: key }),
   previewRestore: object({ prefix: key, revision: whole }),
-  /** Puts back the keys of `revision` that do not exist now. */
+  /** Restores keys that existed at `revision` and have since been deleted. */
   restore: object({ prefix: key, revision: whole }),
 
-  /** Searches the prefix for databases of tables. */
+  /** Finds `@coracle/tables` databases under the prefix. */
   databases: object({ prefix: key }),
-  /** The database that a key or a prefix lies in. */
+  /** Finds the database that contains a key or prefix. */
   enclosingDatabase: object({ key }),
   contents: object({ database }),
-  /** `values` are the first parts of a key or the first fields of the index, as they were typed. */
+  /** `values` holds the raw user input for the leading key parts or index fields. */
   rows: object({
     database,
     table: word,
@@ -75,7 +82,7 @@ export const REQUESTS = {
     reverse: flag,
     after,
   }),
-  /** `key` is JSON, and a `value` of null deletes. `modRevision` is as for `put`. */
+  /** `key` is JSON-encoded. A null `value` deletes the row. See `put` for `modRevision`. */
   putRow: object({ database, table: word, key, value: z.nullable(base64), modRevision: whole }),
   jobs: object({
     database,
@@ -84,7 +91,9 @@ export const REQUESTS = {
     after,
   }),
   changeDeadJob: object({ database, queue: word, verb: deadVerb, id: name }),
-  /** Changes the next of those that were dead at `revision`. */
+  /**
+   * Retries or discards the next batch of jobs that were in the dead-letter queue at `revision`.
+   */
   changeDeadJobs: object({ database, queue: word, verb: deadVerb, revision: whole, after }),
   cancelJob: object({
     database,
@@ -98,10 +107,13 @@ export const REQUESTS = {
   lease: object({ id }),
   locks: nothing,
 
-  /** etcd has no sizes: it is `unsupported` unless all values may be read. */
+  /**
+   * etcd does not report sizes, so this fails there with `unsupported` unless `mayReadValues`
+   * allows a full scan.
+   */
   usage: object({ prefix: key, mayReadValues: flag }),
   activity: nothing,
-  /** What is written below each child of a prefix, as far as the statistics tell prefixes apart. */
+  /** Returns write rates for each child prefix, limited by the granularity of the statistics. */
   writers: object({ prefix: key }),
 }
 

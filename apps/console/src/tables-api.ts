@@ -1,10 +1,10 @@
-/** The responses about databases of `@coracle/tables`. What a user has stored travels as text, and is never parsed here. */
+/** Response types for `@coracle/tables` databases. User data is passed as unparsed strings. */
 
 export interface Contents {
   readonly tables: readonly Table[]
   readonly queues: readonly Queue[]
   readonly isComplete: boolean
-  /** Why nothing in the database can be changed; null if it can. */
+  /** The reason the database is read-only, or null if it is writable. */
   readonly obstacle: string | null
 }
 
@@ -22,29 +22,29 @@ export interface Index {
   readonly isUnique: boolean
   readonly isExpiry: boolean
   readonly entries: number
-  /** Null once it is ready. */
+  /** Number of rows backfilled so far, or null once the index is ready. */
   readonly filledRows: number | null
 }
 
 export interface Rows {
   readonly rows: readonly Row[]
-  /** Of all pages. */
+  /** Total row count across all pages. */
   readonly count: number
   readonly isByBeginning: boolean
-  /** The `after` of the next page. */
+  /** Cursor to pass as `after` for the next page. */
   readonly next: string | null
 }
 
 export interface Row {
-  /** Its key in the store. */
+  /** The raw key in the key-value store. */
   readonly stored: string
-  /** As JSON; null if the stored key is not that of a row. */
+  /** The JSON-encoded primary key, or null if the raw key is malformed. */
   readonly key: string | null
   readonly cells: readonly Cell[]
   readonly flaw: 'damaged' | 'expired' | 'stale' | null
 }
 
-/** The beginning of a field's JSON. A value that is no object has one cell, without a name. */
+/** A field name and a truncated JSON preview. Non-object values have a single unnamed cell. */
 export type Cell = readonly [field: string | null, json: string]
 
 export interface Queue {
@@ -58,17 +58,17 @@ export interface Jobs {
   readonly jobs: readonly Job[]
   readonly next: string | null
   readonly revision: number
-  /** For how long the oldest waiting job has been due; negative if it is not due yet. */
+  /** Time since the oldest waiting job became due. Negative if it is not due yet. */
   readonly oldest: { readonly ageMs: number; readonly isExact: boolean } | null
 }
 
 export interface Job {
   readonly stored: string
-  /** Null if the value is no job. Its beginning is then the payload. */
+  /** Null if the job is malformed, in which case `payload` previews the raw value. */
   readonly id: string | null
   readonly payload: readonly Cell[]
   readonly attempts: number
-  /** As JSON. */
+  /** The JSON-encoded job key. */
   readonly key?: string | undefined
   readonly group?: string | undefined
   readonly due?: { readonly at: number; readonly ageMs: number } | undefined

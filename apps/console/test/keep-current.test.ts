@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { keepCurrent, type QueryOptions, reportChanges } from '../src/data/keep-current.ts'
 
-/** The reads in a minute of a query that takes two seconds, while its keys change all the time. */
+/** Counts how often a two-second query is fetched in one minute while keys change continuously. */
 async function readsOf(options: QueryOptions): Promise<number> {
   vi.useFakeTimers()
   vi.stubGlobal('document', { hidden: false })

@@ -4,7 +4,10 @@ import { nameOf, roleOf } from './roles.ts'
 const RING = 92
 const MAX_NAME = 14
 
-/** The members on a ring, with a line from the leader to each. They keep their places when it changes. */
+/**
+ * Draws the members in a ring, each connected to the leader. Positions are stable across leader
+ * changes.
+ */
 export function Topology({ cluster }: { cluster: Cluster }) {
   const nodes = cluster.members.map((member, at, { length }) => {
     const angle = (2 * Math.PI * at) / length

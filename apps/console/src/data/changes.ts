@@ -1,4 +1,4 @@
-/** Follows the changes below a prefix. The server sends a few batches a second, however many there are. */
+/** Watches a prefix. The server throttles updates to a few batches per second. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Change, ChangeBatch, RequestOf } from '../api.ts'
@@ -10,12 +10,12 @@ import { login } from './session.ts'
 const MAX_CHANGES = 15
 const RETRY_MS = 2_000
 
-/** The newest first. */
+/** Sorted newest first. */
 export const recentChanges = signal<readonly Change[]>([])
 export const isLive = signal(false)
 export const isPaused = signal(false)
 
-/** A hidden tab gives its connection back: a browser has only six for all tabs of a server. */
+/** Hidden tabs disconnect, because browsers allow only six connections per host across all tabs. */
 const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
 
@@ -23,7 +23,7 @@ export function useChanges(request: RequestOf<'changes'>): void {
   const id = JSON.stringify(request)
   const isWanted = !isPaused.value && !isHidden.value
   useEffect(() => () => (recentChanges.value = []), [id, login.value])
-  // Not with every new watch, which would make the badge flicker.
+  // Keep `isLive` set when switching watches, so that the badge does not flicker.
   useEffect(() => () => (isLive.value = false), [isWanted])
   useEffect(() => {
     const stop = new AbortController()
@@ -43,7 +43,7 @@ async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promis
   const { body } = await post('changes', request, abort)
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   isLive.value = true
-  // Anything may have changed before the watch began.
+  // Invalidate all key queries, because changes may have been missed before the watch started.
   reportChanges(null)
   for (let rest = ''; ;) {
     const text = (await reader?.read())?.value

@@ -4,7 +4,7 @@ const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 2 })
 
-/** Fractions only below 10. */
+/** Formats a number, showing decimals only for values below 10. */
 export function number(value: number): string {
   return value < 10 ? SHORT.format(value) : WHOLE.format(value)
 }

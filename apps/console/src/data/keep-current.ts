@@ -1,43 +1,52 @@
-/** Decides when a query is read again. */
+/** Schedules query refetches. */
 import type { Key } from '../api.ts'
 import { RequestError } from './request-error.ts'
 
-/** Loading while it has neither. After a temporary error, `data` is the last result. */
+/**
+ * Query state. Both fields are unset while loading. After a transient error, `data` holds the last
+ * result.
+ */
 export interface Query<Data> {
   readonly data?: Data | undefined
   readonly error?: RequestError
 }
 
 export interface QueryOptions {
-  /** Reads again after this time. */
+  /** Polling interval. */
   readonly everyMs?: number
-  /** Reads again when a key with this prefix changes. */
+  /** Refetch when a key with this prefix changes. */
   readonly below?: Key
-  /** Makes no pauses, because a slow answer comes from waiting for a member and not from work. */
+  /**
+   * Disables adaptive throttling, for queries whose latency reflects an unresponsive member rather
+   * than server load.
+   */
   readonly isCheap?: boolean
-  /** Then the server counts as disconnected. Default: no limit. */
+  /** Request timeout, after which the server is considered disconnected. Default: no limit. */
   readonly timeoutMs?: number
 }
 
 const TICK_MS = 250
 const RETRY_MS = 2_000
 const MIN_PAUSE_MS = 750
-/** A query pauses for this multiple of its duration, so that an open page never keeps a server busy. */
+/** Wait this multiple of a query's duration before refetching, to limit server load. */
 const PAUSE_FACTOR = 5
 
 const running = new Set<{ changed(keys: readonly Key[] | null): void; refresh(): void }>()
 
-/** Reports keys that others have changed; null if it is not known which. */
+/** Invalidates queries affected by the changed keys. Pass null if the keys are unknown. */
 export function reportChanges(keys: readonly Key[] | null): void {
   for (const query of running) query.changed(keys)
 }
 
-/** Reads at once all that is kept current, after a write of this page. */
+/** Refetches all live queries immediately. Called after the user makes a change. */
 export function refreshAll(): void {
   for (const query of running) query.refresh()
 }
 
-/** Has one request in flight at most, and none while the tab is hidden. Returns the function to stop. */
+/**
+ * Keeps a query up to date, with at most one request in flight. Pauses while the tab is hidden.
+ * Returns a cleanup function.
+ */
 export function keepCurrent<Data>(
   read: (signal: AbortSignal) => Promise<Data>,
   { everyMs = Infinity, below, isCheap, timeoutMs }: QueryOptions,

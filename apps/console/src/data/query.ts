@@ -1,4 +1,4 @@
-/** Reads from the server, and keeps the result current. */
+/** Fetches data from the server and keeps it up to date. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Operation, RequestOf, ResponseOf } from '../api.ts'
 import { keepCurrent, type Query, type QueryOptions } from './keep-current.ts'

@@ -10,14 +10,17 @@ export class RequestError extends Error {
     this.reason = reason
   }
 
-  /** Anything but an answer of the server is a broken connection. */
+  /** Treats any error other than a `RequestError` as a connection failure. */
   static of(error: unknown): RequestError {
     return error instanceof RequestError
       ? error
       : new RequestError('disconnected', 'The server does not answer.')
   }
 
-  /** A response that is no `Failure` comes from a proxy, or from a guard in front of the console. */
+  /**
+   * Parses an error response. Bodies other than `Failure` come from a proxy or the server's HTTP
+   * access checks.
+   */
   static async read(response: Response): Promise<RequestError> {
     const { status, headers } = response
     const text = await response.text()
@@ -38,13 +41,13 @@ export class RequestError extends Error {
         )
   }
 
-  /** Asking again may help; a write may have been applied. */
+  /** Whether a retry may succeed. If true, a failed write may still have been applied. */
   get isTemporary(): boolean {
     return this.reason === 'disconnected' || this.reason === 'unavailable'
   }
 }
 
-/** Empty for anything else that calls itself JSON. */
+/** Returns an empty object if the body is invalid JSON. */
 function parseFailure(text: string): Partial<Failure> {
   try {
     return (JSON.parse(text) as Partial<Failure> | null) ?? {}

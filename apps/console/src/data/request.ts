@@ -14,7 +14,7 @@ export async function request<Name extends Operation>(
   return (await (await post(name, body, abort)).json()) as ResponseOf<Name>
 }
 
-/** Resolves with a successful response. */
+/** Sends an API request. Rejects on an error status. */
 export async function post<Name extends RequestName>(
   name: Name,
   body: RequestOf<Name>,
@@ -25,9 +25,10 @@ export async function post<Name extends RequestName>(
     method: 'POST',
     headers: {
       'content-type': 'application/json',
-      // A browser lets no other origin send this header, since the server allows it in no preflight.
+      // CSRF protection: cross-origin requests cannot set this header, because it fails the CORS
+      // preflight.
       'x-coracle-console': '1',
-      // Not `authorization`, which a proxy in front may need for itself.
+      // Avoid the `authorization` header, which a reverse proxy may use.
       ...(token ? { 'x-etcd-token': token } : {}),
     },
     body: JSON.stringify(body),

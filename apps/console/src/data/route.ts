@@ -1,4 +1,4 @@
-/** The address of each view. It is in the fragment, so that no key name ends up in the log of a proxy. */
+/** Hash-based routing, which keeps key names out of proxy logs. */
 import { signal } from '@preact/signals'
 import type { KeyRange } from '../api.ts'
 
@@ -44,13 +44,13 @@ export function hrefOf(view: View, parameters: Parameters = {}): string {
   return `#/${view}${query && `?${query}`}`
 }
 
-/** What the tree is limited to, for a role whose range is not a prefix. */
+/** Returns the tree's key range filter, used for roles that grant a range rather than a prefix. */
 export function shownRange(): KeyRange {
   const { from, to } = route.value
   return { from, to }
 }
 
-/** The address of a key or a prefix. The search stays if it includes them. */
+/** Returns the URL for a key or prefix, preserving the current search if it still matches. */
 export function keysHref(parameters: Parameters): string {
   const { search = '' } = route.value
   const isWithin = (parameters.key ?? parameters.prefix)?.startsWith(search)

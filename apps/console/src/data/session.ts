@@ -1,4 +1,4 @@
-/** Who uses the page, and whether they have allowed it to write. */
+/** Session state: the signed-in user and the edit mode toggle. */
 import { effect, signal } from '@preact/signals'
 
 interface Login {
@@ -8,15 +8,15 @@ interface Login {
 
 const STORED = 'coracle.login'
 
-/** Kept for the life of the tab. The password is never stored. */
+/** Persisted in session storage. The password is never stored. */
 export const login = signal(JSON.parse(sessionStorage.getItem(STORED) ?? 'null') as Login | null)
 export const mustSignIn = signal(false)
-/** Protects against slips only: permissions are the server's. */
+/** Guards against accidental edits only. The server enforces permissions. */
 export const isEditing = signal(false)
 
 effect(() => sessionStorage.setItem(STORED, JSON.stringify(login.value)))
 
-/** Loads the page anew, so that nothing that the user has seen stays in it. */
+/** Signs out and reloads the page to clear all cached data. */
 export function signOut(): void {
   login.value = null
   location.reload()

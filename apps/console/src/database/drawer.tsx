@@ -11,13 +11,13 @@ import { POLLED } from './frame.tsx'
 interface DrawerProps {
   title: string
   stored: Key
-  /** What it means if the key does not exist. */
+  /** Message to show if the key does not exist. */
   gone: string
   actions?: (pair: Pair) => ComponentChildren
   close: () => void
 }
 
-/** The whole of a row or a job, beside the list, which has only its beginning. */
+/** A side panel that shows the full value of a row or job. */
 export function Drawer({ title, stored, gone, actions, close }: DrawerProps) {
   const query = useQuery('get', { key: stored, revision: 0 }, POLLED)
   const drawer = useRef<HTMLElement>(null)

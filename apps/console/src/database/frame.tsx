@@ -1,4 +1,4 @@
-/** What the views of tables and of queues share: the choice of a database, and of a name in it. */
+/** Shared layout for the Tables and Queues views: a database selector and an item list. */
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Contents, Key } from '../api.ts'
@@ -15,14 +15,14 @@ interface FrameProps<Item> {
   title: string
   about: string
   list: (contents: Contents) => readonly Item[]
-  /** What stands beside its name. */
+  /** Renders the summary next to the item's name. */
   summarize: (item: Item) => ComponentChildren
-  /** Why the list may be empty. */
+  /** Hint shown when the list is empty. */
   none: string
   children: (item: Item, database: Key, contents: Contents) => ComponentChildren
 }
 
-/** It stays chosen on the way from one view to the other. */
+/** The last selected database, preserved when switching views. */
 let latest: Key | undefined
 
 export function Frame<Item extends { name: string }>(props: FrameProps<Item>) {

@@ -1,12 +1,12 @@
 import type { Cell } from '../api.ts'
 
-/** The beginning of a value in a cell. A string goes without its quotes, so its type shows in the colour. */
+/** Renders a value preview in a cell. Strings are unquoted, and colour indicates the type. */
 export function Json({ text }: { text: string }) {
   if (/^"[^"]/.test(text)) return <bdi>{text.replace(/^"|"$/g, '')}</bdi>
   return <bdi class={/^(?:[[{"]|null$)/.test(text) ? 'nested' : 'literal'}>{text}</bdi>
 }
 
-/** The cells of a value in one line. */
+/** Renders a value's fields on one line. */
 export function Fields({ cells }: { cells: readonly Cell[] }) {
   if (cells.length === 0) return <Json text="{}" />
   return (

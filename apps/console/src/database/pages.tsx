@@ -1,4 +1,6 @@
-/** Paging by cursors. The server knows only the way forward, so the page remembers the way back. */
+/**
+ * Cursor-based pagination. Cursors are forward-only, so the client keeps a stack for going back.
+ */
 import { useRef, useState } from 'preact/hooks'
 import type { RequestOf, ResponseOf } from '../api.ts'
 import { number } from '../data/format.ts'
@@ -6,7 +8,9 @@ import type { Query } from '../data/keep-current.ts'
 import { useQuery } from '../data/query.ts'
 import { POLLED } from './frame.tsx'
 
-/** The pages after the first, up to the present one. `offset` is how many items came before it. */
+/**
+ * Cursor stack from the second page to the current page. `offset` is the number of preceding items.
+ */
 type Trail = readonly { readonly after: string; readonly offset: number }[]
 
 interface Pages<Data> {
@@ -15,7 +19,10 @@ interface Pages<Data> {
   readonly go: (trail: Trail) => void
 }
 
-/** A page stays until the next has come, so that the buttons keep their place and their focus. */
+/**
+ * Keeps showing the current page while the next page loads, to avoid layout shift and loss of
+ * focus.
+ */
 export function usePages<Name extends 'rows' | 'jobs'>(
   name: Name,
   body: RequestOf<Name>,

@@ -6,11 +6,11 @@ import { Notice } from '../parts/layout.tsx'
 import { Difference } from './difference.tsx'
 
 /**
- * For an editor of `pair`, or of a new key. After a conflict the draft stays, the other change is shown, and
- * saving again replaces exactly that change.
+ * Optimistic concurrency control for editors. On conflict, keeps the draft and shows the concurrent
+ * change. Saving again overwrites only that revision. `pair` is undefined for a new key.
  */
 export function useConflict(key: Key, pair: Pair | undefined) {
-  /** Null if the key was deleted meanwhile. */
+  /** The conflicting version, or null if the key was deleted concurrently. */
   const [theirs, setTheirs] = useState<Pair | null>()
   const hasConflict = theirs !== undefined
   const guarded = async (write: (modRevision: number) => Promise<unknown>): Promise<void> => {

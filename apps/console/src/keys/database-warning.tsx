@@ -4,7 +4,7 @@ import { hrefOf } from '../data/route.ts'
 import { openDialog } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 
-/** For a dialog that writes the key or prefix as it is. */
+/** Warns that raw writes to a tables database bypass its indexes and queues. */
 export function DatabaseWarning({ name }: { name: Key }) {
   const { data: database } = useQuery('enclosingDatabase', { key: name.replace(/[^/]*$/, '') })
   if (!database) return null

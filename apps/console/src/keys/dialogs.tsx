@@ -1,4 +1,4 @@
-/** Deleting and putting back. Each dialog shows what it will touch. */
+/** Dialogs for deleting and restoring keys, with a preview of the affected data. */
 import { useState } from 'preact/hooks'
 import type { Key, Pair, Preview } from '../api.ts'
 import { counted, number } from '../data/format.ts'

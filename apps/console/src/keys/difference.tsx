@@ -6,10 +6,10 @@ import { fromBase64 } from './encodings.ts'
 import { formatted } from './formats.ts'
 import { Value } from './value.tsx'
 
-/** The time of a comparison grows with the square of the changed lines. */
+/** Diff time is quadratic in the number of changed lines. */
 const MAX_CHANGED_LINES = 1_000
 
-/** The lines that differ between two values, with a few around them. */
+/** Shows a line diff of two values, with context. */
 export function Difference({ before, after }: { before: Base64; after: Base64 }) {
   const hunks = useMemo(() => {
     const options = { context: 6, maxEditLength: MAX_CHANGED_LINES }

@@ -70,7 +70,10 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   )
 }
 
-/** As hex if text would change the bytes: a text area drops carriage returns. */
+/**
+ * Falls back to hex if the bytes would not round-trip as text. For example, a textarea drops
+ * carriage returns.
+ */
 function draftOf(bytes: Uint8Array, format: Draft['format']): Draft {
   const text = format === 'Text' ? textOf(bytes) : null
   return text === null || text.includes('\r')

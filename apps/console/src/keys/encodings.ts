@@ -1,4 +1,4 @@
-/** A value as text, JSON or hex. */
+/** Converts values to and from text, JSON and hex. */
 import type { Base64 } from '../api.ts'
 
 const HEX_ROW = 16
@@ -13,7 +13,7 @@ export function toBase64(bytes: Uint8Array): Base64 {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 }
 
-/** Null unless the bytes are UTF-8 without control characters other than white space. */
+/** Decodes UTF-8. Returns null for invalid input or non-whitespace control characters. */
 export function textOf(bytes: Uint8Array): string | null {
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
   return /\uFFFD|[^\P{Cc}\t\n\r]/u.test(text) ? null : text
@@ -27,7 +27,10 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Changes white space only: parsing and printing would round 64-bit numbers, and reorder names. */
+/**
+ * Pretty-prints JSON by changing only whitespace. Parsing would round 64-bit integers and reorder
+ * keys.
+ */
 export function indented(json: string): string {
   let depth = 0
   const newLine = (): string => `\n${'  '.repeat(Math.min(depth, MAX_DEPTH))}`
@@ -45,14 +48,14 @@ export function toHex(bytes: Uint8Array): string {
   return rowsOf(bytes).map(hexOf).join('\n')
 }
 
-/** Null unless the text is pairs of hexadecimal digits, and white space. */
+/** Parses hex bytes, ignoring whitespace. Returns null for invalid input. */
 export function fromHex(text: string): Uint8Array | null {
   const digits = text.replaceAll(/\s/g, '')
   if (digits.length % 2 === 1 || /[^\da-f]/i.test(digits)) return null
   return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }
 
-/** With offsets and ASCII, as `hexdump -C`. */
+/** Formats bytes like `hexdump -C`. */
 export function hexDump(bytes: Uint8Array): string {
   const lines = rowsOf(bytes).map((row, at) => {
     const ascii = String.fromCharCode(...row).replaceAll(/[^ -~]/g, '·')

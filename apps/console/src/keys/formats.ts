@@ -1,10 +1,10 @@
-/** The ways to show a value. */
+/** Display formats for values. */
 import { hexDump, indented, isJson, textOf } from './encodings.ts'
 import { isProtobuf, protobufText } from './protobuf.ts'
 
 export type Format = 'JSON' | 'Protobuf' | 'Text' | 'Hex'
 
-/** The best first. */
+/** Returns the applicable formats, best match first. */
 export function formatsOf(bytes: Uint8Array): [Format, ...Format[]] {
   const text = textOf(bytes)
   if (text === null) return isProtobuf(bytes) ? ['Protobuf', 'Hex', 'Text'] : ['Hex', 'Text']
@@ -19,8 +19,8 @@ export function formatted(bytes: Uint8Array, format = formatsOf(bytes)[0]): stri
 }
 
 /**
- * Cuts JSON or Protobuf into strings, names and literals, at the odd places, and what lies between them. The
- * text may end within a string.
+ * Tokenizes JSON or Protobuf text, which may be truncated. Odd indexes hold strings, names and
+ * literals. Even indexes hold separators.
  */
 export function tokensOf(text: string): string[] {
   return text.split(/("[^"\\]*(?:\\.[^"\\]*)*"?:?|[\w.+-]+(?::| \{)?)/)

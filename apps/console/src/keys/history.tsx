@@ -1,4 +1,4 @@
-/** The versions of a key, and what each of them changed. */
+/** Shows a key's version history with diffs. */
 import { signal } from '@preact/signals'
 import { useState } from 'preact/hooks'
 import type { History, Key, Pair, Version } from '../api.ts'
@@ -16,7 +16,7 @@ interface Props {
   current: Pair | null
 }
 
-/** It stays from one version to the next. */
+/** The display mode, preserved when switching versions. */
 const shown = signal<'Changes' | 'Value'>('Changes')
 
 export function KeyHistory({ name, current }: Props) {
@@ -85,7 +85,10 @@ export function KeyHistory({ name, current }: Props) {
   )
 }
 
-/** Asks for its own history, since the version and the one before it need not be in the list. */
+/**
+ * Fetches history separately, because the selected version or its predecessor may not be on the
+ * current page.
+ */
 function Selected({ revision, ...props }: Props & { revision: number }) {
   const show = ({ versions: [version, previous] }: History) => {
     if (version === undefined) return <Empty icon="leases" title="This revision is compacted" />

@@ -1,12 +1,12 @@
 interface KeyFieldProps {
   value: string
-  /** A key that exists is shown, and cannot be changed. */
+  /** If true, the key is read-only. */
   exists: boolean
   placeholder?: string
   onInput: (value: string) => void
 }
 
-/** The key in an editor of a value or a row. */
+/** The key input for the value and row editors. */
 export function KeyField({ value, exists, placeholder, onInput }: KeyFieldProps) {
   if (exists) return <p class="key">{value}</p>
   return (

@@ -98,7 +98,10 @@ function Deletions({ prefix }: { prefix: Key }) {
   )
 }
 
-/** For keys that were deleted one by one, as Kubernetes and most scripts do. */
+/**
+ * Restores keys across multiple deletions, because Kubernetes and most scripts delete keys
+ * individually.
+ */
 function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
   const oldest = Math.min(...deletions.map(({ revision }) => revision))
   return (

@@ -1,6 +1,6 @@
 /**
- * Protobuf as text, without its schema, as `protoc --decode_raw` shows it. Kubernetes stores most objects so:
- * their kind and metadata are the same for all, and get their names.
+ * Decodes Protobuf without a schema, like `protoc --decode_raw`. For Kubernetes objects, the
+ * standard type and metadata fields are shown by name.
  */
 import { textOf, toHex } from './encodings.ts'
 
@@ -9,7 +9,7 @@ interface Field {
   readonly value: bigint | Uint8Array
 }
 
-/** By field number: the name, and what is known of the fields within. */
+/** Maps a field number to its name and any nested field names. */
 interface Names {
   readonly [number: number]: readonly [name: string, within?: Names]
 }
@@ -18,7 +18,7 @@ const KUBERNETES_MAGIC = [0x6b, 0x38, 0x73, 0]
 const MAX_DEPTH = 32
 const MAX_FIELD_NUMBER = 2 ** 29 - 1
 const WIRE_TYPES = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 }
-/** The tag of a first field that is a string or a message, and also a line feed. */
+/** The tag for length-delimited field 1. This byte is also an ASCII line feed. */
 const FIRST_TAG = 0x0a
 
 const ENTRY: Names = { 1: ['key'], 2: ['value'] }
@@ -51,7 +51,7 @@ export function isProtobuf(bytes: Uint8Array): boolean {
   return messageOf(bytes) !== null
 }
 
-/** Empty unless `isProtobuf`. */
+/** Returns an empty string if the input is not valid Protobuf. */
 export function protobufText(bytes: Uint8Array): string {
   const message = messageOf(bytes)
   return message ? [...linesOf(message.fields, message.names, 0)].join('\n') : ''
@@ -72,7 +72,7 @@ function* linesOf(fields: readonly Field[], names: Names, depth: number): Iterab
       continue
     }
     const text = textOf(value)
-    // Short words often parse as messages too.
+    // Prefer text, because short strings often happen to be valid messages.
     const mayNest = depth < MAX_DEPTH && (text === null || value[0] === FIRST_TAG)
     const nested = mayNest ? fieldsOf(value) : null
     if (nested !== null) {
@@ -81,14 +81,14 @@ function* linesOf(fields: readonly Field[], names: Names, depth: number): Iterab
       yield `${indent}}`
       continue
     }
-    // A line for each line of a text, so that a difference shows only those that changed.
+    // Split multi-line strings so that diffs show only the changed lines.
     const parts =
       text?.split(/(?<=\n)/).map((line) => JSON.stringify(line)) ?? toHex(value).split('\n')
     yield `${indent}${name}: ${parts.join(`\n${indent}  `)}`
   }
 }
 
-/** Null unless the bytes are one field or more, and nothing else. */
+/** Parses a message's fields. Returns null if the input is empty or malformed. */
 function fieldsOf(bytes: Uint8Array): Field[] | null {
   let at = 0
   const varint = (): bigint | null => {

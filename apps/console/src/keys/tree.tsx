@@ -1,4 +1,4 @@
-/** The keys by `/`. Each open prefix loads one page of its children, and nothing below them. */
+/** A tree of keys split on `/`. Expanding a prefix lazily loads one page of direct children. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Key } from '../api.ts'
 import { keyRange, number } from '../data/format.ts'
@@ -124,7 +124,7 @@ function NoKeys({ prefix }: { prefix: Key }) {
   )
 }
 
-/** The arrow keys of a file manager. */
+/** Handles keyboard navigation in the tree. */
 function navigate(event: KeyboardEvent): void {
   const row = event.target as HTMLElement
   const rows = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('a, button')]

@@ -5,7 +5,7 @@ import { Choice } from '../parts/layout.tsx'
 import { fromBase64 } from './encodings.ts'
 import { type Format, formatsOf, formatted, tokensOf } from './formats.ts'
 
-/** More takes a browser noticeably long to lay out, so it is shown on request. */
+/** Longer values are truncated until expanded, because they are slow to render. */
 const SHOWN_CHARACTERS = 50_000
 
 export function Value({ value }: { value: Base64 }) {

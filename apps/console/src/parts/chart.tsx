@@ -1,4 +1,4 @@
-/** Series of the cluster's activity over time. */
+/** Time series charts of cluster activity. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
 import type { Activity, SeriesName } from '../api.ts'
@@ -76,7 +76,8 @@ function lookOf(
   lines: readonly Line[],
   format: ChartProps['format'],
 ): Omit<uPlot.Options, 'width'> {
-  // A canvas knows neither variables nor `light-dark()`.
+  // Resolve colours through the DOM, because canvas does not support CSS variables or
+  // `light-dark()`.
   const colorOf = (token: string, percent = 100): string => {
     element.style.color = `color-mix(in srgb, var(--${token}) ${percent}%, transparent)`
     return getComputedStyle(element).color
@@ -124,7 +125,7 @@ function lookOf(
   }
 }
 
-/** A value between two gaps has no line, so it gets a point. */
+/** Finds samples with a gap on both sides, which must be drawn as points to be visible. */
 function isolatedPoints({ data }: uPlot, series: number): number[] {
   const has = (at: number): boolean => typeof data[series]?.[at] === 'number'
   return [...data[0].keys()].filter((at) => has(at) && !has(at - 1) && !has(at + 1))

@@ -1,4 +1,4 @@
-/** Every write is confirmed in a dialog, which stays open if it fails. */
+/** Confirmation dialogs for writes. A dialog stays open if its write fails. */
 import type { ComponentChildren } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { signal } from '@preact/signals'
@@ -7,10 +7,10 @@ import { RequestError } from '../data/request-error.ts'
 import { isEditing } from '../data/session.ts'
 import { Notice, type Parent } from './layout.tsx'
 
-/** The open dialog. It keeps the data that it was opened with, whatever happens to the view behind it. */
+/** The open dialog. Its props are captured on opening, so background refreshes do not affect it. */
 export const openDialog = signal<ComponentChildren>(null)
 
-/** A button that opens a dialog, once editing is switched on. */
+/** A button that opens a dialog. Disabled unless editing is enabled. */
 export function WriteButton({
   dialog,
   children,
@@ -33,7 +33,7 @@ interface DialogProps extends Parent {
   title: string
   confirm: string
   isDestructive?: boolean
-  /** Null while it cannot be confirmed. */
+  /** The action to run on confirmation. Null disables the confirm button. */
   action: (() => Promise<unknown>) | null
 }
 
@@ -75,7 +75,7 @@ export function Dialog({ title, confirm, isDestructive, action, children }: Dial
   )
 }
 
-/** The state of a form that sends a request. */
+/** Tracks the pending and error state of a form submission. */
 export function useSubmit(action: () => Promise<void>) {
   const [state, setState] = useState<{ isBusy: boolean; error?: RequestError }>({ isBusy: false })
   const submit = (event: Event): void => {

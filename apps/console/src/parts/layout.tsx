@@ -1,4 +1,4 @@
-/** The building blocks of the views. */
+/** Shared layout components. */
 import type { ComponentChildren } from 'preact'
 import type { Key } from '../api.ts'
 import { Icon } from './icon.tsx'
@@ -47,7 +47,7 @@ export function Notice({
   )
 }
 
-/** An item of a `dl`. */
+/** A label and value in a description list (`dl`). */
 export function Fact({ label, note, children }: Parent & { label: string; note?: string }) {
   return (
     <div>
@@ -60,7 +60,7 @@ export function Fact({ label, note, children }: Parent & { label: string; note?:
   )
 }
 
-/** Illustrates a number beside it. `share` is from 0 to 1. */
+/** A horizontal gauge. `share` ranges from 0 to 1. */
 export function Meter({ share, tone = 'accent' }: { share: number; tone?: string }) {
   return (
     <span class={`meter ${tone}`}>
@@ -69,7 +69,7 @@ export function Meter({ share, tone = 'accent' }: { share: number; tone?: string
   )
 }
 
-/** The columns of `numbers` follow those of `texts`. */
+/** A table with text columns followed by numeric columns. */
 export function Table({
   texts,
   numbers = [],
@@ -115,7 +115,7 @@ export function Choice<Option extends string>(props: {
   )
 }
 
-/** A key whose prefixes are links. */
+/** Renders a key as breadcrumbs. */
 export function Path({ path, hrefOf }: { path: Key; hrefOf: (prefix: Key) => string }) {
   if (path === '') return <>All keys</>
   const parts = path.split(/(?<=.\/)/)

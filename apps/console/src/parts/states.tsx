@@ -1,4 +1,4 @@
-/** What is shown in place of data: loading, empty, denied, failed. */
+/** Loading, empty, permission-denied and error states. */
 import type { ComponentChildren } from 'preact'
 import type { Grant, Key } from '../api.ts'
 import { keyRange } from '../data/format.ts'
@@ -23,9 +23,9 @@ export function Empty({ icon, title, children }: Parent & { icon: IconName; titl
 interface LoadedProps<Data> {
   query: Query<Data>
   children: (data: Data) => ComponentChildren
-  /** What the user lacks, or can do instead. */
+  /** Help text shown when permission is denied. */
   denied?: ComponentChildren
-  /** For a server that does not tell. */
+  /** Fallback content shown when the server does not support the request. */
   unsupported?: ComponentChildren
 }
 
@@ -71,7 +71,7 @@ function formatTitle({ isTemporary, reason }: RequestError): string {
   return reason === 'refused' ? 'The request was refused' : 'The request failed'
 }
 
-/** Links to what the user may read. */
+/** Lists links to the keys and ranges that the user can read. */
 export function Grants({ hrefOfPrefix }: { hrefOfPrefix: (prefix: Key) => string }) {
   const { data = [] } = useQuery('grants', { user: login.value?.user ?? null })
   return (

@@ -1,4 +1,4 @@
-/** Light or dark: as the system says, until the user chooses. */
+/** The colour theme. Follows the system preference unless the user overrides it. */
 import { effect, signal } from '@preact/signals'
 
 const STORED = 'coracle.theme'

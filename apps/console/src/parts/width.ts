@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-/** A reference for an element, and its width in pixels: 0 until it is laid out. */
+/** Returns an element ref and the element's width in pixels, which is 0 before layout. */
 export function useWidth() {
   const ref = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(0)

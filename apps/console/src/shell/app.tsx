@@ -1,4 +1,4 @@
-/** The frame around the views: navigation, health, editing, and signing in. */
+/** The application shell: navigation, health status, edit toggle and sign-in. */
 import { useEffect } from 'preact/hooks'
 import type { Cluster } from '../api.ts'
 import { ClusterView } from '../cluster/cluster-view.tsx'

@@ -4,7 +4,7 @@ import { login, mustSignIn } from '../data/session.ts'
 import { useSubmit } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 
-/** Covers the page instead of replacing it, so that an expired token costs no unsaved edit. */
+/** Shown as a modal overlay so that unsaved edits survive token expiry. */
 export function SignIn() {
   const dialog = useRef<HTMLDialogElement>(null)
   const [user, setUser] = useState(login.value?.user ?? '')

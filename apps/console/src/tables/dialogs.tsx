@@ -1,4 +1,7 @@
-/** Writing and deleting a row. The page never parses a row to print it again, so all that is not edited stays. */
+/**
+ * Dialogs for editing and deleting rows. Rows are edited as text and never re-serialized, which
+ * preserves untouched fields exactly.
+ */
 import { useState } from 'preact/hooks'
 import type { Key, Pair, Table } from '../api.ts'
 import { request } from '../data/request.ts'
@@ -14,7 +17,7 @@ interface RowProps {
   row: { key: string; stored: Key; pair: Pair }
 }
 
-/** Edits the row, or creates one. */
+/** Edits an existing row or creates a new row. */
 export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Partial<RowProps>) {
   const [key, setKey] = useState(row?.key ?? '')
   const [text, setText] = useState(() => (row ? toDraft(row.pair) : '{\n  \n}'))
@@ -76,7 +79,7 @@ function toDraft({ value }: Pair): string {
   return findFault(text) === null ? indented(text) : text
 }
 
-/** Why the text is not JSON; null if it is. */
+/** Returns the JSON syntax error message, or null if the text is valid. */
 function findFault(text: string): string | null {
   try {
     JSON.parse(text)

@@ -1,4 +1,4 @@
-/** Finds rows by their keys or by an index. What is looked for is a part of the address. */
+/** Row lookup by primary key or index. The query is stored in the URL. */
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type { Key, RequestOf, Table } from '../api.ts'
 import { hrefOf, route } from '../data/route.ts'
@@ -13,7 +13,7 @@ export interface QueryProps {
 }
 
 const TYPING_PAUSE_MS = 250
-/** An input cannot hold it. */
+/** Safe as a separator, because text inputs cannot contain newlines. */
 const SEPARATOR = '\n'
 
 export function readLookup(): RowQuery {
@@ -88,7 +88,7 @@ function listLabels({ indexes, keyParts }: Table, index: string | undefined): st
   return keyParts === 1 ? ['key'] : Array.from({ length: keyParts }, (_, at) => `part ${at + 1}`)
 }
 
-/** An index can use a value only with all before it. */
+/** Returns the leading non-empty values, because index lookups require a leftmost prefix. */
 function takeFilled(values: readonly string[]): string[] {
   return values.slice(0, [...values, ''].indexOf(''))
 }

@@ -1,4 +1,6 @@
-/** A page of rows as a grid. No schema is stored, so the columns are the fields that these rows have. */
+/**
+ * Shows a page of rows as a grid. Columns are inferred from the rows, because no schema is stored.
+ */
 import { useState } from 'preact/hooks'
 import type { Row } from '../api.ts'
 import { Drawer } from '../database/drawer.tsx'

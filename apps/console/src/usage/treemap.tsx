@@ -7,13 +7,16 @@ export interface Tile {
   readonly color: string
   readonly amount: number
   readonly caption: string
-  /** The part that is hatched, from 0 to 1. */
+  /** The fraction of the tile that is hatched, from 0 to 1. */
   readonly historyShare: number
 }
 
 const HEIGHT = 320
 
-/** Areas in proportion to amounts. Keyboards and screen readers use the table, which says the same. */
+/**
+ * A treemap sized by `amount`. The accompanying table provides the same data for keyboard and
+ * screen reader users.
+ */
 export function Treemap({ tiles }: { tiles: readonly Tile[] }) {
   const { ref, width } = useWidth()
   type Datum = { readonly amount?: number; readonly children?: readonly Tile[] }

@@ -87,7 +87,7 @@ function Totals({ total, hasHistory }: Usage) {
 function Breakdown({ usage, measure }: { usage: Usage; measure: Measure }) {
   const tiles = tilesOf(usage, measure)
   const total = amountOf(usage.total, measure) || 1
-  // An extra, which etcd and users without the role root go without.
+  // Write statistics are optional. They require the root role and are not available on etcd.
   const { data: writers = [] } = useQuery('writers', { prefix: usage.prefix })
   return (
     <>
