@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Order } from './seats.ts'
 
 const CUSTOMERS = 6
-/** All customers want one of the same few seats. */
+/** Customers choose from a small range of seats to create contention. */
 const WANTED_SEATS = 12
 
-/** Customers who compete for seats, and remember what they were told. */
+/** Simulates customers competing for seats and records the responses. */
 export class Customers {
   /** The seat of each confirmed purchase. */
   readonly bought: number[] = []
@@ -38,7 +38,7 @@ export class Customers {
     }
   }
 
-  /** Repeats the request at random instances until one answers. */
+  /** Retries the request on random instances until it gets a definite result. */
   async #post(action: string, { seat, customer }: Order): Promise<boolean> {
     const request = { method: 'POST', headers: { 'idempotency-key': `${action} ${customer}` } }
     for (;;) {

@@ -1,4 +1,7 @@
-/** Runs the service under load, through kills, a join and an upgrade. Then it checks the books. */
+/**
+ * Runs the service under load through crashes, a new member and a rolling upgrade, then verifies
+ * the bookings.
+ */
 import { deepEqual, equal } from 'node:assert/strict'
 import { randomBytes, randomInt } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -37,7 +40,7 @@ const report = (step: string): void =>
   console.log(`${`${customers.bought.length}`.padStart(5)} sold  ${step}`)
 report(`three processes serve: ${instances.map(({ url }) => url).join(' ')}`)
 
-/** Waits until the instance serves, and its summary meets the condition. */
+/** Waits until the instance returns a summary that satisfies the condition. */
 function awaitSummary(
   instance: Instance,
   isAwaited: (summary: Summary) => boolean = () => true,

@@ -1,12 +1,12 @@
 /**
- * One process of the service.
+ * One instance of the booking service.
  *
  *     POST /hold?seat=7&customer=ada    200, or 409 if the seat is taken
  *     POST /buy?seat=7&customer=ada     200, or 409 without a hold
  *     GET /summary
  *
- * After a 503, or without an answer, a client repeats its request at any process, with the same
- * Idempotency-Key header.
+ * After a 503 or a lost response, clients can retry on any instance with the same Idempotency-Key
+ * header.
  */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
@@ -33,11 +33,11 @@ const options = {
   storage,
   transport: grpcTransport,
   tickMs: 40,
-  // A restart loads the keys and replays the log since the last snapshot: both stay short.
+  // Keep restarts fast by limiting the idempotency keys to load and the log entries to replay.
   idempotencyMs: 60_000,
   snapshotEntries: 1_000,
 }
-// A real service has one of the two in each release.
+// The demo selects the version at runtime. A real release would hard-code its version.
 await using replica = await (VERSION === '2'
   ? startReplica(seatsV2, options)
   : startReplica(seatsV1, options))
