@@ -12,7 +12,7 @@ export function counter(): Counter {
       return count
     },
 
-    // In memory: after a restart, the snapshot and the log restore it.
+    // The state is in memory, so it is rebuilt from the snapshot and log after a restart.
     durableIndex: 0,
 
     apply: (commands) => commands.map(({ data }) => (count += data[0] ?? 0)),

@@ -15,13 +15,13 @@ const members = await Promise.all(
   }),
 )
 
-// Every node takes commands: a follower passes them on to the leader.
+// Any node accepts proposals. Followers forward them to the leader.
 for (const { node } of members) {
   const { index, result } = await node.propose(Uint8Array.of(1))
   console.log(`${node.id}: the counter is ${result}, as of entry ${index}`)
 }
 
-// After `read`, a node holds everything that was acknowledged anywhere before.
+// `read` waits until this node has applied all previously acknowledged writes.
 for (const { node, stateMachine } of members) {
   await node.read()
   console.log(`${node.id}, a ${node.status().role}, holds ${stateMachine.count}`)
