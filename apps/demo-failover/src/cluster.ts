@@ -14,11 +14,11 @@ export class DemoMember extends Member {
 
 export type DemoCluster = Cluster<DemoMember>
 
-/** Does not wait until the members serve. */
+/** Starts the cluster without waiting for the members to be ready. */
 export function startCluster(): Promise<DemoCluster> {
   return createCluster((all, plan) => new DemoMember(coracle(), all, plan).start(), {
     prefix: 'coracle-demo-',
-    // Keeps the server on LevelDB in use.
+    // Use LevelDB so that the demo also exercises this storage backend.
     flags: ['--storage=level'],
   })
 }

@@ -9,16 +9,16 @@ import { createWriter, type Writer } from './writer.ts'
 export interface Figures {
   /** Acknowledged writes. */
   readonly acknowledged: number
-  /** From the kill to the first acknowledgement of a write that was sent after it. */
+  /** Time from killing the leader until a newly sent write is acknowledged. */
   readonly failoverMs: number
 }
 
 const KEYS = 1_000
 const WRITERS = 50
-/** The writes sent around the failover. */
+/** Number of writes sent during the failover step. */
 const KEYS_DURING_FAILOVER = 200
 
-/** Rejects with the first violation. */
+/** Runs the demo steps. Rejects on the first failed check. */
 export async function failover(cluster: DemoCluster, output: Output): Promise<Figures> {
   const { members } = cluster
   const writer = createWriter(members.map(({ client }) => client))

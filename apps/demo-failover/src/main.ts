@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Kills the leader of a cluster under load, and checks that no acknowledged write is lost. Exits with code 1
- * and the reason otherwise.
+ * Kills the leader under load and checks that no acknowledged write is lost. On failure, prints the
+ * reason and exits with code 1.
  */
 import { setTimeout } from 'node:timers/promises'
 import { colors } from '@coracle/server/colors'
@@ -9,7 +9,7 @@ import { type DemoCluster, startCluster } from './cluster.ts'
 import { type Figures, failover } from './failover.ts'
 import { type Output, createOutput } from './output.ts'
 
-/** The time limit of the whole demo. */
+/** Overall timeout for the demo. */
 const DEADLINE_MS = 55_000
 
 const OK = 0
@@ -44,7 +44,7 @@ async function run(cluster: DemoCluster, output: Output): Promise<Figures> {
   return failover(cluster, output)
 }
 
-/** Rejects at the time limit, or on Ctrl-C. */
+/** Rejects on timeout or Ctrl-C. */
 async function endEarly(): Promise<never> {
   const interrupted = new Promise((resolve) =>
     process.once('SIGINT', resolve).once('SIGTERM', resolve),

@@ -2,7 +2,7 @@
 import { colors } from '@coracle/server/colors'
 
 export interface Output {
-  /** Runs a step and prints its result, which is `shows`. */
+  /** Runs a step and prints the `shows` field of its result. */
   step<Result extends { readonly shows: string }>(
     title: string,
     work: (progress: (text: string) => void) => Promise<Result>,
@@ -10,7 +10,7 @@ export interface Output {
   say(text: string): void
 }
 
-/** On a terminal a step shows its progress; elsewhere only its result. */
+/** Creates the step printer. Progress updates are shown only on a TTY. */
 export function createOutput(out: NodeJS.WriteStream): Output {
   let number = 0
   const rewrite = (text: string): void => {

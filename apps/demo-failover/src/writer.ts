@@ -7,8 +7,8 @@ export interface Writer {
   /** The number of failed attempts that were retried. */
   readonly retries: number
   /**
-   * Puts a key through one member after the other, until one acknowledges it. Retries are idempotent, since
-   * the value is the same. Rejects with the last error after a timeout.
+   * Puts a key, retrying round-robin across members until it is acknowledged. Retries are
+   * idempotent, because the value is the same. Rejects with the last error on timeout.
    */
   put(key: string, value: string): Promise<void>
 }

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 const main = join(import.meta.dirname, '../dist/main.js')
 
 test('the demo loses no acknowledged write, prints so, and cleans up', async ({ signal }) => {
-  // In the common directory, another run of the demo would look like what this one has left behind.
+  // Use a private temporary directory so that concurrent runs do not affect the cleanup check.
   const temporary = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(temporary, { recursive: true }))
   const env = { ...process.env, TMPDIR: temporary }
