@@ -1,18 +1,18 @@
 import { text } from 'node:stream/consumers'
 import type * as raft from '@coracle/raft-core'
 
-/** A job and the worker that has taken it; null if it is finished. */
+/** A job and its assigned worker. Null is a tombstone for a finished job. */
 export type Job = { readonly text: string; readonly worker: string | null } | null
 
-/** A snapshot: the rows of all its files, where later ones replace earlier ones. */
+/** An incremental snapshot stored as a chain of files. Later rows override earlier rows. */
 interface Snapshot {
   readonly meta: raft.SnapshotMeta
   readonly files: readonly string[]
-  /** Those of its last file: what has changed since the snapshot before it. */
+  /** Rows changed since the previous snapshot, stored in the last file. */
   readonly rows: readonly (readonly [id: string, job: Job])[]
 }
 
-/** Jobs that workers take and finish. Commands: `add TEXT`, `take WORKER`, `finish ID`. */
+/** A replicated job queue. Commands: `add TEXT`, `take WORKER`, `finish ID`. */
 export class JobTable implements raft.DurableStateMachine<string | null> {
   readonly jobs: Map<string, Job> = new Map()
   readonly #files: raft.StateFiles
@@ -46,7 +46,7 @@ export class JobTable implements raft.DurableStateMachine<string | null> {
     this.#changes.clear()
   }
 
-  /** Writes what has changed, and every tenth time all jobs, so that there are never many files. */
+  /** Writes an incremental snapshot. Every tenth snapshot is full, to bound the number of files. */
   persist(meta: raft.SnapshotMeta): Promise<number> {
     const files = this.#newest?.files ?? []
     const changes = [...this.#changes]
@@ -89,7 +89,7 @@ export class JobTable implements raft.DurableStateMachine<string | null> {
     return file.size
   }
 
-  /** A file that the newest snapshot does not name does not exist. */
+  /** Makes `snapshot` current and deletes all files that it does not reference. */
   async #replace(snapshot: Snapshot): Promise<void> {
     this.#newest = snapshot
     for (const name of await this.#files.names())

@@ -1,6 +1,6 @@
 /**
- * Runs main.ts several times on a temporary directory, to show that the jobs survive restarts. With
- * arguments, it runs main.ts once with those.
+ * Runs main.ts several times in a temporary directory to show that jobs survive restarts. If
+ * arguments are given, forwards them to a single run instead.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -7,7 +7,7 @@ import { expect, test, vi } from 'vitest'
 const main = join(import.meta.dirname, '../src/main.ts')
 let runs = 0
 
-/** Runs the program and returns what it prints. */
+/** Runs the program and returns its output lines. */
 async function run(...args: readonly string[]): Promise<readonly string[]> {
   const lines: string[] = []
   const log = vi.spyOn(console, 'log').mockImplementation((line: string) => lines.push(line))
@@ -15,7 +15,7 @@ async function run(...args: readonly string[]): Promise<readonly string[]> {
   const { argv } = process
   process.argv = [...argv.slice(0, 2), ...args]
   try {
-    // With another query, Vitest evaluates this file again, and none of those that it imports.
+    // A unique query string makes Vitest re-evaluate the module while keeping its imports cached.
     await import(`${main}?run=${runs}`)
   } finally {
     process.argv = argv
