@@ -15,8 +15,8 @@ interface RouteInput {
 }
 
 /**
- * Handlers by pattern, such as `PUT /kv/:name?ttl`. Bytes are sent unchanged, an async iterable as
- * lines of JSON, and any other result as JSON.
+ * Handlers keyed by route pattern, such as `PUT /kv/:name?ttl`. Bytes are sent unchanged, async
+ * iterables as NDJSON, and other results as JSON.
  */
 type Routes = Readonly<Record<string, (input: RouteInput) => object>>
 

@@ -23,7 +23,10 @@ export const TRANSPORTS = {
   grpc: (endpoint: Endpoint): Transport => grpcTransport(endpoint),
 }
 
-/** A member with volatile storage forgets its vote and its log, so it must never restart with its id. */
+/**
+ * A member with volatile storage loses its vote and log on exit, so it must never restart with the
+ * same ID.
+ */
 export function isDurable(storage: keyof typeof STORAGES): boolean {
   return storage !== 'memory'
 }

@@ -87,7 +87,7 @@ await using _ = await serve(config.httpPort, {
   },
 })
 
-// Runs until it gets a signal, its launcher exits, or the node fails or is removed.
+// Run until a signal arrives, the parent process exits, or the node fails or is removed.
 const shutdown = new Promise<null>((resolve) => {
   for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, () => resolve(null))
 })

@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert'
 import { INITIAL_MEMBERS, type LocalCluster } from './cluster.ts'
 import { isDurable } from './layers.ts'
 
-/** Enough for two snapshots, so that the log no longer has the entries that a lagging member needs. */
+/** Enough writes to trigger two snapshots, forcing a lagging member to catch up from a snapshot. */
 const WRITES = 120
 
 export async function runScripted(cluster: LocalCluster): Promise<void> {
