@@ -1,4 +1,4 @@
-/** Starts a server and three workers, kills the one that runs the job, and shows another take over. */
+/** Starts a server and three workers, then kills the active worker to demonstrate failover. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
