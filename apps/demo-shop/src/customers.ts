@@ -2,9 +2,9 @@ import { randomInt, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const AT_A_TIME = 6
-/** Few enough that two processes often meet the same new customer at once. */
+/** Kept small so that instances often race to create the same customer. */
 const PEOPLE = 40
-/** A request costs about as much as an order, so during the rush each has many. */
+/** Orders per request during the overload test. Batching amortizes the HTTP overhead. */
 const LINES = 50
 const RUSH_MS = 3_000
 
@@ -13,16 +13,16 @@ interface Line {
   readonly code?: string
 }
 
-/** Rates are in orders a second. */
+/** Overload test results. Throughput is in orders per second. */
 interface Rush {
   readonly capacity: number
   readonly rate: number
   readonly refused: number
 }
 
-/** Customers who order at random processes, and remember what they were told. */
+/** Simulates customers ordering from random instances and records the responses. */
 export class Customers {
-  /** Who has placed each order that was accepted, by its id. */
+  /** Maps each accepted order ID to the customer's email address. */
   readonly orders = new Map<string, string>()
   retries = 0
   readonly #urls: readonly string[]
@@ -42,8 +42,8 @@ export class Customers {
   }
 
   /**
-   * Measures how many orders a second one process takes, and then offers it ten times as many. Nobody
-   * repeats an order that is refused.
+   * Measures one instance's throughput, then applies ten times that load. Rejected orders are not
+   * retried.
    */
   async rush(url: string, item: string): Promise<Rush> {
     const order = (): Promise<readonly Line[]> => this.#orderList(url, item)
@@ -74,7 +74,7 @@ export class Customers {
     }
   }
 
-  /** Repeats the request, with one idempotency key, until a process answers. */
+  /** Places an order, retrying with the same idempotency key until it gets a definite result. */
   async #order(purchase: object): Promise<void> {
     const request = toRequest(purchase)
     for (;;) {
@@ -90,7 +90,10 @@ export class Customers {
     }
   }
 
-  /** Repeats the list only while the outcome of a line is unknown. Lines that were taken keep their ids. */
+  /**
+   * Places a batch of orders, retrying while any outcome is unknown. Accepted orders keep their
+   * IDs.
+   */
   async #orderList(url: string, item: string): Promise<readonly Line[]> {
     const request = toRequest(Array.from({ length: LINES }, () => ({ item, count: 1 })))
     const lines: Line[] = []

@@ -3,9 +3,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 
-/** Stands for a provider of mail. It is unavailable now and then, and drops a mail whose key it knows. */
+/** A mock email provider that fails intermittently and deduplicates by idempotency key. */
 export class MailService {
-  /** The order of each mail, by idempotency key. */
+  /** Maps each sent email's idempotency key to its order ID. */
   readonly sent = new Map<string, string>()
   repetitions = 0
   #requests = 0
@@ -18,7 +18,7 @@ export class MailService {
     )
   })
 
-  /** Resolves with its URL. */
+  /** Starts the server and returns its URL. */
   async start(): Promise<string> {
     await once(this.#server.listen(0, '127.0.0.1').unref(), 'listening')
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`

@@ -1,4 +1,7 @@
-/** Runs the shop under load, through kills, a deployment and an overload. Then it checks the books. */
+/**
+ * Runs the shop under load through crashes, a rolling upgrade and overload, then verifies data
+ * consistency.
+ */
 import { deepEqual, equal } from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -66,7 +69,7 @@ console.log(
   `The live page: ${urls.join(' ')}\nThe cluster:   pnpm coracle status --endpoints ${admin[0]}\n`,
 )
 
-/** Says what has happened, once the shop has taken some orders after it. */
+/** Waits for 20 more accepted orders, then logs the completed step. */
 async function report(step: string): Promise<void> {
   const goal = customers.orders.size + 20
   await until('orders are accepted', () => customers.orders.size >= goal)
@@ -109,7 +112,7 @@ await until('all mails are sent', async () => !(await first.call<boolean>('/unse
 const books = await first.call<Books>('/books')
 await Promise.all(instances.map((instance) => instance.stop('SIGTERM')))
 
-// Version 2 lists the orders through its new index, so this also checks that none is missing there.
+// Version 2 lists orders using its new index, so this also verifies the index backfill.
 const accepted = [...customers.orders.keys()].sort()
 deepEqual(books.orders.map(({ key }) => key).sort(), accepted)
 const emails = new Map(books.customers.map(({ key, value }) => [key, value.email]))

@@ -1,4 +1,4 @@
-/** The front of the shop, which a live query keeps current. */
+/** The storefront page, updated by a live query. */
 export const PAGE = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

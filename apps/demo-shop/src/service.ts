@@ -1,4 +1,4 @@
-/** One process of the shop: a member of the cluster, a web server, and a worker for the mails. */
+/** One shop instance, which runs a cluster member, a web server and an email worker. */
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startEmbedded } from '@coracle/embedded'
@@ -55,7 +55,7 @@ app.post('/orders', async ({ body, headers }) => ({
   id: await shop.placeOrder(Purchase.parse(body), Headers.parse(headers)['idempotency-key']),
 }))
 
-/** A list of orders, of which each gets its id or the code of its error. */
+/** Places a batch of orders and returns an ID or error code for each order. */
 app.post('/order-lists', ({ body, headers }) => {
   const key = Headers.parse(headers)['idempotency-key']
   return Promise.all(
@@ -77,7 +77,7 @@ app.get('/events', (_, reply) => {
   async function* events(): AsyncGenerator<string> {
     for await (const front of shop.watchFront(closed.signal)) {
       yield `data: ${JSON.stringify({ ...front, version: env.VERSION })}\n\n`
-      // A live query skips what changes meanwhile, so this limits the work for each page.
+      // Throttle updates per client. The live query coalesces changes made during the delay.
       await sleep(100)
     }
   }

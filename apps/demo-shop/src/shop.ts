@@ -43,7 +43,7 @@ export class SoldOut extends Error {}
 
 export type Shop = ReturnType<typeof openShop>
 
-/** A real service has one version in its source. This one has both, so that one build can show a deployment. */
+/** Opens either version of the shop, so that a single build can demonstrate a rolling upgrade. */
 export function openShop(
   etcd: Embedded['client'],
   { version, timeoutMs }: { readonly version: number; readonly timeoutMs: number },
@@ -125,7 +125,7 @@ export function openShop(
       { signal },
     )
 
-  /** Everything at one revision. */
+  /** Reads all tables from one consistent snapshot. */
   const readBooks = async () => {
     await db.ready()
     return await db.read(
