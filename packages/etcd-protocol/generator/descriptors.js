@@ -1,16 +1,16 @@
-/** Describes the schema for gRPC's reflection, as protoc would, with one file for each package. */
+/** Builds protoc-style file descriptors for gRPC reflection, one per package. */
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 
 /**
- * One file per package: its name, the files that its fields and methods refer to, the full names of its
- * messages, enums, services and methods, and the bytes of its FileDescriptorProto.
+ * Returns each package's file name, dependencies, fully qualified symbols and encoded
+ * FileDescriptorProto.
  */
 export function describeFiles(root) {
   return packagesIn(root).map(describePackage)
 }
 
-/** The packages, which are those namespaces that contain anything besides further namespaces. */
+/** Lists the packages: namespaces that directly contain a message, enum or service. */
 function packagesIn(namespace) {
   const inside = namespace.nestedArray.filter(isPlain).flatMap(packagesIn)
   return namespace.nestedArray.every(isPlain) ? inside : [namespace, ...inside]

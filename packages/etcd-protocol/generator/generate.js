@@ -1,6 +1,6 @@
 /**
- * `pnpm schema` generates sources of etcd-protocol from its .proto files: the types of the messages,
- * their codecs, and the tables for JSON and reflection. A test fails if they are out of date.
+ * `pnpm schema` generates message types, codecs, and JSON and reflection tables from the .proto
+ * files. A test fails if the output is out of date.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -31,7 +31,7 @@ const FILES = [
 ]
 const HEADER = 'Generated from the .proto files by `pnpm schema`'
 
-/** Every generated file: its path in the package, and its text. */
+/** Returns the package-relative path and content of each generated file. */
 export async function generate() {
   const root = readSchema()
   const files = {
@@ -56,7 +56,7 @@ function readSchema() {
     const source = readFileSync(join(PACKAGE, `proto/${file}.proto`), 'utf8')
     const options = { keepCase: true, alternateCommentMode: true }
     protobuf.parse(source, root, options)
-    // Older clients ask for reflection under the name that it had at first.
+    // Older clients use the v1alpha reflection service.
     if (file === 'reflection')
       protobuf.parse(source.replace('reflection.v1', '$&alpha'), root, options)
   }
@@ -74,8 +74,8 @@ async function codecsOf(root) {
     const file = join(folder, 'schema.json')
     writeFileSync(file, JSON.stringify(root.toJSON()))
     const generated = await promisify(pbjs.main)([...PBJS_OPTIONS.split(' '), file])
-    // The codecs find each other in `$root`, which pbjs keeps inside protobufjs. There, a second copy
-    // of this package would replace the codecs of the first with those of its own version.
+    // By default, pbjs registers codecs in a global protobufjs root. Use a private `$root` so that
+    // multiple versions of this package do not overwrite each other's codecs.
     const code = generated.replace(/(?<=const \$root = ).*/, '{};')
     const byName = messagesIn(root).map(({ fullName }) => {
       const name = fullName.slice(1)

@@ -1,7 +1,7 @@
-/** Lists the parts of the schema, and gives them their names in TypeScript. */
+/** Schema traversal and TypeScript naming helpers. */
 import protobuf from 'protobufjs'
 
-/** All messages, including those that are nested in others. */
+/** Lists all messages, including nested messages. */
 export function messagesIn(namespace) {
   return allIn(namespace, protobuf.Type)
 }
@@ -21,12 +21,15 @@ function allIn(namespace, kind) {
   ])
 }
 
-/** A nested type is named after its parents, as in `Compare_CompareTarget`. The package is left out. */
+/**
+ * Returns the TypeScript name, prefixed with parent types but not the package, e.g.
+ * `Compare_CompareTarget`.
+ */
 export function typeName({ name, parent }) {
   return parent instanceof protobuf.Type ? `${typeName(parent)}_${name}` : name
 }
 
-/** The name with its package, such as `etcdserverpb.KV`. */
+/** Returns the fully qualified name, e.g. `etcdserverpb.KV`. */
 export function fullName(object) {
   return object.fullName.slice(1)
 }

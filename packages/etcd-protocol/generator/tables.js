@@ -1,4 +1,4 @@
-/** What JSON, reflection and the list of services need to know of the schema while the server runs. */
+/** Generates runtime schema metadata for JSON conversion, reflection and service listing. */
 import { describeFiles } from './descriptors.js'
 import { enumsIn, fullName, messagesIn, methodsIn } from './names.js'
 

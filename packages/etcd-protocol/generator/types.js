@@ -1,4 +1,4 @@
-/** The types of the messages, as they are decoded. */
+/** Generates TypeScript types for decoded messages. */
 import protobuf from 'protobufjs'
 import { enumsIn, fullName, messagesIn, methodsIn, typeName } from './names.js'
 
@@ -32,7 +32,7 @@ ${methodsIn(root).map(method).join('')}}
 `
 }
 
-/** Packages of two versions have the same messages. */
+/** Deduplicates identical types that appear in multiple versions of a package. */
 function distinct(objects) {
   const byName = new Map()
   for (const object of objects) {
