@@ -1,6 +1,6 @@
 import ts from 'typescript'
 
-/** Our own declarations. Members that come from elsewhere, such as `Error.stack`, are not listed. */
+/** Matches workspace declarations, to exclude external members such as `Error.stack`. */
 const OURS = /\/packages\/[^/]+\/dist\//
 
 /**

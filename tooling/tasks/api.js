@@ -1,11 +1,11 @@
 /**
- * Guards the API of the libraries in two ways. Each entry point has a report of what it exports, so
- * that a reviewer sees every change. Each library has a list of its released names, of which none may
- * disappear. Both are made from the declarations in `dist`, so the workspace must be built first.
+ * Checks the libraries' public API. Each entry point has an API report for code review, and each
+ * library has a list of released names that must not be removed. Both are generated from `dist`, so
+ * build the workspace first.
  *
- *   node tooling/tasks/api.js            fails if a report is out of date, or a released name is gone
- *   node tooling/tasks/api.js --update   writes the reports
- *   node tooling/tasks/api.js --release  writes the reports, and adds all names to the lists
+ *   node tooling/tasks/api.js            fails on an outdated report or a removed name
+ *   node tooling/tasks/api.js --update   updates the reports
+ *   node tooling/tasks/api.js --release  updates the reports and the released names
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,7 +30,7 @@ try {
     ),
   }))
   const all = packages.flatMap(({ entries }) => entries)
-  // With one TypeScript program for all entry points, the files that they share are parsed once.
+  // Share one TypeScript program across entry points so that common files are parsed once.
   const compilerState = CompilerState.create(all[0].config, {
     additionalEntryPoints: all.map(({ config }) => config.mainEntryPointFilePath),
   })
@@ -81,7 +81,7 @@ function fileOf({ folder, name }) {
   return join(folder, 'api', `${name}.api.md`)
 }
 
-/** With `--update` or `--release`, this writes the report, which is then up to date. */
+/** Checks the API report, or regenerates it with `--update` or `--release`. */
 function isUpToDate({ config }, compilerState) {
   const { apiReportChanged } = Extractor.invoke(config, {
     compilerState,
@@ -93,7 +93,7 @@ function isUpToDate({ config }, compilerState) {
   return isUpdate || !apiReportChanged
 }
 
-/** The released names that the library no longer exports. With `--release`, it also extends the list. */
+/** Returns released names that are no longer exported. With `--release`, also records new names. */
 function missingNames(folder, entries, program) {
   const file = join(folder, 'api/released.txt')
   const released = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []

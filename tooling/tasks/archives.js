@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 
-/** A version with long-term support. The npm packages `node-linux-*` contain the official binaries. */
+/** An LTS version. The `node-linux-*` npm packages contain the official binaries. */
 const NODE_VERSION = '24.24.0'
 const SERVER = 'apps/kv-server'
 
@@ -45,7 +45,7 @@ for (const arch of values.arch) {
   }
 }
 
-/** Fills the archive's folder: `bin/coracle` is a script that starts `lib/server` with `lib/node`. */
+/** Populates the archive directory. The `bin/coracle` script runs `lib/server` with `lib/node`. */
 function layOut(root, { arch, scratch }) {
   const server = join(root, 'lib/server')
   const target = ['--os=linux', `--cpu=${arch}`, '--libc=glibc']
@@ -85,7 +85,7 @@ function removeForeign(server, arch) {
     if (system !== `linux-${arch}`) remove(join(level, 'prebuilds', system))
 }
 
-/** Fixes the order, times, owners and modes of the files, so that every machine writes the same bytes. */
+/** Normalizes file order, timestamps, ownership and modes to make the archive reproducible. */
 function pack(archive, { scratch, title }) {
   const same = [
     '--sort=name',

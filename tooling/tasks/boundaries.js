@@ -1,4 +1,4 @@
-/** Checks which package may import which, and which folder. */
+/** Enforces import boundaries between packages and directories. */
 import { existsSync, readdirSync } from 'node:fs'
 import { findWrongImports } from './imports.js'
 import { findWrongArrows } from './layers.js'

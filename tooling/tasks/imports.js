@@ -1,17 +1,20 @@
-/** Checks that imports within each package and app go one way, type imports and lazy ones included. */
+/**
+ * Checks each package for import cycles and layering violations, including type-only and dynamic
+ * imports.
+ */
 import { posix } from 'node:path'
 import { cruise } from 'dependency-cruiser'
 
 /**
- * The layers that the architecture page draws, from the bottom up. A folder stands for all that is in
- * it, and those of one layer may not import each other.
+ * Directory layers from the architecture guide, lowest first. Each directory includes its
+ * subdirectories. Directories in the same layer must not import each other.
  */
 const LAYERS = {
   'apps/kv-server/src': [['base'], ['console'], ['member', 'client'], ['tools']],
   'packages/etcd-api/src': [['protocol'], ['database'], ['services'], ['server'], ['embedded']],
 }
 
-/** Where the manual promises an order of all folders and subfolders: from the bottom up. */
+/** Packages with a documented dependency order for all directories, lowest first. */
 const ORDERS = {
   'packages/kv-state-machine/src': [
     'bytes',
@@ -41,8 +44,8 @@ const ORDERS = {
 }
 
 /**
- * @param {string} baseDir The root of the workspace.
- * @param {string[]} sources The folders of sources, relative to it.
+ * @param {string} baseDir The workspace root.
+ * @param {string[]} sources Source directories, relative to `baseDir`.
  * @returns {Promise<string[]>} A description of each violation.
  */
 export async function findWrongImports(baseDir, sources) {
@@ -94,17 +97,17 @@ function toOrderRules([root, folders]) {
 }
 
 /**
- * Lifts each import to the two entries of one folder between which it runs: `a/b/x.ts` importing
- * `a/c/d/y.ts` is an arrow from `a/b` to `a/c`. dependency-cruiser's own rule for folders does not
- * lift the target, and so misses a cycle that enters a folder by a subfolder.
+ * Builds a dependency graph between sibling paths. For example, `a/b/x.ts` importing `a/c/d/y.ts`
+ * adds an edge from `a/b` to `a/c`. dependency-cruiser's built-in folder rule misses cycles that
+ * pass through a subdirectory.
  *
- * @returns {Map<string, Map<string, string>>} For each arrow, an import that makes it.
+ * @returns {Map<string, Map<string, string>>} An example import for each edge.
  */
 function toArrows(modules) {
   const arrows = new Map()
   const imported = new Set(modules.flatMap((each) => each.dependencies.map((to) => to.resolved)))
   for (const { source, dependencies } of modules) {
-    // An entry point stands above all folders, wherever it lies.
+    // Entry points may import from any directory.
     if (source.endsWith('/index.ts') && !imported.has(source)) continue
     for (const { resolved } of dependencies) {
       const paths = [source.split('/'), resolved.split('/')]
@@ -119,7 +122,7 @@ function toArrows(modules) {
 /** @param {Map<string, Map<string, string>>} arrows */
 function* findCycles(arrows) {
   const seen = new Set()
-  /** `path` leads to `from`; an arrow back into it closes a cycle. */
+  /** Depth-first search. An edge back to a node on `path` indicates a cycle. */
   function* visit(from, path) {
     if (seen.has(from)) return
     seen.add(from)

@@ -1,13 +1,13 @@
 /**
- * Checks which package uses which. The layers bind what a library ships, which is its `src` and its
- * `dependencies`. Its tests may use any package that it declares.
+ * Checks dependencies between packages. Layering rules apply to a library's `src` and runtime
+ * dependencies. Tests may import any declared dependency.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import ts from 'typescript'
 import { workspacePackages } from '@coracle/tooling-vitest/workspace'
 
-/** The libraries as the architecture page draws them, from the bottom up. */
+/** Library layers from the architecture guide, lowest first. */
 const LAYERS = [
   ['raft-core', 'etcd-protocol'],
   [
@@ -24,7 +24,9 @@ const LAYERS = [
   ['replica', 'tables', 'embedded'],
 ].map((names) => new RegExp(`^@coracle/(${names.join('|')})$`))
 
-/** These ship only with each other, so that they install without Raft and without a server. */
+/**
+ * Client packages may depend only on each other, so that they do not pull in Raft or the server.
+ */
 const CLIENT_SIDE = /^@coracle\/(etcd-protocol|etcd-client|coordination|tables)$/
 
 /** pnpm-workspace.yaml hoists these, so no package declares them. */
@@ -93,7 +95,7 @@ function declaredBy(manifest) {
   return [...shippedBy(manifest), ...Object.keys(manifest.devDependencies ?? {})]
 }
 
-/** -1 for what is no library. */
+/** Returns the layer index, or -1 if the package is not in any layer. */
 function layerOf(name) {
   return LAYERS.findIndex((layer) => layer.test(name))
 }

@@ -1,9 +1,9 @@
-/** Finds the packages that are published. Folders are relative to `root`, the workspace. */
+/** Lists published packages. Paths are relative to the workspace `root`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readPackage, workspacePackages } from '@coracle/tooling-vitest/workspace'
 
-/** The folder and the manifest of every package that users import. */
+/** Returns the directory and manifest of each public library. */
 export function libraries(root = '.') {
   return workspacePackages(root)
     .filter(({ folder }) => folder.startsWith('packages/'))
@@ -16,7 +16,7 @@ export function publicPackages(root = '.') {
   return new Map(packages.map((each) => [each.manifest.name, each]))
 }
 
-/** The entries of a library's `exports`, without those whose file is marked as internal. */
+/** Returns a library's `exports` entries, excluding internal entry points. */
 export function publicExports({ folder, manifest }, root = '.') {
   return Object.entries(manifest.exports).filter(([, conditions]) => {
     const source = readFileSync(join(root, folder, conditions['@coracle/source']), 'utf8')

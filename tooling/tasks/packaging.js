@@ -1,10 +1,9 @@
 /**
- * `pnpm packaging [--all] [WORD...]`: checks what users would install. It packs every public package,
- * lints the result, compares the API with its reports, and then runs the trials. A trial installs
- * packages in an empty home directory and uses them as the manual says.
+ * `pnpm packaging [--all] [WORD...]` packs and lints every public package, checks the API reports
+ * and runs installation tests ("trials"). Each trial follows the manual in an empty home directory.
  *
- * Trials that are marked `isRare` take too long for every change, and run with `--all`. With words,
- * only the checks and trials run whose name contains one of them: `pnpm packaging Yarn Jest`.
+ * Slow trials are marked `isRare` and run with `--all`. Arguments filter checks by name, e.g.
+ * `pnpm packaging Yarn Jest`.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -48,7 +47,7 @@ await withHome((home) =>
   }),
 )
 
-/** A failure is printed and sets the exit code, and the remaining checks still run. */
+/** Runs a check. On failure, prints the error and sets the exit code without aborting the run. */
 async function report(check, context) {
   const begin = performance.now()
   try {

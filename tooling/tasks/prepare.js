@@ -1,13 +1,13 @@
 /**
- * Works around two bugs of npm in `npm install --global GIT-URL`.
+ * Works around two npm bugs in `npm install --global GIT-URL`.
  *
- * For a git URL, npm clones the repository, installs the dependencies in the clone, runs the script
- * `prepare`, and packs the result. With `--global`, its second step goes wrong: it installs no
- * dependencies, and it links the clone into the global folder, where the link breaks as soon as the
- * clone is removed (https://github.com/npm/cli/issues/8440, https://github.com/npm/cli/issues/4148).
+ * npm normally clones the repository, installs dependencies, runs `prepare` and packs the result.
+ * With `--global`, it skips the dependencies and creates a global symlink to the temporary clone,
+ * which later dangles (https://github.com/npm/cli/issues/8440,
+ * https://github.com/npm/cli/issues/4148).
  *
- * So this script installs the dependencies if they are missing, and else replaces the link by an empty
- * folder. In an ordinary clone it does nothing.
+ * This script installs the dependencies if they are missing, or otherwise replaces the symlink with
+ * an empty directory. It is a no-op in a regular clone.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * `pnpm promise`, at a release: records what every later version must keep working. That is every name
- * that the packages export now, and a sample of each kind of data that this version writes.
+ * `pnpm promise` records a release's backward compatibility baseline: all exported names and a
+ * fixture for each data format.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * `pnpm release`: writes every public package as an archive for a registry into archives/, and as a
- * branch that installs by its git URL. It publishes and pushes nothing.
+ * `pnpm release` writes a registry tarball to archives/ and an installable git branch for each
+ * public package. It does not publish or push.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,11 +1,9 @@
 /**
- * `node tooling/tasks/run.js FILE [ARGUMENTS]`: has turbo build what a program needs, and runs the
- * program. An app needs its own package and the packages that it depends on. Any other program, such
- * as a task of this folder, needs the whole workspace.
+ * `node tooling/tasks/run.js FILE [ARGUMENTS]` builds a program with turbo and runs it. For an app,
+ * only the app and its dependencies are built. Other programs trigger a full workspace build.
  *
- * The program is not a task of turbo itself, because turbo would stand between it and the terminal.
- * It is imported into this process, so its input, its output, Ctrl-C and its exit code are just as if
- * Node had started it.
+ * The program is imported into this process rather than run as a turbo task, so that stdio, Ctrl-C
+ * and the exit code behave normally.
  */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -1,9 +1,9 @@
 /**
- * `pnpm -C ../coracle vendor NAME...`: puts a standalone archive of each named package into the
- * folder `vendor` of the project in which the command was typed.
+ * `pnpm -C ../coracle vendor NAME...` writes a standalone tarball of each package to the calling
+ * project's `vendor` directory.
  *
- * It prints nothing but what a package manager needs to install the archives, so that one line does
- * both: `npm install $(pnpm -C ../coracle vendor tables)`.
+ * It prints only package specifiers, for use in command substitution:
+ * `npm install $(pnpm -C ../coracle vendor tables)`.
  */
 import { join } from 'node:path'
 import { build } from '@coracle/tooling-vitest/workspace'
@@ -26,13 +26,13 @@ const names = asked.map((name) => `@coracle/${name}`)
 const folders = names.map((name) => packages.get(name).folder)
 if (!build(folders)) process.exit(1)
 
-// pnpm runs a script in the workspace, and keeps in INIT_CWD where the command was typed.
+// pnpm runs scripts in the workspace and sets INIT_CWD to the caller's directory.
 const vendor = join(process.env.INIT_CWD ?? '.', 'vendor')
 const specifiers = await withPacker(packages, (packer) =>
   Promise.all(
     names.map(async (name) => {
       const file = await addToVendor(await packer.standalone(name), vendor)
-      // Yarn 4 needs the name, and the other package managers accept it.
+      // Yarn 4 requires the package name prefix. It is optional for other package managers.
       return `${name}@file:./vendor/${file}`
     }),
   ),

@@ -1,4 +1,4 @@
-/** Chromium, from the PATH or the variable CHROMIUM. */
+/** Locates Chromium using the CHROMIUM environment variable or the PATH. */
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium } from 'playwright-core'

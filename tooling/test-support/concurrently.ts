@@ -1,4 +1,4 @@
-/** Calls `work` with each number below `count`, and has at most `atATime` calls under way. */
+/** Calls `work` for each index in [0, count), with at most `atATime` calls in flight. */
 export async function concurrently(
   count: number,
   atATime: number,

@@ -1,9 +1,12 @@
-/** For tests that bound the work which a malformed request causes. */
+/** Helpers for testing that malformed requests consume bounded resources. */
 import { GCProfiler, getHeapStatistics } from 'node:v8'
 
 const fill = (piece: string, length: number): string => piece.repeat(length / piece.length)
 
-/** Texts of about `length` that are costly to parse or to use, and malformed for nearly every field. */
+/**
+ * Generators for pathological JSON of about `length` characters, which is expensive to process and
+ * invalid for most fields.
+ */
 export const COSTLY_JSON: Readonly<Record<string, (length: number) => string>> = {
   'an object with a length': () => '{"length":30000000}',
   'nested arrays': (length) => fill('[', length / 2) + fill(']', length / 2),
@@ -17,8 +20,8 @@ export const COSTLY_JSON: Readonly<Record<string, (length: number) => string>> =
 }
 
 /**
- * The bytes that this process allocates while `run` lasts, garbage included. Unlike a time, they count
- * the values that a parser builds alike on every machine.
+ * Counts bytes allocated during `run`, including collected garbage. Unlike timing, this is
+ * independent of machine speed.
  */
 export async function countAllocatedBytes(run: () => Promise<unknown>): Promise<number> {
   const profiler = new GCProfiler()

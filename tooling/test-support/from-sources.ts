@@ -1,4 +1,4 @@
-/** The flags with which Node runs a program from the workspace's sources, without a build. */
+/** Node flags for running a program directly from workspace sources. */
 export const FROM_SOURCES: readonly string[] = [
   '--conditions=@coracle/source',
   '--import',

@@ -1,7 +1,10 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** A full garbage collection. The target of a `WeakRef` that was used in this turn survives it. */
+/**
+ * Forces a full garbage collection. `WeakRef` targets accessed in the current task are not
+ * collected.
+ */
 export function collectGarbage(): void {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void

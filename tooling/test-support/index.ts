@@ -1,4 +1,4 @@
-/** What the tests, benchmarks and demos of several packages need. */
+/** Shared helpers for tests, benchmarks and demos. */
 export { concurrently } from './concurrently.ts'
 export { COSTLY_JSON, countAllocatedBytes } from './costly-input.ts'
 export { FROM_SOURCES } from './from-sources.ts'

@@ -1,22 +1,21 @@
 /**
- * Ports for members that must know each other before they listen, or that restart.
+ * Allocates ports for members that need a known address before startup or across restarts.
  *
- * The system may give a port that `listen(0)` has found to any other socket while no member listens
- * there. These lie below the range that it assigns. Processes that run beside each other reserve a
- * block of them by listening on its first port until they exit. Libraries such as get-port reserve a
- * port only within their own process, so two workers of a test run could both be given it.
+ * Ports are below the ephemeral range, so the OS cannot reassign them while a member is down. Each
+ * process reserves a block by listening on its first port until exit. Libraries such as get-port
+ * only prevent collisions within one process, which is not enough for parallel test workers.
  */
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
-/** Between the default ports of `coracle cluster`. */
+/** This range avoids the default ports of `coracle cluster`. */
 const FIRST_PORT = 23_000
 const BLOCKS = 360
 const PORTS_PER_BLOCK = 25
 
 const reserved = reservedPorts()
 
-/** Free ports on loopback. No other caller gets them while this process runs. */
+/** Returns free loopback ports, reserved for the lifetime of this process. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) ports.push((await reserved.next()).value)
@@ -30,7 +29,7 @@ export async function freeAddresses(count: number): Promise<string[]> {
 
 async function* reservedPorts(): AsyncGenerator<number, never> {
   for (let tried = 0; tried < BLOCKS; tried++) {
-    // Successive processes begin at different blocks, since members of the last one may linger.
+    // Offset by PID to avoid ports still used by a previous process's children.
     const first = FIRST_PORT + ((process.pid + tried) % BLOCKS) * PORTS_PER_BLOCK
     const reservation = await listen(first)
     if (reservation === null) continue

@@ -1,4 +1,4 @@
-/** Conditions for `test.runIf`. A run names the tests that it left out, and CI fails on them. */
+/** Conditions for `test.runIf`. Skipped tests are listed in the output and fail in CI. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -9,7 +9,7 @@ export function isInstalled(program: string): boolean {
     .some((folder) => existsSync(join(folder, program)))
 }
 
-/** Whether `script` of util-linux can give a program a terminal. */
+/** Whether util-linux `script` is available to allocate a pseudo-terminal. */
 export function hasTerminals(): boolean {
   return isInstalled('script') && spawnSync('script', ['--version']).stdout.includes('util-linux')
 }
@@ -22,7 +22,7 @@ export function isEtcdAtLeast(program: 'etcd' | 'etcdctl', version: `3.${number}
   return Number(minor) >= Number(version.slice(2))
 }
 
-/** The program of the installed etcd that restores and describes snapshots. */
+/** Returns the snapshot tool for the installed etcd version. */
 export function findSnapshotTool(): 'etcdctl' | 'etcdutl' {
   return isEtcdAtLeast('etcdctl', '3.6') ? 'etcdutl' : 'etcdctl'
 }

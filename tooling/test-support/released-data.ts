@@ -1,6 +1,6 @@
 /**
- * Data that releases wrote, for later versions to open. Each archive is one small file of compressed JSON,
- * so that Node alone can read it.
+ * Data fixtures written by past releases, for backward compatibility tests. Each fixture is a
+ * gzipped JSON file, so no external tools are needed.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
@@ -11,17 +11,17 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 export const PROMISED_VERSION: string | undefined = process.env['CORACLE_PROMISE']
 
 interface Archive {
-  /** What the release itself read from the data. */
+  /** The expected contents, as read by the release that wrote the data. */
   readonly inventory: unknown
-  /** By their paths, in base64. */
+  /** Base64-encoded file contents by path. */
   readonly files: Readonly<Record<string, string>>
 }
 
 const EXTENSION = '.json.gz'
-/** What LevelDB notes for people, and the lock that nobody holds. */
+/** Matches LevelDB's diagnostic logs and lock file, which fixtures omit. */
 const USELESS = /\/(?:LOG|LOG\.old|LOCK)$/
 
-/** A folder with an archive for each release. */
+/** A directory with one fixture per release. */
 export class ReleasedData {
   readonly #folder: string
 
@@ -29,7 +29,7 @@ export class ReleasedData {
     this.#folder = folder
   }
 
-  /** Throws if there are none, so that their tests cannot vanish. */
+  /** Lists recorded releases. Throws if there are none, so that tests are not silently skipped. */
   releases(): string[] {
     const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
     const archives = names.filter((name) => name.endsWith(EXTENSION))
@@ -38,7 +38,10 @@ export class ReleasedData {
     return archives.map((name) => name.slice(0, -EXTENSION.length))
   }
 
-  /** Under `pnpm promise`, keeps the files of a directory, with any JSON that says what is in them. */
+  /**
+   * During `pnpm promise`, saves a directory as a fixture, along with a JSON inventory of its
+   * contents.
+   */
   async maybeRecord(directory: string, inventory: unknown): Promise<void> {
     if (PROMISED_VERSION === undefined) return
     const archive: Archive = { inventory, files: await filesIn(directory) }
@@ -46,7 +49,7 @@ export class ReleasedData {
     await writeFile(this.#fileOf(PROMISED_VERSION), gzipSync(JSON.stringify(archive), { level: 9 }))
   }
 
-  /** Resolves with the inventory. */
+  /** Extracts a release's fixture and returns its inventory. */
   async unpack(release: string, { into }: { readonly into: string }): Promise<unknown> {
     const json = gunzipSync(await readFile(this.#fileOf(release))).toString()
     const { inventory, files } = JSON.parse(json) as Archive

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs'
 import { PROMISED_VERSION } from './released-data.ts'
 
-/** A file with a line for each name that a release has had. A line that begins with `#` is a comment. */
+/** A file that lists released names, one per line. Lines starting with `#` are comments. */
 export class ReleasedNames {
   readonly #file: URL
 
@@ -13,7 +13,7 @@ export class ReleasedNames {
     return readFileSync(this.#file, 'utf8').match(/^[^#\n].*/gm) ?? []
   }
 
-  /** Under `pnpm promise`, adds the names that the file lacks. */
+  /** During `pnpm promise`, appends any new names to the file. */
   maybeRecord(present: readonly string[]): void {
     if (PROMISED_VERSION === undefined) return
     const known = this.list()
@@ -21,7 +21,10 @@ export class ReleasedNames {
     appendFileSync(this.#file, added.map((name) => `${name}\n`).join(''))
   }
 
-  /** The released names that are not present any more. Throws if none was released, so that a test cannot be idle. */
+  /**
+   * Returns released names missing from `present`. Throws if the file is empty, so that tests
+   * cannot pass vacuously.
+   */
   findLost(present: readonly string[]): string[] {
     const known = this.list()
     if (known.length === 0) throw new Error(`${this.#file.pathname} has no name: run pnpm promise`)

@@ -2,11 +2,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-/** The data that a connection may send before the next one has its turn. */
+/** Bytes that each connection may send per scheduling round. */
 const QUANTUM_BYTES = 4_096
-/** Beyond this, the data waits at the sender. */
+/** Queue size at which backpressure is applied to the sender. */
 const MAX_QUEUED_BYTES = 256 << 10
-/** The unused bandwidth that a late timer can make up for. */
+/** Maximum burst allowed to compensate for a late timer. */
 const MAX_BURST_MS = 20
 
 interface Flow {
@@ -83,9 +83,9 @@ interface Route {
 }
 
 export interface SlowProxy extends Disposable {
-  /** As `host:port`. */
+  /** The proxy address, as `host:port`. */
   readonly address: string
-  /** The links of each connection so far, from the oldest. */
+  /** The links for each accepted connection, oldest first. */
   readonly connections: readonly Route[]
 }
 
@@ -110,7 +110,7 @@ export async function startSlowProxy(
     const upstream = connect(port, '127.0.0.1')
     for (const socket of [client, upstream]) {
       sockets.add(socket.setNoDelay())
-      // An error closes the socket, which the link passes on.
+      // Errors close the socket, and the link propagates the close to the other side.
       socket.on('error', () => {}).on('close', () => sockets.delete(socket))
     }
     links.toServer.carry(client, upstream)

@@ -1,4 +1,4 @@
-/** Tests of a storage on disk that need a second process: one that is killed, or finds the disk full. */
+/** Crash and disk-full tests for on-disk storage, using a child process as the writer. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -15,7 +15,7 @@ interface Entry {
   readonly data: Uint8Array
 }
 
-/** The part of the contract that is used here. Tooling cannot import it from `raft-core`. */
+/** A subset of the `Storage` interface, duplicated because tooling cannot depend on `raft-core`. */
 interface Storage extends AsyncDisposable {
   load(): Promise<{ readonly lastIndex: number; readonly hardState: object }>
   append(batch: {
@@ -34,7 +34,10 @@ type OpenStorage = (options: { readonly location: string; readonly fsync?: boole
 
 const BATCH = [0, 1, 2]
 
-/** The second process: appends for ever, and prints the last index of each acknowledged batch. */
+/**
+ * Runs in the child process. Appends indefinitely and prints the last index of each acknowledged
+ * batch.
+ */
 export async function appendForEver(open: OpenStorage): Promise<void> {
   const [location = '', fsync, dataBytes] = process.argv.slice(2)
   const storage = open({ location, fsync: fsync === 'true' })
@@ -111,7 +114,10 @@ export function storageProcessTests({
   })
 }
 
-/** Each batch has a hard state of its own, which shows whether the two were written together. */
+/**
+ * Gives each batch a distinct hard state, to verify that entries and hard state are written
+ * atomically.
+ */
 function hardStateAt(term: number): { term: number; votedFor: string; commitIndex: number } {
   return { term, votedFor: `node ${term}`, commitIndex: 0 }
 }

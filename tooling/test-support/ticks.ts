@@ -1,5 +1,6 @@
 /**
- * For members in the process of a test that must run in real time. Founding waits for several election
- * timeouts, so these are short. A request outlasts any election or slow disk that a busy machine causes.
+ * Timing options for in-process members that use real timers. Ticks are short because bootstrap
+ * takes several election timeouts. The request timeout is long enough for elections and slow disks
+ * on a busy machine.
  */
 export const REAL_TICKS = { tickMs: 25, requestTimeoutTicks: 2_000 } as const

@@ -1,17 +1,20 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** Shorter than a patient test, so that the error names what did not happen. */
+/** Shorter than the test timeout, so that the error identifies the unmet condition. */
 const TIMEOUT_MS = 50_000
 const MAX_INTERVAL_MS = 20
 
 type Ask<Value> = () => Value | null | false | Promise<Value | null | false>
 
 export interface Waiting {
-  /** Polls until the answer is neither null nor false. The condition in words may come first. */
+  /**
+   * Polls until the result is neither null nor false. An optional first argument describes the
+   * condition.
+   */
   readonly until: <Value>(
     ...args: [ask: Ask<Value>] | [what: string, ask: Ask<Value>]
   ) => Promise<Value>
-  /** Repeats a check until it does not throw. After the timeout, rejects with its last error. */
+  /** Retries a check until it passes. Rejects with the last error on timeout. */
   readonly eventually: <Value>(check: () => Value | Promise<Value>) => Promise<Value>
 }
 

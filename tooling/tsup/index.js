@@ -2,17 +2,18 @@ import { execSync } from 'node:child_process'
 import { defineConfig } from 'tsup'
 
 /**
- * The build of a library: ES modules, one file per entry point, and a declaration per source file.
+ * Build configuration for a library: one ES module per entry point and one declaration file per
+ * source file.
  *
- * @param {Record<string, string>} entry file to build per sub-path of the package
- * @param {import('tsup').Options} [options] what a package does differently
+ * @param {Record<string, string>} entry Source file for each package subpath.
+ * @param {import('tsup').Options} [options] Package-specific overrides.
  */
 export function library(entry, options = {}) {
   const declarations = { name: 'declarations', buildEnd: () => declare(Object.values(entry)) }
   return bundle(entry, { platform: 'neutral', plugins: [declarations], ...options })
 }
 
-/** The build of an application, which runs on Node only. */
+/** Build configuration for a Node application. */
 export function application(entry, options = {}) {
   return bundle(entry, { platform: 'node', ...options })
 }
@@ -30,8 +31,8 @@ function bundle(entry, options) {
 }
 
 /**
- * `pnpm check` checks the types, and sees to it that every export states its own. So a declaration
- * follows from its source file, and needs none of the package's settings.
+ * Emits declarations without type checking or the package's tsconfig. This is safe because
+ * `pnpm check` checks types and enforces `isolatedDeclarations`.
  */
 function declare(files) {
   const what = '--declaration --declarationMap --emitDeclarationOnly --rootDir src --outDir dist'

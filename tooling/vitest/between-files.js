@@ -1,7 +1,4 @@
-/**
- * Runs before each test file, and undoes the global changes that the previous file in its process may
- * have left behind (see projects.js).
- */
+/** Resets global state before each test file, because files share a process (see projects.js). */
 import { statSync } from 'node:fs'
 import { vi } from 'vitest'
 
@@ -9,7 +6,7 @@ vi.restoreAllMocks()
 vi.useRealTimers()
 vi.unstubAllEnvs()
 vi.unstubAllGlobals()
-// Node 20 stops resolving symbolic links in imports while the last file that it has examined is a socket
-// (nodejs/node#51142). That happens when a test removes a data directory, whose lock is a socket. Node would
-// then load some modules twice and not find others. Examining an ordinary file ends that state.
+// Work around nodejs/node#51142: Node 20 stops resolving symlinks in imports after a stat call on a
+// socket, causing duplicate or missing modules. Deleting a data directory triggers this, because
+// its lock is a socket. Calling stat on a regular file resets the state.
 statSync(import.meta.filename)

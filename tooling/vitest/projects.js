@@ -1,18 +1,18 @@
 /**
- * The projects of Vitest: one for each package that has a folder `test`, named after its own folder.
+ * Defines one Vitest project per package with a `test` directory, named after the package
+ * directory.
  *
- * Vitest normally starts a process for each test file, and most of our files take longer to load the
- * sources than to run their tests. So the files of a package share a process. One that calls `vi.mock`
- * still gets its own, since it would replace the module for the others too.
+ * A package's test files share a process, because module loading takes longer than most tests.
+ * Files that call `vi.mock` run in isolation so that their mocks do not leak.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
 import { ROOT, workspacePackages } from './workspace.js'
 
-/** Packages resolve to their sources, so that a stack trace points at the code that was written. */
+/** Resolve packages to their sources so that stack traces point to the original code. */
 const conditions = ['@coracle/source']
 
-/** @param {string} mode `quick` or `long` for the tests of that tier; any other for both */
+/** @param {string} mode `quick` or `long` selects that tier. Any other value selects both. */
 export function testProjects(mode) {
   return selectedPackages().map(({ dir, name, files }) => {
     const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
@@ -54,7 +54,7 @@ function isMocking(path) {
 
 function project(test) {
   return {
-    // With the same root, projects share the cache of compiled sources, and compile each only once.
+    // A common root lets projects share the transform cache.
     root: ROOT,
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
@@ -62,22 +62,27 @@ function project(test) {
       setupFiles: ['require-build.js', 'seed.js', 'between-files.js', 'isolate-aws.js'].map(
         (file) => join(import.meta.dirname, file),
       ),
-      // Compiled sources are kept between runs, by the hash of their content. Not so at the root: when
-      // the lockfile has changed, Vitest removes the cache while the global setup still writes to it.
+      // Cache transformed modules between runs by content hash. This is disabled for the root
+      // project, where a lockfile change makes Vitest delete the cache while global setup is
+      // writing to it.
       experimental: { fsModuleCache: true },
-      // How long properties and processes take is the machine's business. These limits end a hang.
+      // These timeouts only catch hangs. They are generous because test duration depends on the
+      // machine.
       testTimeout: 180_000,
       hookTimeout: 180_000,
       expect: { poll: { timeout: 50_000 } },
-      // Every Node process would parse these certificates when it starts. The tests start hundreds of
-      // processes, and only those that download packages need them.
+      // Avoid parsing extra CA certificates in hundreds of child processes. Only package downloads
+      // need them.
       env: { NODE_EXTRA_CA_CERTS: '', REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' },
       ...test,
     },
   }
 }
 
-/** Isolation is a setting of a whole project. With this plugin, `--project NAME` selects both. */
+/**
+ * Adds a companion project that `--project NAME` also selects. Needed because Vitest configures
+ * isolation per project.
+ */
 function alongWith(other) {
   return {
     name: 'along-with',

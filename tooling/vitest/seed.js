@@ -1,6 +1,6 @@
 /**
- * Gives property tests the same inputs in every run, so that a change fails only for what it has
- * changed. `CORACLE_SEED=2 pnpm test` tries other inputs, as .ci/nightly does.
+ * Fixes the seed so that property tests are deterministic. Override it with
+ * `CORACLE_SEED=2 pnpm test`, as .ci/nightly does.
  */
 import { configureGlobal } from 'fast-check'
 

@@ -1,10 +1,10 @@
-/** Lets a child process run the sources as they are: `node --import <this file> child.ts`. */
+/** Lets a child process run TypeScript directly: `node --import <this file> child.ts`. */
 import { readFile } from 'node:fs/promises'
 import { register } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { isMainThread } from 'node:worker_threads'
 
-// The hook below runs in a thread of its own, which loads this file once more.
+// Register only on the main thread, because the loader thread imports this file again.
 if (isMainThread) register(import.meta.url)
 
 export async function load(url, context, nextLoad) {

@@ -1,4 +1,4 @@
-/** A bucket at SeaweedFS, behind a proxy that slows, cuts and fails requests. */
+/** A SeaweedFS S3 bucket behind a fault-injecting proxy. */
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
@@ -11,23 +11,23 @@ import { type BucketFiles, bucketFiles } from './bucket-files.ts'
 import { Child } from './child.ts'
 
 /**
- * - `fail`: the proxy answers with 503.
- * - `hang`: it never answers.
- * - `lose`: the request takes effect, and its answer is lost.
- * - `cut`, `stall`: after half of the answer, the connection breaks or falls silent.
- * - `slow`, `very-slow`: the request is delayed by 200 ms, or by 3 s.
+ * - `fail`: responds with 503.
+ * - `hang`: never responds.
+ * - `lose`: applies the request but drops the response.
+ * - `cut`, `stall`: closes the connection or hangs halfway through the response.
+ * - `slow`, `very-slow`: delays the request by 200 ms or 3 s.
  */
 export type BucketFault = 'fail' | 'hang' | 'lose' | 'cut' | 'stall' | 'slow' | 'very-slow'
 
 export interface Bucket extends AsyncDisposable {
-  /** As `s3://NAME`. */
+  /** The bucket URL, `s3://NAME`. */
   readonly address: string
-  /** All that a client needs, so that it asks no other host. */
+  /** Environment variables that restrict the AWS SDK to this local endpoint. */
   readonly variables: Readonly<Record<string, string>>
   /** The method and the path of each request so far. */
   readonly requests: readonly string[]
   readonly files: BucketFiles
-  /** Is asked for each request. */
+  /** Called for each request to choose the fault to inject. */
   fault: (request: string) => BucketFault | null
 }
 
@@ -36,7 +36,10 @@ const NAME = 'backups'
 const CREDENTIALS = { accessKey: 'id-of-the-test', secretKey: 'secret-of-the-test' }
 const SERVICES = ['master', 'volume', 'filer', 's3']
 
-/** Needs `weed` on the PATH. Disposal kills it, and removes its data. */
+/**
+ * Starts SeaweedFS, which requires `weed` on the PATH. Disposal kills the server and deletes its
+ * data.
+ */
 export async function startBucket(): Promise<Bucket> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-bucket-'))
   const [proxyPort = 0, ...ports] = await freePorts(1 + 2 * SERVICES.length)
@@ -91,7 +94,7 @@ export async function startBucket(): Promise<Bucket> {
     fetch(`http://${HOST}:${portOf(service)}${path}`, { method }).catch(() => null)
   const serves = async (): Promise<void> => {
     await once(proxy.listen(proxyPort, HOST), 'listening')
-    // A folder of the filer is a bucket.
+    // Create the bucket by creating its directory in the filer.
     await until(async () => (await ask('filer', `/buckets/${NAME}/`, 'POST'))?.ok ?? false)
     await until(() => ask('s3', '/status', 'GET'))
   }

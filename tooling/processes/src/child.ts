@@ -1,9 +1,9 @@
-/** One child process, and what it writes to stderr. */
+/** Runs a child process and captures its stderr. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 
-/** A line on stderr. One that is not JSON has no fields. */
+/** A parsed stderr line. `fields` is empty for non-JSON lines. */
 export interface LogLine {
   readonly level: string
   readonly msg: string
@@ -19,34 +19,34 @@ export interface Exit {
 }
 
 export interface ChildOptions {
-  /** The environment variables. Default: those of this process. */
+  /** Environment variables. Default: `process.env`. */
   readonly env?: NodeJS.ProcessEnv
   /**
-   * For Coracle: the child gets a session of its own, which Ctrl-C does not reach, and an IPC channel.
-   * It shuts down when that closes, and so even if this process is killed. Default false.
+   * Runs the child in its own session, isolated from Ctrl-C, with an IPC channel. Coracle shuts
+   * down when the channel closes, even if the parent is killed. Default: false.
    */
   readonly isDetached?: boolean
   readonly onLine?: (line: LogLine) => void
 }
 
-/** A process exited, or ran out of time, before it served. The cause has the end of its output. */
+/** The process exited or timed out during startup. `cause` contains the tail of its output. */
 export class StartError extends Error {
   override readonly name = 'StartError'
 }
 
 const KEPT_CHARACTERS = 4_000
-/** This is shorter than a test's timeout, so that the test fails with the output of the process. */
+/** Shorter than the test timeout, so that failures include the process output. */
 const START_TIMEOUT_MS = 50_000
 
 const running = new Set<ChildProcess>()
 
-/** A child process. It is killed on disposal, and at the latest when this process exits. */
+/** A child process that is killed on disposal or when the parent exits. */
 export class Child implements AsyncDisposable {
   /** The process id, or 0 if the program could not be started. */
   readonly pid: number
-  /** Resolves when the process is gone and all its output is read. Never rejects. */
+  /** Resolves once the process has exited and its output is drained. Never rejects. */
   readonly exited: Promise<Exit>
-  /** The end of what it has written to stderr. */
+  /** The tail of the stderr output. */
   output = ''
   readonly #process: ChildProcess
 
@@ -75,7 +75,8 @@ export class Child implements AsyncDisposable {
     })
     this.exited = new Promise((resolve) => {
       child.once('error', ({ message }) => resolve({ code: null, signal: null, why: message }))
-      // Node emits no `close` for the process after `disconnect()`, so this waits for that of stderr.
+      // Wait for stderr to close, because Node does not emit the child's `close` event after
+      // `disconnect()`.
       child.once('exit', (code, signal) => {
         if (stderr.closed) resolve({ code, signal, why })
         else stderr.once('close', () => resolve({ code, signal, why }))
@@ -87,7 +88,8 @@ export class Child implements AsyncDisposable {
   async started(serves: Promise<unknown>): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const failure = await new Promise<string | null>((resolve, reject) => {
-      // This comes first, so that a process which has served and then exited counts as started.
+      // Register this handler first, so that a process that became ready and then exited counts as
+      // started.
       serves.then(() => resolve(null), reject)
       this.exited.then((exit) => resolve(describeExit(exit)), reject)
       timer = setTimeout(
@@ -110,7 +112,7 @@ export class Child implements AsyncDisposable {
     if (this.#process.connected) this.#process.disconnect()
   }
 
-  /** Types a line on the stdin of a child that is not detached. */
+  /** Writes a line to stdin. Not supported for detached children. */
   enter(line: string): void {
     this.#process.stdin?.write(`${line}\n`)
   }
@@ -127,7 +129,7 @@ export function describeExit({ code, signal, why }: Exit): string {
 }
 
 function killAtExit(child: ChildProcess): void {
-  // The children are killed first, since other listeners remove the directories that they write to.
+  // Kill children before other exit listeners delete their data directories.
   if (!process.listeners('exit').includes(killAll)) process.prependListener('exit', killAll)
   if (child.pid !== undefined) running.add(child.once('exit', () => running.delete(child)))
 }
@@ -141,7 +143,7 @@ function parseLine(text: string): LogLine {
     const fields = JSON.parse(text) as Record<string, unknown>
     return { level: String(fields['level']), msg: String(fields['msg']), text, fields }
   } catch {
-    // Refusals of the command line and uncaught errors bypass the log.
+    // Usage errors and uncaught exceptions bypass the JSON logger.
     const level = /^coracle: |^\w*Error\b/.test(text) ? 'fatal' : 'info'
     return { level, msg: text.replace(/^coracle: /, ''), text, fields: {} }
   }

@@ -1,4 +1,4 @@
-/** Members that start together and end together. */
+/** Starts and stops local clusters. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,16 +11,19 @@ export interface Cluster<Each extends Member = Member> extends AsyncDisposable {
   /** A temporary directory that holds the data directories of the members. */
   readonly directory: string
   readonly members: readonly Each[]
-  /** Resolves when all members serve. Otherwise disposes the cluster, and rejects with a StartError. */
+  /**
+   * Waits until all members are ready. On failure, disposes the cluster and rejects with a
+   * `StartError`.
+   */
   ready(): Promise<void>
 }
 
 export interface ClusterOptions extends PlanOptions {
-  /** How the name of the directory begins. Default `coracle-test-`. */
+  /** Prefix for the temporary directory name. Default: `coracle-test-`. */
   readonly prefix?: string
 }
 
-/** Starts a cluster in a temporary directory, and resolves when all members serve. */
+/** Starts a cluster in a temporary directory and waits until all members are ready. */
 export async function startCluster(
   product: Product,
   options: ClusterOptions = {},
@@ -33,7 +36,7 @@ export async function startCluster(
   return cluster
 }
 
-/** A cluster of the members that `create` makes, and may start. It does not wait for them. */
+/** Creates a cluster using the `create` member factory, without waiting for readiness. */
 export async function createCluster<Each extends Member>(
   create: (cluster: ClusterPlan, plan: MemberPlan, place: number) => Each,
   { prefix = 'coracle-test-', ...options }: ClusterOptions = {},
@@ -56,7 +59,9 @@ export async function createCluster<Each extends Member>(
   }
 }
 
-/** A cluster of one, in a data directory that the caller owns. Resolves when it serves. */
+/**
+ * Starts a single-member cluster and waits until it is ready. The caller owns the data directory.
+ */
 export async function startSingleMember(product: Product, plan: MemberPlan): Promise<Member> {
   const member = new Member(product, { members: [plan] }, plan).start()
   await disposeOnFailure(

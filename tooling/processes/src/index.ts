@@ -1,8 +1,8 @@
 /**
- * Runs Coracle, etcd and other programs as child processes, for tests, chaos, benchmarks and demos.
+ * Runs Coracle, etcd and other programs as child processes for tests, benchmarks and demos.
  *
- * It knows a server only by its flags and its log, as an operator does. So it treats both products
- * alike, and the tests of every layer can use it.
+ * Servers are treated as black boxes, controlled through flags and observed through logs. The same
+ * helpers therefore work for both products and in any package's tests.
  */
 export { type Bucket, type BucketFault, startBucket } from './bucket.ts'
 export { Child, describeExit, type Exit, type LogLine, StartError } from './child.ts'

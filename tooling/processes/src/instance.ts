@@ -1,17 +1,19 @@
-/** One instance of a demo's HTTP service. It stays the same object across restarts. */
+/** Manages one instance of a demo HTTP service across restarts. */
 import { fileURLToPath } from 'node:url'
 import { until } from '@coracle/tooling-test-support'
 import { Child, describeExit, type Exit } from './child.ts'
 
 export interface InstanceOptions {
-  /** The script of the service. It reads `PORT` and `VERSION` from its environment. */
+  /** The service entry point. It reads the `PORT` and `VERSION` environment variables. */
   readonly program: URL
-  /** A path that answers with JSON once the instance serves. */
+  /** A path that returns JSON once the instance is ready. */
   readonly healthPath: string
   readonly env: NodeJS.ProcessEnv
 }
 
-/** Its stderr goes to that of the demo. If it fails, the demo ends with an uncaught error. */
+/**
+ * A service process whose stderr is forwarded to the demo. A non-zero exit code crashes the demo.
+ */
 export class Instance {
   readonly url: string
   readonly #options: InstanceOptions
@@ -22,7 +24,7 @@ export class Instance {
     this.#options = options
   }
 
-  /** Resolves when it serves. */
+  /** Starts the instance and waits until it is ready. */
   async start(version: number): Promise<void> {
     const { program, healthPath, env } = this.#options
     const child = new Child([process.execPath, fileURLToPath(program)], {
@@ -40,7 +42,7 @@ export class Instance {
     await this.#process?.exited
   }
 
-  /** Sends a GET, or a PUT if there is a body. Rejects unless the status means success. */
+  /** Sends a GET, or a PUT if there is a body. Rejects on a non-2xx status. */
   async call<Answer>(path: string, body?: object): Promise<Answer> {
     const put = {
       method: 'PUT',

@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises'
 /** The traffic from one member to another. */
 interface Flow {
   delayMs: number
-  /** During a partition: resolves when it heals. */
+  /** Resolves when the current partition heals. Null if there is no partition. */
   healed: Promise<void> | null
 }
 
@@ -65,7 +65,8 @@ export function newLinks(): Links {
       return from
     }
     const there = pass(caller, listener, (chunk) => flowOf(senderOf(chunk), to))
-    // On a stream of etcd, the caller sends nothing after its request.
+    // etcd stream clients send nothing after the request, so also resolve the sender on the return
+    // path.
     const back = pass(listener, caller, () => flowOf(to, senderOf()))
     await Promise.allSettled([there, back])
   }
@@ -73,7 +74,7 @@ export function newLinks(): Links {
   return {
     async forward(to, port, target) {
       const server = createServer((socket) => {
-        // Either end may break at any time: faults do that.
+        // Connection errors are expected during fault injection.
         proxy(socket, to, target).catch(() => {})
       })
       servers.push(server)

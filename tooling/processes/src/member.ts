@@ -1,43 +1,45 @@
-/** One member of a cluster. It stays the same object while its process is killed and restarted. */
+/** Manages one cluster member across process restarts. */
 import { until } from '@coracle/tooling-test-support'
 import { Child, type Exit, type LogLine } from './child.ts'
 import { clientUrlOf, type ClusterPlan, flagsOf, type MemberPlan, peerUrlOf } from './plan.ts'
 import type { Product } from './products.ts'
 
-/** Options for one start. A later start does not inherit them. */
+/** Options that apply to a single `start` call. */
 export interface StartOptions {
-  /** Further flags, which follow those of the plan. */
+  /** Extra flags, appended to the plan's flags. */
   readonly flags?: readonly string[]
-  /** A command that runs the server, such as `env` or `nice`. */
+  /** A wrapper command, such as `env` or `nice`. */
   readonly through?: readonly string[]
   readonly onLine?: (line: LogLine) => void
 }
 
 interface Run {
   readonly process: Child
-  /** Resolves when the process logs that it serves. If it never does, this never settles. */
+  /** Resolves when the process logs its readiness message. Never rejects. */
   readonly serves: Promise<void>
 }
 
-/** Both products log this at the level `info`, once the member's own entry is committed and applied. */
+/**
+ * Coracle and etcd log this at `info` level once the member's own entry is committed and applied.
+ */
 const READY = 'ready to serve client requests'
 const KEPT_LINES = 5_000
 
-/** Disposal kills its processes and leaves the data. */
+/** A cluster member. Disposal kills its processes but keeps its data directory. */
 export class Member implements AsyncDisposable {
   readonly plan: MemberPlan
-  /** The address for clients, as `host:port`. */
+  /** The client address, as `host:port`. */
   readonly address: string
-  /** The URL for clients. */
+  /** The client URL. */
   readonly url: string
   readonly peerUrl: string
   readonly flags: readonly string[]
-  /** The log of all its processes. At least the last 5,000 lines are kept. */
+  /** Log output across restarts. At least the last 5,000 lines are kept. */
   readonly log: LogLine[] = []
-  /** The server that the next start runs. Change it to upgrade the member. */
+  /** The server to run on the next start. Reassign to upgrade the member. */
   product: Product
   #latest: Run | null = null
-  /** A test may start a second process on the data while the first one runs. */
+  /** Tracks every process, because tests may run two concurrently on one data directory. */
   readonly #processes: Child[] = []
   #isDisposed = false
 
@@ -56,9 +58,9 @@ export class Member implements AsyncDisposable {
     return this.#run().process
   }
 
-  /** Starts a process without waiting for it, since a member serves only once a majority runs. */
+  /** Starts a process without waiting for readiness, which requires a quorum. */
   start({ flags = [], through = [], onLine }: StartOptions = {}): this {
-    // A test that has timed out goes on running, and nothing would end what it starts.
+    // A timed-out test keeps running, and any process it starts after disposal would leak.
     if (this.#isDisposed) throw new Error(`${this.plan.name} is disposed`)
     const { command, isDetached = false } = this.product
     let onReady = (): void => {}
@@ -76,24 +78,26 @@ export class Member implements AsyncDisposable {
     return this
   }
 
-  /** Resolves once the latest process has served. Rejects with a StartError if it does not. */
+  /** Waits until the latest process is ready. Rejects with a `StartError` if startup fails. */
   async ready(): Promise<void> {
     const { process, serves } = this.#run()
     await process.started(serves)
   }
 
-  /** Waits until the latest process has exited, starts another, and resolves when that serves. */
+  /**
+   * Waits for the current process to exit, then starts a new process and waits until it is ready.
+   */
   async restart(options: StartOptions = {}): Promise<void> {
     await this.process.exited
     await this.start(options).ready()
   }
 
-  /** A crash, by SIGKILL. */
+  /** Simulates a crash with SIGKILL. */
   async kill(): Promise<void> {
     await this.#latest?.process[Symbol.asyncDispose]()
   }
 
-  /** A graceful shutdown, by SIGTERM. */
+  /** Shuts down gracefully with SIGTERM. */
   stop(): Promise<Exit> {
     this.process.kill('SIGTERM')
     return this.process.exited
@@ -107,7 +111,7 @@ export class Member implements AsyncDisposable {
     this.process.kill('SIGCONT')
   }
 
-  /** Waits for a line of the log; earlier ones count. */
+  /** Waits for a matching log line, including lines already logged. */
   logged(isWanted: (line: LogLine) => boolean): Promise<LogLine> {
     const what = `${this.plan.name} logs a line for which ${String(isWanted)}`
     return until(what, () => this.log.find(isWanted) ?? null).catch((cause: unknown) => {

@@ -11,9 +11,9 @@ export interface MemberPlan {
 
 export interface ClusterPlan {
   readonly members: readonly MemberPlan[]
-  /** Further flags of every member. Default: none. */
+  /** Extra flags for every member. Default: none. */
   readonly flags?: readonly string[]
-  /** Which URLs begin with `https`. Default: none. */
+  /** Enables HTTPS for client or peer URLs. Default: neither. */
   readonly secure?: { readonly clients?: boolean; readonly peers?: boolean }
 }
 
@@ -22,7 +22,7 @@ export interface PlanOptions extends Omit<ClusterPlan, 'members'> {
   readonly size?: number
 }
 
-/** A member on free ports, whose data is in the folder of its name in `directory`. */
+/** Allocates free ports for a member and sets its data directory to `directory/name`. */
 export async function planMember(
   directory: string,
   { name = 'infra1' }: { readonly name?: string } = {},
@@ -50,7 +50,10 @@ export function peerUrlOf({ secure }: ClusterPlan, member: MemberPlan): string {
   return `${secure?.peers ? 'https' : 'http'}://127.0.0.1:${member.peerPort}`
 }
 
-/** The command line of one member. Of a flag that is given twice, both products take the last. */
+/**
+ * Returns a member's command-line flags. If a flag is repeated, both Coracle and etcd use the last
+ * value.
+ */
 export function flagsOf(cluster: ClusterPlan, member: MemberPlan): readonly string[] {
   const founders = cluster.members.map((each) => `${each.name}=${peerUrlOf(cluster, each)}`)
   return [

@@ -1,26 +1,26 @@
-/** The servers that take etcd's flags. */
+/** Server implementations that accept etcd's flags. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
 export interface Product {
   readonly name: string
-  /** The program and its first arguments, which the flags follow. */
+  /** The executable and any arguments that precede the flags. */
   readonly command: readonly string[]
-  /** Is passed to `Child`, whose option of this name explains it. Default false. */
+  /** See `ChildOptions.isDetached`. Default: false. */
   readonly isDetached?: boolean
 }
 
-/** The server of this workspace, or the `main.js` of another version. */
+/** Runs this workspace's server build, or the given `main.js`. */
 export function coracle(program: string = builtProgram('main')): Product {
   return { name: 'Coracle', command: [process.execPath, program], isDetached: true }
 }
 
-/** The etcd on the PATH, or another one. */
+/** Runs etcd from the PATH, or the given executable. */
 export function etcd(program = 'etcd'): Product {
   return { name: 'etcd', command: [program] }
 }
 
-/** The path of a program that the build of the server writes. */
+/** Returns the path to a built server entry point. */
 export function builtProgram(name: 'main' | 'local-cluster'): string {
   if (process.env['TEST_MAY_START_SERVER'] === 'false')
     throw new Error('the server is not rebuilt for this test; move it to a *.long.test.ts file')

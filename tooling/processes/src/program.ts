@@ -1,4 +1,7 @@
-/** A program that ends with the test at the latest. Apart from index.ts, since it needs Vitest. */
+/**
+ * Runs a program and kills it when the test finishes. Not exported from index.ts, because it
+ * depends on Vitest.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
@@ -6,7 +9,7 @@ import { onTestFinished } from 'vitest'
 
 export interface Ended {
   readonly code: number | null
-  /** In Latin-1, which keeps every byte. */
+  /** Decoded as Latin-1 to preserve binary output. */
   readonly stdout: string
   readonly stderr: string
 }

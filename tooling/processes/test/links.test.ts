@@ -29,7 +29,7 @@ test('a one-way partition blocks one direction, and blocked data arrives when it
   expect(await answer).toBe('received one')
 
   const next = answerTo(socket, 'two')
-  // The connection of another member is not blocked.
+  // Connections from other members are unaffected.
   const other = connect(port, '127.0.0.1')
   expect(await answerTo(other, 'from another member')).toBe('received from another member')
   expect(received).not.toContain('two')

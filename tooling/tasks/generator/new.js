@@ -10,7 +10,7 @@ const KINDS = ['storage', 'transport', 'state-machine', 'app']
 const TEMPLATES = fileURLToPath(new URL('templates', import.meta.url))
 const SUFFIX = '.template'
 
-/** Writes the files of a new package below `root`. Returns the package's folder. */
+/** Scaffolds a package under `root` and returns its directory. */
 export function createPackage(root, kind, name) {
   if (!KINDS.includes(kind)) throw new RangeError(`the kind must be one of ${KINDS.join(', ')}`)
   if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name ?? ''))

@@ -1,4 +1,4 @@
-/** Reads, writes and names packages as npm stores them: a folder `package` inside a .tgz file. */
+/** Helpers for npm tarballs, which are .tgz files containing a `package` directory. */
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -12,7 +12,7 @@ export function writeManifest(folder, manifest) {
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 }
 
-/** The paths of all files below a folder, relative to it and sorted. */
+/** Lists files recursively, as sorted relative paths. */
 export function listFiles(folder) {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => statSync(join(folder, path)).isFile())
@@ -20,21 +20,21 @@ export function listFiles(folder) {
     .sort()
 }
 
-/** For example `coracle-tables-0.3.0.tgz`, with any suffixes after the version. */
+/** Returns a tarball name such as `coracle-tables-0.3.0.tgz`. Suffixes follow the version. */
 export function archiveName(content, ...suffixes) {
   const { name, version } = readManifest(content)
   return `${[name.slice(1).replace('/', '-'), version, ...suffixes].join('-')}.tgz`
 }
 
 /**
- * Writes the archive of the package in `folder`. pnpm gives all files one date and one owner, so the
- * same content gives the same bytes whenever it is packed.
+ * Packs `folder` into a tarball. The output is reproducible, because pnpm normalizes timestamps and
+ * ownership.
  */
 export async function compress(folder, archive) {
   await promisify(execFile)('pnpm', ['--dir', folder, 'pack', '--out', resolve(archive)])
 }
 
-/** Unpacks an archive beside itself, and returns the folder. */
+/** Extracts a tarball in its parent directory and returns the package path. */
 export async function extract(archive) {
   await promisify(execFile)('tar', ['-xzf', archive, '-C', dirname(archive)])
   return join(dirname(archive), 'package')

@@ -1,12 +1,12 @@
 /**
- * Keeps packages in branches of git. A package manager installs such a branch by its URL, as it
- * would an archive: it has nothing to build, and runs no script.
+ * Commits prebuilt packages to git branches, so that they can be installed by git URL without
+ * running build scripts.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { readManifest } from './archive.js'
 
-/** Git refuses to commit until it knows a user, which it does not on a new machine. */
+/** Fallback identity for machines with no git user configured. */
 const NO_USER = {
   GIT_AUTHOR_NAME: 'pnpm release',
   GIT_AUTHOR_EMAIL: '',
@@ -15,8 +15,8 @@ const NO_USER = {
 }
 
 /**
- * Makes `content` the next commit of its package's branch, and returns the name of that: `release`
- * for the server, and `release-tables` for `tables`. What is checked out is not touched.
+ * Commits `content` to the package's release branch without touching the working tree. Returns the
+ * branch name: `release` for the server, or `release-NAME` for a library.
  */
 export function commitToBranch(content, { repository, message }) {
   const [, name] = readManifest(content).name.split('/')
@@ -41,7 +41,7 @@ function knowsUser(repository) {
   return spawnSync('git', ['--git-dir', repository, 'var', 'GIT_COMMITTER_IDENT']).status === 0
 }
 
-/** Runs git, and returns what it printed. */
+/** Runs git and returns its stdout. */
 export function git(args, options = {}) {
   return execFileSync('git', args, { encoding: 'utf8', ...options }).trim()
 }

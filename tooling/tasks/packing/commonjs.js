@@ -1,8 +1,9 @@
 /**
- * Adds CommonJS to a packed library, for Jest and for TypeScript projects that compile to `require`.
+ * Adds a CommonJS build to a packed library, for Jest and for TypeScript projects that emit
+ * `require`.
  *
- * The folder `cjs` mirrors `dist` file for file, declarations included. Its own package.json makes
- * these files CommonJS, so they keep their names and the imports between them need no change.
+ * The `cjs` directory mirrors `dist`, including declarations. A nested package.json marks it as
+ * CommonJS, so file names and relative imports stay the same.
  */
 import { cpSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
@@ -12,14 +13,14 @@ import { listFiles, readManifest, writeManifest } from './archive.js'
 import { formatLicenses } from './licenses.js'
 
 /**
- * Node 20 defines the two symbols of disposal in its main context only, and Jest 29 runs tests in another.
- * These are Node's own values. The directive is repeated here, because it counts only at the top of a file.
+ * Polyfills the disposal symbols with Node's values. Node 20 defines them only in the main context,
+ * while Jest 29 runs tests in a VM context. 'use strict' is repeated because it must come first.
  */
 const PRELUDE = `'use strict';
 Symbol.dispose ??= Symbol.for('nodejs.dispose');
 Symbol.asyncDispose ??= Symbol.for('nodejs.asyncDispose');`
 
-/** `content` is the packed library, and `folder` is its place in the workspace. */
+/** `content` is the packed library's directory, and `folder` is its workspace directory. */
 export async function addCommonJs(content, folder) {
   const cjs = join(content, 'cjs')
   const files = listFiles(join(content, 'dist'))
@@ -33,7 +34,7 @@ export async function addCommonJs(content, folder) {
   writeManifest(content, withBothFormats(readManifest(content)))
 }
 
-/** Converts the modules that the workspace has built, and returns the paths of all files it read. */
+/** Converts built ES modules to CommonJS and returns the input file paths. */
 async function convertModules(modules, { folder, outdir }) {
   const { metafile } = await build({
     absWorkingDir: resolve(folder),
@@ -45,9 +46,9 @@ async function convertModules(modules, { folder, outdir }) {
     platform: 'node',
     target: 'node20',
     banner: { js: PRELUDE },
-    // Jest refuses `import()` unless Node has an experimental flag.
+    // Jest supports `import()` only with an experimental Node flag.
     supported: { 'dynamic-import': false },
-    // Its one use is as the argument of `createRequire`, which also accepts a path.
+    // `import.meta.url` is only passed to `createRequire`, which also accepts a path.
     define: { 'import.meta.url': '__filename' },
     logOverride: { 'empty-import-meta': 'error' },
     plugins: [bundleOnlyEsmDependencies(folder)],
@@ -56,7 +57,7 @@ async function convertModules(modules, { folder, outdir }) {
   return Object.keys(metafile.inputs).map((file) => resolve(folder, file))
 }
 
-/** Jest cannot `require` a dependency that has only ES modules, so such a one is copied into ours. */
+/** Bundles ESM-only dependencies, because Jest cannot `require` them. */
 function bundleOnlyEsmDependencies(folder) {
   const hasOnlyEsm = (specifier) => {
     if (isBuiltin(specifier) || /^(\.|@coracle\/)/.test(specifier)) return false
@@ -82,8 +83,8 @@ function withBothFormats(manifest) {
     path,
     {
       types: { require: inCjs(types), default: types },
-      // Node can `require` ES modules and matches this condition, so a process that both imports
-      // and requires a library loads it once.
+      // Avoid the dual package hazard: Node uses this condition to load the ES module for both
+      // `import` and `require`.
       'module-sync': esm,
       require: inCjs(esm),
       default: esm,

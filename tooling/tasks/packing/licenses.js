@@ -1,10 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/**
- * The text of THIRD-PARTY-LICENSES for a bundle: the license of every package from node_modules that
- * one of the bundled files belongs to.
- */
+/** Generates THIRD-PARTY-LICENSES from the third-party packages included in a bundle. */
 export function formatLicenses(files) {
   const folders = files.flatMap(
     (file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file.replaceAll('\\', '/'))?.[0] ?? [],

@@ -1,4 +1,4 @@
-/** Finds what is wrong with a packed package, without installing it. */
+/** Lints a packed package without installing it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkPackage, Package } from '@arethetypeswrong/core'
@@ -21,7 +21,10 @@ async function lintManifest(content) {
   return messages.map((message) => formatMessage(message, pkg))
 }
 
-/** Are The Types Wrong resolves each entry point in all of TypeScript's modes of module resolution. */
+/**
+ * Runs Are The Types Wrong, which checks each entry point in every TypeScript module resolution
+ * mode.
+ */
 async function lintTypes(content) {
   const { name, version, bin } = readManifest(content)
   if (bin !== undefined) return []

@@ -1,4 +1,4 @@
-/** Links a package to its source, by the remote `origin` of the clone. */
+/** Derives a package's repository links from the `origin` git remote. */
 import { execFileSync } from 'node:child_process'
 
 /** The URL of the remote `origin`, or null. It may contain a password or a token. */
@@ -13,7 +13,10 @@ export function readOrigin() {
   }
 }
 
-/** The fields of package.json for the package in `folder`. There are none for a local origin. */
+/**
+ * Returns the `homepage` and `repository` fields for package.json, or no fields if `origin` is
+ * local.
+ */
 export function linksToSource(origin, folder) {
   const address = toWebAddress(origin ?? '')
   if (address === null) return {}
@@ -23,11 +26,14 @@ export function linksToSource(origin, folder) {
   }
 }
 
-/** Leaves out the credentials, because archives are committed and published. */
+/**
+ * Converts a git remote to a web URL. Strips credentials, because tarballs are committed and
+ * published.
+ */
 function toWebAddress(origin) {
   const url = origin.replace(/^git@([^/:]+):\/?/, 'ssh://$1/')
   if (!/^(?:https|ssh):/.test(url) || !URL.canParse(url)) return null
   const { protocol, host, hostname, pathname } = new URL(url)
-  // The port of SSH is not that of the web server.
+  // Drop the SSH port, which does not apply to HTTPS.
   return `https://${protocol === 'ssh:' ? hostname : host}${pathname.replace(/(?:\.git)?\/?$/, '')}`
 }

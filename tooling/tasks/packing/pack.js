@@ -1,8 +1,8 @@
 /**
- * Turns the built packages of the workspace into what users install. A package has two forms:
+ * Packs built workspace packages for distribution, in two forms:
  *
- * - The published form is for a registry. It depends on our other packages by name.
- * - The standalone form is for an archive or a git branch. It contains those packages.
+ * - Published: for a registry. Other Coracle packages are regular dependencies.
+ * - Standalone: for a tarball or git branch. Other Coracle packages are bundled.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,8 +13,8 @@ import { linksToSource, readOrigin } from './origin.js'
 import { ownDependencies, writeStandalone } from './standalone.js'
 
 /**
- * Calls `use` with a packer for these packages. Its `published(name)` and `standalone(name)` resolve
- * with a temporary folder that holds the package in that form, until `use` has ended.
+ * Calls `use` with a packer whose `published(name)` and `standalone(name)` methods return temporary
+ * package directories. The directories are deleted when `use` settles.
  */
 export async function withPacker(packages, use) {
   const scratch = mkdtempSync(join(tmpdir(), 'coracle-pack-'))
@@ -43,7 +43,7 @@ export async function withPacker(packages, use) {
   try {
     return await use({ published, standalone })
   } finally {
-    // After a failure, other packages may still be writing to the folder.
+    // Wait for pending pack operations, which may still be writing after a failure.
     await Promise.allSettled(packed.values())
     rmSync(scratch, { recursive: true })
   }
@@ -51,7 +51,7 @@ export async function withPacker(packages, use) {
 
 async function pack({ folder, manifest }, { into, origin }) {
   const archive = join(into, 'workspace.tgz')
-  // pnpm selects the files, and replaces `workspace:` and `catalog:` by ranges of versions.
+  // pnpm selects the files and replaces `workspace:` and `catalog:` with version ranges.
   await compress(folder, archive)
   const content = await extract(archive)
   const { scripts: _scripts, devDependencies: _tools, ...kept } = readManifest(content)
@@ -65,13 +65,12 @@ async function pack({ folder, manifest }, { into, origin }) {
 }
 
 /**
- * TypeScript declares a class that has private fields with the line `#private;`, and then accepts
- * only instances of that very declaration. A project can have several copies of a library, and the
- * `Writer` of one must fit where another expects a `Writer`.
+ * Removes `#private;` from declarations, because it makes classes nominally typed. Classes such as
+ * `Writer` must be assignable between multiple installed copies of a library.
  */
 function makeClassesStructural(dist) {
   for (const file of listFiles(dist).filter((each) => each.endsWith('.d.ts'))) {
-    // The line stays, empty, so that the declaration's source map remains right.
+    // Leave a blank line so that the declaration map stays valid.
     const text = readFileSync(join(dist, file), 'utf8').replaceAll(/^ +#private;$/gm, '')
     writeFileSync(join(dist, file), text)
   }

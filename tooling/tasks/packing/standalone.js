@@ -1,27 +1,27 @@
 /**
- * Makes a library installable without a registry that has our scope.
+ * Bundles a library's Coracle dependencies so that they are not fetched from a registry.
  *
- * `tables` depends on `etcd-client`, for example, and a package manager would ask the registry for
- * that. So the built files of `etcd-client` are copied to `bundled/etcd-client`, every import of it
- * becomes a relative path, and its dependencies on other people's packages become those of `tables`.
+ * For example, `tables` depends on `etcd-client`. The client's build is copied to
+ * `bundled/etcd-client`, imports are rewritten to relative paths, and the client's third-party
+ * dependencies are added to `tables`.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { listFiles, readManifest, writeManifest } from './archive.js'
 
 const SCOPE = '@coracle/'
-/** The package and the sub-path in an import of our scope, on a line that is not a comment. */
+/** Captures the package name and subpath of `@coracle/` imports outside comments. */
 const IMPORT =
   /(?<=\b(?:from |import |import\(|require\()['"])(?<!^\s*(?:\*|\/[*/]).*)(@coracle\/[\w-]+)([^'"]*)/gm
 
-/** The names of the packages of our scope that a manifest depends on. */
+/** Lists a manifest's `@coracle/` dependencies. */
 export function ownDependencies({ dependencies = {} }) {
   return Object.keys(dependencies).filter((name) => name.startsWith(SCOPE))
 }
 
 /**
- * Writes the standalone form of the packed library `content` to `target`. `needed` are the packed
- * libraries that it depends on, directly or not.
+ * Writes the standalone form of the packed library `content` to `target`. `needed` lists its direct
+ * and transitive Coracle dependencies.
  */
 export function writeStandalone(content, { needed, target }) {
   cpSync(content, target, { recursive: true })
@@ -64,11 +64,11 @@ function copyBuiltFiles(library, target) {
   }
 }
 
-/** The path from `file` to an entry point of a library, in the format that `file` itself has. */
+/** Returns the relative path from `file` to a library entry point in the same module format. */
 function relativeImport(file, { place, manifest }, subpath) {
   const entry = manifest.exports[subpath]
   const condition = /^(bundled\/[^/]+\/)?cjs\//.test(file) ? 'require' : 'default'
-  // TypeScript finds `index.d.ts` by the name `index.js`.
+  // TypeScript resolves `index.js` to `index.d.ts`.
   const path = file.endsWith('.d.ts')
     ? entry.types[condition].replace(/\.d\.ts$/, '.js')
     : entry[condition]

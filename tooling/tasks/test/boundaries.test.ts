@@ -26,7 +26,7 @@ async function write(path: string, content: unknown): Promise<void> {
 }
 
 describe('the arrows between packages', () => {
-  /** What is wrong in a workspace that has only this library. */
+  /** Returns the violations in a workspace that contains only the given library. */
   async function check(name: string, library: Package): Promise<string> {
     await rm(workspace, { recursive: true })
     for (const parent of ['apps', 'tooling']) await write(`${parent}/.keep`, '')
@@ -111,7 +111,7 @@ describe('the imports within a package', () => {
   let count = 0
 
   async function check(files: Record<string, string>, name = 'x'): Promise<string> {
-    // A folder of its own, because dependency-cruiser remembers what it has read.
+    // Use a fresh directory, because dependency-cruiser caches files.
     const base = `imports-${count++}`
     const sources = `packages/${name}/src`
     for (const [path, text] of Object.entries(files))

@@ -9,7 +9,7 @@ const root = new URL('../../..', import.meta.url).pathname
 const core = 'packages/raft-core/src'
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-/** Committed or about to be, never what was installed or built. */
+/** Tracked and untracked Markdown files, excluding files ignored by git. */
 const pages = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.md'], {
   cwd: root,
   encoding: 'utf8',
@@ -100,7 +100,7 @@ test('the page on troubleshooting quotes texts that the server has', () => {
   )
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']
-  // Some lines of the log are the types of events, which have hyphens.
+  // Some log messages are derived from hyphenated event types.
   const patterns = texts.flatMap((text) => ['-e', text.replaceAll(' ', '[ -]')])
   const found = execFileSync('git', ['grep', '-ho', ...patterns, '--', ...sources], { cwd: root })
   for (const text of texts) expect(String(found).replaceAll('-', ' ')).toContain(text)

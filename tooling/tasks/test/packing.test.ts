@@ -1,4 +1,4 @@
-/** What a project and a repository get from `pnpm vendor` and `pnpm release`. */
+/** Tests the output of `pnpm vendor` and `pnpm release`. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ let project: string
 beforeEach(() => {
   scratch = mkdtempSync(join(tmpdir(), 'coracle-packing-'))
   project = join(scratch, 'project')
-  // Git knows no user, as on a new machine.
+  // Simulate a machine with no git identity configured.
   vi.stubEnv('GIT_CONFIG_GLOBAL', join(scratch, 'gitconfig'))
   vi.stubEnv('GIT_CONFIG_NOSYSTEM', '1')
   for (const name of ['AUTHOR_NAME', 'AUTHOR_EMAIL', 'COMMITTER_NAME', 'COMMITTER_EMAIL'])

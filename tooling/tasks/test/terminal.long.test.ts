@@ -1,4 +1,4 @@
-/** What somebody sees who runs the workspace's scripts at a terminal. */
+/** Tests the terminal output of workspace scripts. */
 import { spawn } from 'node:child_process'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 const root = new URL('../../..', import.meta.url).pathname
 const CTRL_C = '\u0003'
 
-// pnpm sets it for its scripts, such as this test: then it installs nothing before a script.
+// Unset this inherited variable, which disables pnpm's automatic install before scripts.
 const { pnpm_config_verify_deps_before_run: _, ...env } = process.env
 
 let workspace: string
@@ -38,7 +38,9 @@ beforeEach(async () => {
 })
 afterEach(() => rm(workspace, { recursive: true, force: true }))
 
-/** What a terminal shows of a command that Ctrl-C is typed to once it has shown `awaited`. */
+/**
+ * Runs a command in a pseudo-terminal, sends Ctrl-C once `awaited` appears, and returns the output.
+ */
 function interrupted(command: string, awaited: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn('script', ['-qec', command, join(workspace, 'typescript')], {

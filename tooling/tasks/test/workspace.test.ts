@@ -111,7 +111,7 @@ test('npm, which knows no catalog, installs the same by the URL of the repositor
   )
 })
 
-/** What others publish and the server imports, or a package that is bundled into it. */
+/** Lists third-party packages imported by the server or its bundled libraries. */
 function importsOfServer(): string[] {
   const sources = published.filter((folder) => folder !== 'packages/replica').flatMap(sourcesOf)
   const imports = sources.flatMap((file) =>

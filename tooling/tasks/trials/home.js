@@ -1,4 +1,6 @@
-/** The surroundings of a new user: an empty home directory with a clone, and projects beside that. */
+/**
+ * Simulates a new user's environment: a fresh home directory containing a clone and test projects.
+ */
 import { exec } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
@@ -6,10 +8,13 @@ import { delimiter, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 
 const COMMAND_TIMEOUT_MS = 600_000
-/** A tool brings hundreds of packages, and a mirror may have a new one before what it depends on. */
+/**
+ * Avoid recent tool releases, whose transitive dependencies may not have reached the registry
+ * mirror yet.
+ */
 const MIN_TOOL_AGE_MS = 14 * 24 * 60 * 60 * 1_000
 
-/** Calls `use` with a new home directory, and removes that afterwards. */
+/** Calls `use` with a temporary home directory. */
 export async function withHome(use) {
   const folder = mkdtempSync(join(tmpdir(), 'coracle-home-'))
   symlinkSync(process.cwd(), join(folder, 'coracle'))
@@ -20,14 +25,14 @@ export async function withHome(use) {
   }
 }
 
-/** The user's registry settings apply, but not the user's caches, nor the tools of the workspace. */
+/** Inherits the user's registry settings, but excludes user caches and workspace binaries. */
 function environmentIn(home) {
   const { INIT_CWD: _cwd, NODE_PATH: _modules, ...inherited } = process.env
   const PATH = inherited.PATH.split(delimiter)
     .filter((folder) => !folder.startsWith(join(process.cwd(), 'node_modules')))
     .join(delimiter)
   const env = { ...inherited, PATH, HOME: home, npm_config_update_notifier: 'false' }
-  // The cache starts empty, so what it holds is fresh.
+  // The cache starts empty, so its entries need no revalidation.
   env.npm_config_prefer_offline = 'true'
   env.npm_config_userconfig ??= join(homedir(), '.npmrc')
   for (const name of ['cache', 'prefix', 'local_prefix', 'global_prefix', 'user_agent'])
@@ -40,7 +45,7 @@ function environmentIn(home) {
   }
 }
 
-/** An empty project, from which the clone is `../coracle`. */
+/** Creates an empty project with the clone available at `../coracle`. */
 export function newProject({ folder: home, env }) {
   const folder = mkdtempSync(join(home, 'project-'))
   const project = {
@@ -50,7 +55,7 @@ export function newProject({ folder: home, env }) {
       mkdirSync(dirname(join(folder, file)), { recursive: true })
       writeFileSync(join(folder, file), text)
     },
-    /** Runs a line in the shell and resolves with its output. A failure quotes all that it printed. */
+    /** Runs a shell command and returns its stdout. Errors include the full output. */
     async run(command) {
       const options = { cwd: folder, env, timeout: COMMAND_TIMEOUT_MS }
       const { stdout } = await promisify(exec)(command, options).catch((error) => {

@@ -1,4 +1,4 @@
-/** Installs the libraries in each way that the manual names, and runs them. */
+/** Tests every documented installation method for the libraries. */
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ const PACKAGE_MANAGERS = [
   { name: 'npm', add: 'npm install' },
   { name: 'pnpm', add: 'npx -y pnpm@12 add' },
   { name: 'Yarn 1', add: 'npx -y yarn@1 add' },
-  // Yarn 4 makes no node_modules, so programs start through it.
+  // Yarn 4 does not create node_modules, so programs must run with `yarn node`.
   { name: 'Yarn 4', add: `${YARN_4} add`, node: `${YARN_4} node` },
   { name: 'Bun', add: 'npx -y bun@1 add' },
 ]
@@ -28,7 +28,7 @@ export const LIBRARY_TRIALS = [
     run: (context) => tryExamples(manager, context),
   })),
   { name: 'pnpm: its own line, after pnpm init', isRare: true, run: tryAfterPnpmInit },
-  // Yarn 4 refuses every git+file: URL as invalid.
+  // Yarn 4 does not support git+file: URLs.
   ...PACKAGE_MANAGERS.filter(({ name }) => name !== 'Yarn 4').map((manager) => ({
     name: `${manager.name}: a library by its git URL`,
     isRare: true,
@@ -36,7 +36,7 @@ export const LIBRARY_TRIALS = [
   })),
 ]
 
-/** The archives satisfy each other's dependencies, because one command installs them all. */
+/** Installs all tarballs in one command so that they satisfy each other's dependencies. */
 async function tryPublished({ home, archives }) {
   const project = newProject(home)
   const libraries = [...archives].filter(([name]) => name !== '@coracle/server')
@@ -67,7 +67,10 @@ async function tryExamples({ add, node = 'node' }, { home }) {
   }
 }
 
-/** npx refuses to run in such a project, and pnpm fails on an install script that nobody has ruled on. */
+/**
+ * Tests a project created by `pnpm init`, where npx does not run and unapproved install scripts are
+ * errors.
+ */
 async function tryAfterPnpmInit({ home }) {
   const page = readFileSync('apps/docs/start/installing.md', 'utf8')
   const [, start] = /^(pnpm add \$\(.* vendor) /m.exec(page)
@@ -79,7 +82,7 @@ async function tryAfterPnpmInit({ home }) {
   await loadEveryEntryPoint(project, ['@coracle/storage-level', '@coracle/transport-grpc'])
 }
 
-/** The branch is written to a repository of its own, so that the clone stays as it is. */
+/** Installs from a branch in a temporary repository, to avoid modifying the clone. */
 async function tryGitUrl({ add }, { home, packer }) {
   const project = newProject(home)
   const repository = `${project.folder}.git`
@@ -91,7 +94,7 @@ async function tryGitUrl({ add }, { home, packer }) {
   await runExample(project, REPLICA_EXAMPLE, 'node')
 }
 
-/** Each entry point must offer the same names as an ES module and as CommonJS. */
+/** Checks that each entry point has the same exports in ESM and CommonJS. */
 async function loadEveryEntryPoint(project, names) {
   const entryPoints = names.flatMap((name) =>
     Object.keys(readInstalled(project, name).exports)
@@ -107,7 +110,7 @@ async function loadEveryEntryPoint(project, names) {
         deepEqual(Object.keys(require(name)).sort(), Object.keys(esm), name)
       })`,
   )
-  // Without this flag, Node would give `require` the ES modules too.
+  // Without this flag, `require` would load the ESM build.
   await project.run('node --no-experimental-require-module load.cjs')
 }
 

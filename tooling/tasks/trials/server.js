@@ -1,4 +1,4 @@
-/** Installs the server in each way that the manual names, and uses a cluster of it. */
+/** Installs the server with every documented method and smoke-tests a cluster. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFile, mkdtemp, writeFile } from 'node:fs/promises'
@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 
 const START_TIMEOUT_MS = 60_000
 
-/** `install` runs in an empty folder, and returns the command that starts the installed server. */
+/** Installation methods. `install` runs in an empty directory and returns the server command. */
 const WAYS = [
   {
     name: 'npm install --global ARCHIVE',
@@ -106,7 +106,8 @@ async function tryServer(way, { folder: home, env }, packed) {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // In a process group of its own, SIGINT reaches both the server and a launcher such as npx.
+    // Use a separate process group so that SIGINT reaches both the server and a launcher such as
+    // npx.
     detached: true,
   })
   let output = ''
@@ -123,7 +124,7 @@ async function tryServer(way, { folder: home, env }, packed) {
   }
 }
 
-/** Touches each part that is installed as a file of its own: the members, bcrypt and the console. */
+/** Exercises each separately bundled component: the member, the bcrypt worker and the console. */
 async function useCluster([first, second, third], ended) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   const isOver = ended.then(() => {
@@ -169,7 +170,7 @@ async function call(port, method, request) {
   return response.json()
 }
 
-/** All ports are open at the same time, so that the system cannot give one out twice. */
+/** Holds all ports open at once to guarantee that they are distinct. */
 async function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))

@@ -1,6 +1,6 @@
 /**
- * Uses the libraries with the tools that apps/docs/reference/stacks.md lists. Recipes are read from the
- * manual, so they are tried as they are printed.
+ * Tests the libraries with the tools listed in apps/docs/reference/stacks.md, using examples
+ * extracted from the manual.
  */
 import { equal, match } from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -26,7 +26,7 @@ export const STACK_TRIALS = [
   { name: 'Next.js', isRare: true, run: tryNextJs },
 ]
 
-/** For each home directory, the project that most trials share, since installing takes longest. */
+/** Most trials share one project per home directory, because installation is slow. */
 const shared = new WeakMap()
 
 function inShared(trial) {
@@ -59,7 +59,10 @@ function tryDeno(project) {
   return runExamples(project, 'npx -y deno@2 run --allow-all')
 }
 
-/** `etcd-api` and `tables` each contain a client, and the project has a third one in two formats. */
+/**
+ * Tests duplicate client copies: those bundled in `etcd-api` and `tables`, and the project's ESM
+ * and CommonJS builds.
+ */
 async function tryCopies(project) {
   project.write(
     'copies.mjs',
@@ -105,7 +108,7 @@ async function tryTestRunners(project) {
   await runJest(project, 'examples/')
 }
 
-/** This is how NestJS sets up a project's tests. */
+/** Tests the default NestJS test setup. */
 async function tryTsJest({ home }) {
   const project = await installExamples(
     home,
@@ -126,11 +129,11 @@ function asTest(body) {
 
 function runJest(project, args) {
   removeData(project)
-  // An example that fails leaves its server open, and Jest would wait for that for ever.
+  // Force an exit, because a failed example leaves its server open and would hang Jest.
   return project.run(`npx jest --runInBand --forceExit ${args}`)
 }
 
-/** It hands values of one library's copy of a package to another library, which has its own copy. */
+/** Checks type compatibility between copies of a package bundled in different libraries. */
 const TYPED_PROGRAM = `
   import { coordination } from '@coracle/coordination'
   import { startServer } from '@coracle/etcd-api'
@@ -170,7 +173,10 @@ async function tryTypeScript(project) {
   }
 }
 
-/** A bundle runs in a folder without node_modules. A login needs bcrypt, which has a thread elsewhere. */
+/**
+ * Checks that a bundle runs without node_modules. Logging in exercises bcrypt, which normally uses
+ * a worker thread.
+ */
 async function tryEsbuild(project, home) {
   project.write(
     'main.js',

@@ -10,16 +10,19 @@ import type { Contacts, Product, Service } from './product.ts'
 const FOUNDERS = 3
 const WRITE_INTERVAL_MS = 50
 
-/** Machines, each with an address and a directory, and what their clients were told. */
+/**
+ * A set of simulated machines, each with an address and data directory. Records the outcome of
+ * client writes.
+ */
 export class Fleet implements AsyncDisposable {
   readonly addresses: string[]
   readonly founders: string[]
-  /** The machine to which a test does something special, and the rest. */
+  /** `last` is the machine that a test targets, and `others` lists the remaining machines. */
   readonly last: string
   readonly others: string[]
   readonly running: Map<string, Service> = new Map()
   readonly acknowledged: string[] = []
-  /** The logs of all machines, and the errors of their starts. */
+  /** Log messages and startup errors from all machines. */
   readonly messages: string[] = []
   readonly #refused: string[] = []
   readonly #product: Product<unknown>
@@ -62,7 +65,7 @@ export class Fleet implements AsyncDisposable {
     await Promise.all(starts)
   }
 
-  /** Those that run are all told before anything else can happen. The others give up their starts. */
+  /** Closes all given members in the same tick, and aborts any pending startups. */
   async stop(addresses: string[]): Promise<void> {
     const stops = addresses.map(async (address) => {
       if (!this.running.has(address)) {
@@ -80,7 +83,7 @@ export class Fleet implements AsyncDisposable {
     for (const address of addresses) await rm(this.locate(address).location, { recursive: true })
   }
 
-  /** A write that may fail. */
+  /** Attempts a write and records its outcome. */
   async attempt(service: Service): Promise<void> {
     const word = `word-${this.#writes++}`
     try {
@@ -91,7 +94,7 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  /** Keeps writing at every member that runs, until it is disposed. */
+  /** Writes continuously to all running members until disposed. */
   load(): AsyncDisposable {
     const ended = new AbortController()
     const writing = (async () => {
@@ -103,7 +106,10 @@ export class Fleet implements AsyncDisposable {
     return { [Symbol.asyncDispose]: () => (ended.abort(), writing) }
   }
 
-  /** Every member takes a write, and then has all acknowledged words once, and no refused one. */
+  /**
+   * Checks that every member accepts writes, applied each acknowledged write exactly once, and
+   * applied no rejected write.
+   */
   async check(): Promise<void> {
     for (const service of this.running.values())
       await until(async () => {
@@ -122,7 +128,7 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  /** The term that work on the leader is given. */
+  /** Returns the term passed to the leader's `lead` callback. */
   fetchTerm(): Promise<number> {
     return new Promise((resolve, reject) => {
       for (const { member } of this.running.values())

@@ -1,11 +1,11 @@
-/** What the manual tells an operator to do, with real directories and in real time. */
+/** Tests documented operational procedures with real directories and timers. */
 import { buffer } from 'node:stream/consumers'
 import { eventually, until } from '../index.ts'
 import { expect, test } from 'vitest'
 import { Fleet } from './fleet.ts'
 import type { Product } from './product.ts'
 
-/** Declares the tests. Each begins with a cluster that has served at every member, and ends so. */
+/** Registers the deployment tests. Every member is checked before and after each scenario. */
 export function testDeployments<Network>(product: Product<Network>): void {
   const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void =>
     test.concurrent.for(sizes)(`${name}, with %i`, async (size) => {
@@ -47,7 +47,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
   deploy('a restore brings the backup back, in a higher term', [1, 3, 5], async (fleet) => {
     const { addresses } = fleet
     const backup = await buffer(fleet.at(fleet.last).member.backup())
-    // The original goes on, to a term and a word of which the backup knows nothing.
+    // Advance the original cluster's term and data beyond the backup.
     await fleet.stop(addresses)
     await fleet.start(addresses)
     await eventually(() => fleet.at('machine-0').write('late'))
@@ -66,7 +66,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
     await fleet.stop(fleet.addresses)
     await fleet.wipe(others)
     await product.restore(backup, fleet.locate('machine-0'))
-    // It is refused, or waits until it is stopped.
+    // The stale member is either rejected or blocks until it is stopped.
     const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
     const restored = fleet.start(others)
     await until(`${forgotten} is named`, () =>
@@ -77,7 +77,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
     await Promise.all([fleet.start([forgotten]), restored])
   })
 
-  // Of five, the last is a learner and no founder, so it must start first.
+  // With five machines, the survivor is a learner rather than an initial member, so it must start
+  // first.
   deploy('the last machine alone survives, and is recovered', [1, 3, 5], async (fleet) => {
     const { last: survivor, others: lost } = fleet
     const term = await fleet.fetchTerm()

@@ -1,10 +1,13 @@
-/** What the suite needs of a package. It cannot import these types from `cluster`, which runs it. */
+/**
+ * Adapter for the package under test. Importing these types from `cluster` would create a
+ * dependency cycle.
+ */
 export interface Product<Network> {
   network(): Network
   start(options: Options & { readonly network: Network }): Promise<Service>
   restore(backup: Uint8Array, options: { readonly location: string }): Promise<unknown>
   recover(options: { readonly location: string }): Promise<unknown>
-  /** Whether the error of a write says that it was not applied. */
+  /** Whether the error guarantees that the write was not applied. */
   isRefusal(error: unknown): boolean
 }
 
