@@ -4,7 +4,7 @@ import { isIntact, valueFor } from '../src/load/values.ts'
 import { excessOf } from '../src/resources.ts'
 
 test.each([1, 4, 5, 2_000, 1_500_000])(
-  'a value of %i bytes reveals a flipped bit and another key',
+  'the checksum of a %i-byte value detects a bit flip or a wrong key',
   (length) => {
     const value = valueFor('a', length)
     expect([isIntact('a', value), isIntact('b', value)]).toEqual([true, false])
@@ -13,13 +13,13 @@ test.each([1, 4, 5, 2_000, 1_500_000])(
   },
 )
 
-test('listings differ by a missing key and by an additional one', () => {
+test('listing comparison reports missing and extra keys', () => {
   const [none, one] = [new Map<string, string>(), new Map([['a', 'x']])]
   expect(() => expectEqual('rule', { expected: one, found: none })).toThrow('a has nothing, not x')
   expect(() => expectEqual('rule', { expected: none, found: one })).toThrow('a has x, not nothing')
 })
 
-test('a resource is in excess above its allowance, and if it was not measured', () => {
+test('reports resources that exceed their allowance or were not measured', () => {
   const level = {
     watchers: 0,
     descriptors: 30,

@@ -10,7 +10,7 @@ import { Fleet } from '../src/deploy/fleet.ts'
 const createFleet = () =>
   Fleet.create(join(import.meta.dirname, '..'), async () => (await freePorts(1))[0]!)
 
-test('the service of the manual counts exactly through the steps of its page', async () => {
+test('the example service keeps a correct count through the documented deployment procedures', async () => {
   await using fleet = await createFleet()
   await found(fleet)
   const metrics = await (await fleet.get(fleet.machines[0]!, '/metrics')).text()
@@ -25,7 +25,7 @@ test('the service of the manual counts exactly through the steps of its page', a
     await deploy(fleet, step, fleet.machines[0]!)
 }, 300_000)
 
-test('two workers of node:cluster do not share a peer port', async () => {
+test('two node:cluster workers cannot share a peer port', async () => {
   await using fleet = await createFleet()
   const address = await fleet.drawAddress()
   const program = `

@@ -19,7 +19,7 @@ function violationIn({ signal }: Report): string | null {
   return reason instanceof Violation ? `${reason.rule}: ${reason.message}` : null
 }
 
-test('watchers with the same events pass, in any order of delivery and acknowledgement', () => {
+test('accepts identical event streams regardless of delivery and acknowledgement order', () => {
   const { report, checker, one, two } = setUp()
   checker.acknowledged(3, 'a', '2')
   one.receive(2, 'put a 1')
@@ -33,7 +33,7 @@ test('watchers with the same events pass, in any order of delivery and acknowled
   expect(checker.receivedByAll).toBe(5)
 })
 
-test('a change that one watcher misses is a violation, whichever is first', () => {
+test('detects an event missed by either watcher', () => {
   const late = setUp()
   late.one.receive(2, 'put a 1')
   late.one.receive(3, 'put a 2')
@@ -45,7 +45,7 @@ test('a change that one watcher misses is a violation, whichever is first', () =
   expect(violationIn(early.report)).toContain('others received 3')
 })
 
-test('an acknowledged change that all watchers miss is a violation', () => {
+test('detects an acknowledged write missed by all watchers', () => {
   const before = setUp()
   before.checker.acknowledged(2, 'a', '1')
   before.one.receive(3, 'put a 2')
@@ -57,14 +57,14 @@ test('an acknowledged change that all watchers miss is a violation', () => {
   expect(violationIn(after.report)).toContain('watchers received nothing')
 })
 
-test('a duplicated or reordered change is a violation', () => {
+test('detects a duplicate event', () => {
   const { report, one } = setUp()
   one.receive(3, 'put a 1')
   one.receive(3, 'put a 1')
   expect(violationIn(report)).toContain('one received 3 after 3')
 })
 
-test('a duplicated write is a violation', () => {
+test('detects a write that was applied twice', () => {
   const { report, one } = setUp()
   one.receive(3, 'put a 1')
   one.receive(4, 'put a 1')
