@@ -11,7 +11,7 @@ function field(number: number, ...parts: readonly (string | number[])[]): number
   return [...varint(8 * number + 2), ...varint(bytes.length), ...bytes]
 }
 
-test('an object of Kubernetes is shown with the names of its kind and metadata', () => {
+test('shows field names for the type and metadata of a Kubernetes object', () => {
   const metadata = field(1, field(1, 'hi'), field(11, field(1, 'app'), field(2, 'shop')))
   const data = field(2, field(1, 'a name that has more than 32 bytes'), field(2, 'a=1\nb=2\n'))
   const value = [
@@ -40,7 +40,7 @@ object {
 }`)
 })
 
-test('numbers keep their 64 bits, and a message of printable bytes is no text', () => {
+test('decodes 64-bit integers and nested messages that look like text', () => {
   const value = [
     [8, ...Array<number>(9).fill(0xff), 1],
     [17, 1, 0, 0, 0, 0, 0, 0x20, 0],
@@ -52,11 +52,11 @@ test('numbers keep their 64 bits, and a message of printable bytes is no text', 
 })
 
 test.each([[[0, 0]], [[10, 5, 1]], [[8, 0x80]], [utf8('k8s\0')], [utf8('k8s:enc:aescbc:v1:\0')]])(
-  '%j is no Protobuf',
+  'falls back to hex for invalid Protobuf %j',
   (bytes) => expect(formatsOf(Uint8Array.from(bytes))[0]).toBe('Hex'),
 )
 
-test('any bytes can be shown, however deeply they nest', () => {
+test('formats arbitrary bytes and limits the nesting depth', () => {
   let nested = [8, 1]
   for (let depth = 0; depth < 200; depth++) nested = field(1, nested)
   expect(formatted(Uint8Array.from(nested))).not.toContain(' '.repeat(70))
@@ -67,7 +67,7 @@ test('any bytes can be shown, however deeply they nest', () => {
   fc.assert(isShown, { seed: 1, numRuns: 1_000 })
 })
 
-test('a string that is cut off is one token, and not searched again from each quote in it', () => {
+test('treats a truncated string with escaped quotes as a single token', () => {
   const cut = JSON.stringify(JSON.stringify({ a: 'b', c: 'd' })).slice(0, -2)
   expect(tokensOf(`{"json": ${cut}`)).toEqual(['{', '"json":', ' ', cut, ''])
 })

@@ -23,6 +23,6 @@ test.each<[QueryOptions, number]>([
   [{ everyMs: 1_000 }, 5],
   [{ everyMs: 1_000, isCheap: true }, 20],
   [{ below: 'b/' }, 1],
-])('a slow query with %j reads %i times a minute', async (options, reads) => {
+])('a slow query with options %j is fetched %i times per minute', async (options, reads) => {
   expect(await readsOf(options)).toBe(reads)
 })

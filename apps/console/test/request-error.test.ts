@@ -7,10 +7,13 @@ test.each([
   [421, 'text/plain', 'not in --host-whitelist\n', 'refused', '421: not in --host-whitelist)'],
   [401, 'application/json', 'Unauthorized', 'refused', '(HTTP 401: Unauthorized)'],
   [502, 'text/html', '<h1>Oops</h1>', 'disconnected', '(HTTP 502)'],
-])('status %i of %s shows its cause', async (status, type, body, reason, message) => {
-  const response = new Response(body, { status, headers: { 'content-type': type } })
-  expect(await RequestError.read(response)).toMatchObject({
-    reason,
-    message: expect.stringContaining(message),
-  })
-})
+])(
+  'extracts the error from an HTTP %i response of type %s',
+  async (status, type, body, reason, message) => {
+    const response = new Response(body, { status, headers: { 'content-type': type } })
+    expect(await RequestError.read(response)).toMatchObject({
+      reason,
+      message: expect.stringContaining(message),
+    })
+  },
+)
