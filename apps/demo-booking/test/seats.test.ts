@@ -5,7 +5,7 @@ import { HOLD_MS, seatsV1, seatsV2 } from '../src/seats.ts'
 const ada = { seat: 1, customer: 'ada' }
 const bob = { seat: 1, customer: 'bob' }
 
-test('a hold keeps others out until it expires', async () => {
+test('a hold blocks other customers until it expires', async () => {
   const { commands, advance } = testReplicas(seatsV1)
   expect([await commands.hold(ada), await commands.hold(bob)]).toEqual([true, false])
   await advance(HOLD_MS)
