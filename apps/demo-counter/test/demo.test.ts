@@ -24,13 +24,13 @@ test('the program exits, and all three counters agree', async () => {
   ])
 })
 
-test('the manual quotes this program', () => {
+test('the excerpt in the manual matches the source', () => {
   const [, excerpt = 'none'] =
     /```ts\n(.*?)\n```/s.exec(source('../../docs/start/choosing.md')) ?? []
   for (const line of excerpt.split('\n')) expect(source('../src/main.ts')).toContain(line)
 })
 
-describe('the counter satisfies the contract of a state machine', () => {
+describe('counter state machine conformance', () => {
   stateMachineConformance({
     test,
     create: counter,
