@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const main = join(import.meta.dirname, '../dist/main.js')
 
-test('the demo loses no acknowledged write, prints so, and cleans up', async ({ signal }) => {
+test('the demo reports no lost writes and removes its temporary files', async ({ signal }) => {
   // Use a private temporary directory so that concurrent runs do not affect the cleanup check.
   const temporary = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(temporary, { recursive: true }))
