@@ -24,7 +24,7 @@ async function run(...args: readonly string[]): Promise<readonly string[]> {
   return lines
 }
 
-test('the jobs survive a restart, in the snapshots and in the log', async () => {
+test('recovers jobs from snapshots and the log after a restart', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'demo-jobs-'))
   try {
     const [first = ''] = await run(directory, 'add', 'paint', 'the', 'boat')
@@ -44,7 +44,7 @@ test('without arguments, the demo adds two jobs and assigns the first', () => {
   expect(String(output)).toMatch(/paint the boat \(worker-1\)\n\d+: buy oars \(free\)\n$/)
 })
 
-test.each(['--help', 'add oars', 'jobs ad oars'])('the arguments "%s" print the usage', (line) => {
+test.each(['--help', 'add oars', 'jobs ad oars'])('prints usage for the arguments "%s"', (line) => {
   const args = [join(import.meta.dirname, '../dist/tour.js'), ...line.split(' ')]
   expect(() => execFileSync(process.execPath, args, { stdio: 'pipe' })).toThrow('Usage:')
 })

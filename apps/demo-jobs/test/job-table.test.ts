@@ -11,7 +11,7 @@ const COMMANDS = ['a', 'b', 'c', 'd'].flatMap((worker, at) => [
   `finish ${5 * at + 1}`,
 ])
 
-describe('the job table satisfies the contract of a durable state machine', () => {
+describe('job table durable state machine conformance', () => {
   durableStateMachineConformance<MemoryStateDisk, string | null>({
     test,
     createDisk: () => memoryStateDisk(),
