@@ -97,7 +97,7 @@ test.each([
   })
 })
 
-test('a port conflict is reported with its remedy', async () => {
+test('a port conflict error suggests --port', async () => {
   const port = await findPortRange()
   await using server = createServer().listen(port + 1, '127.0.0.1')
   await once(server, 'listening')
