@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 const main = join(import.meta.dirname, '../dist/main.js')
 
-test('another process takes over with a greater token, and no tick is left out', async () => {
+test('a standby takes over with a higher fencing token and misses no scheduled run', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [main])
   const runs = [...stdout.matchAll(/process (\d+) ran (\S+) with token (\d+)/g)].map(
     ([, pid, tick, token]) => ({ pid, tick: Date.parse(tick!), token: Number(token) }),

@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 
 const pathOf = (name: string): string => join(import.meta.dirname, '..', name)
 
-test('a worker writes the report of a tick, and ends on SIGTERM', async () => {
+test('a worker writes a scheduled report and exits on SIGTERM', async () => {
   await using server = await startServer({ listen: ['127.0.0.1:0'] })
   vi.stubEnv('ETCDCTL_ENDPOINTS', server.addresses.join(','))
   const once = vi.spyOn(process, 'once').mockReturnValue(process)
@@ -16,7 +16,7 @@ test('a worker writes the report of a tick, and ends on SIGTERM', async () => {
   await worker
 })
 
-test('the README shows the whole worker', () => {
+test('the README contains the complete worker source', () => {
   expect(readFileSync(pathOf('README.md'), 'utf8')).toContain(
     readFileSync(pathOf('src/worker.ts'), 'utf8'),
   )
