@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
 
-test('the books add up after a kill, a deployment and an overload', async ({ signal }) => {
+test('data stays consistent after a crash, a rolling upgrade and overload', async ({ signal }) => {
   // The overload queues 30 s of work, so a 10 s timeout rejects some orders on any machine.
   const args = [main, '--kills', '1', '--timeout-ms', '10000']
   const { stdout } = await promisify(execFile)(process.execPath, args, { signal })

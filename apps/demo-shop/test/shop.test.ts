@@ -5,7 +5,7 @@ import { startEmbedded } from '@coracle/embedded'
 import { expect, onTestFinished, test } from 'vitest'
 import { openShop, SoldOut, user } from '../src/shop.ts'
 
-test('the last anchors are sold once, each under its own customer, and a repeated order is the same', async () => {
+test('concurrent orders never oversell, belong to the right customers and are idempotent', async () => {
   const location = await mkdtemp(join(tmpdir(), 'coracle-shop-'))
   onTestFinished(() => rm(location, { recursive: true }))
   await using server = await startEmbedded({ location, log() {} })
