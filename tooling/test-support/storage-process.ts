@@ -72,7 +72,7 @@ export function storageProcessTests({
   readonly writer: URL
 }): void {
   for (const fsync of [true, false])
-    test(`with fsync ${fsync}, what was acknowledged survives SIGKILL, and no batch survives in part`, async () => {
+    test(`acknowledged batches are durable and atomic across SIGKILL (fsync: ${fsync})`, async () => {
       await using child = await startWriter(writer, { fsync, dataBytes: 100 })
       const { location } = child
       let acknowledged = 0

@@ -18,7 +18,7 @@ function scripted(script: string): Product {
 const STAY = 'setInterval(() => {}, 1_000)'
 const SERVE = `console.error('ready to serve client requests'); ${STAY}`
 
-test('disposal ends the members, also paused ones, and removes their data', async () => {
+test('disposal kills running and paused members and deletes their data', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 2 })
   cluster.members[0]!.pause()
   await cluster[Symbol.asyncDispose]()
@@ -27,7 +27,7 @@ test('disposal ends the members, also paused ones, and removes their data', asyn
   expect(existsSync(cluster.directory)).toBe(false)
 })
 
-test('disposal also ends a process that a later start has replaced', async () => {
+test('disposal kills every process of a member that was started twice', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 1 })
   const [member] = cluster.members as [Member]
   await using first = member.process
@@ -36,7 +36,7 @@ test('disposal also ends a process that a later start has replaced', async () =>
   expect(() => process.kill(first.pid, 0)).toThrow('ESRCH')
 })
 
-test('a member that exits before it serves ends the cluster, and shows why', async () => {
+test('a startup failure stops the cluster and reports the cause', async () => {
   const refusing = scripted(
     `console.error('earlier\\ncoracle: no such flag'); process.exitCode = 1`,
   )
@@ -53,11 +53,11 @@ test('a member that exits before it serves ends the cluster, and shows why', asy
   expect(existsSync(cluster.directory)).toBe(false)
 })
 
-test('a program that is not installed is named', async () => {
+test('the error for a missing executable includes its name', async () => {
   await expect(startCluster(etcd('no-such-etcd'))).rejects.toThrow('spawn no-such-etcd ENOENT')
 })
 
-test('a restart waits for the new process, whatever the last one has logged', async () => {
+test("restart ignores the previous process's readiness message", async () => {
   await using cluster = await startCluster(scripted(SERVE), { size: 1 })
   const [member] = cluster.members as [Member]
   await member.kill()
@@ -66,14 +66,14 @@ test('a restart waits for the new process, whatever the last one has logged', as
   await expect(member.restart()).rejects.toThrow('it ended with exit code 3')
 })
 
-test('a restart that is under way at the disposal starts nothing', async () => {
+test('disposal cancels a pending restart', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 1 })
   const refused = expect(cluster.members[0]!.restart()).rejects.toThrow('infra1 is disposed')
   await cluster[Symbol.asyncDispose]()
   await refused
 })
 
-test('a child reads what is entered, and all its output is there when it has exited', async () => {
+test("writes to a child's stdin and captures its complete stderr", async () => {
   await using child = new Child(['sh', '-c', 'read line; printf "got $line" >&2'])
   child.enter('this')
   expect(await child.exited).toEqual({ code: 0, signal: null, why: null })

@@ -25,7 +25,7 @@ async function write(path: string, content: unknown): Promise<void> {
   await writeFile(file, typeof content === 'string' ? content : JSON.stringify(content))
 }
 
-describe('the arrows between packages', () => {
+describe('package dependency rules', () => {
   /** Returns the violations in a workspace that contains only the given library. */
   async function check(name: string, library: Package): Promise<string> {
     await rm(workspace, { recursive: true })
@@ -42,7 +42,7 @@ describe('the arrows between packages', () => {
     return findWrongArrows(workspace).join('\n')
   }
 
-  test('may point down', async () => {
+  test('allows a dependency on a lower layer', async () => {
     const src = `import '@coracle/raft-core/codec'`
     expect(await check('storage-x', { dependencies: ['raft-core'], src })).toBe('')
   })
@@ -50,15 +50,15 @@ describe('the arrows between packages', () => {
   test.each([
     ['sideways', 'storage-file'],
     ['up', 'simulator'],
-    ['to an app', 'server'],
-    ['to a tool', 'tooling-processes'],
-  ])('may not point %s', async (_, other) => {
+    ['on an app', 'server'],
+    ['on a tooling package', 'tooling-processes'],
+  ])('rejects a dependency %s', async (_, other) => {
     expect(await check('transport-x', { dependencies: [other] })).toBe(
       `@coracle/transport-x depends on @coracle/${other}: that is not in a layer below it`,
     )
   })
 
-  test('may point up from a test', async () => {
+  test('allows tests to import a higher layer', async () => {
     const library = { devDependencies: ['etcd-api'], test: `import '@coracle/etcd-api'` }
     expect(await check('etcd-client', library)).toBe('')
   })
@@ -68,13 +68,13 @@ describe('the arrows between packages', () => {
     `import type { Y } from '@coracle/etcd-api'`,
     `export * from '@coracle/etcd-api/protocol'`,
     `export const load = () => import('@coracle/etcd-api')`,
-  ])('may not lead from the sources to what only the tests have: %s', async (src) => {
+  ])('rejects importing a dev dependency from src: %s', async (src) => {
     expect(await check('etcd-client', { devDependencies: ['etcd-api'], src })).toMatch(
       /src\/index.ts imports @coracle\/etcd-api.*: that is not among its dependencies/,
     )
   })
 
-  test('do not leave raft-core, not even from a test', async () => {
+  test('rejects workspace dev dependencies in raft-core', async () => {
     expect(await check('raft-core', { devDependencies: ['storage-memory'] })).toContain(
       'it uses no other package',
     )
@@ -87,27 +87,30 @@ describe('the arrows between packages', () => {
     expect(findWrongArrows(workspace).join()).toContain('tooling must not depend on a product')
   })
 
-  test('do not lead from a client to Raft', async () => {
+  test('rejects a client package that depends on Raft', async () => {
     expect(await check('tables', { dependencies: ['etcd-api'] })).toContain('without Raft')
   })
 
-  test('begin at a library that has a layer', async () => {
+  test('rejects a library that is not assigned to a layer', async () => {
     expect(await check('x', {})).toContain('@coracle/x has no layer')
   })
 
-  test.each(['src', 'test'])('are declared, for %s', async (part) => {
+  test.each(['src', 'test'])('rejects an undeclared dependency in %s', async (part) => {
     expect(await check('transport-x', { [part]: `import '@coracle/raft-core'` })).toContain(
       'that is not among its dependencies',
     )
   })
 
-  test.each(['src', 'test'])('do not reach from %s into the files of another', async (part) => {
-    const library = { [part]: `import '../../raft-core/src/index.ts'` }
-    expect(await check('transport-x', library)).toContain('that leaves the package')
-  })
+  test.each(['src', 'test'])(
+    'rejects a relative import from %s into another package',
+    async (part) => {
+      const library = { [part]: `import '../../raft-core/src/index.ts'` }
+      expect(await check('transport-x', library)).toContain('that leaves the package')
+    },
+  )
 })
 
-describe('the imports within a package', () => {
+describe('import rules within a package', () => {
   let count = 0
 
   async function check(files: Record<string, string>, name = 'x'): Promise<string> {
@@ -126,7 +129,7 @@ describe('the imports within a package', () => {
     'top/b/deep/x.ts': '',
   }
 
-  test('may go one way', async () => {
+  test('allows acyclic imports', async () => {
     expect(await check(ONE_WAY)).toBe('')
   })
 
@@ -134,13 +137,13 @@ describe('the imports within a package', () => {
     `import '../a/deep/y.ts'`,
     `import type { Y } from '../a/deep/y.ts'`,
     `export const load = () => import('../a/deep/y.ts')`,
-  ])('may not close a cycle of folders at any depth: %s', async (source) => {
+  ])('detects a cycle between nested directories: %s', async (source) => {
     expect(await check({ ...ONE_WAY, 'top/b/y.ts': source })).toContain(
       'top/b/y.ts imports top/a/deep/y.ts',
     )
   })
 
-  test('follow the order of the folders where there is one', async () => {
+  test('enforces the configured directory order', async () => {
     const files = {
       'kv/a.ts': `import '../watch/b.ts'`,
       'watch/b.ts': '',
@@ -151,7 +154,7 @@ describe('the imports within a package', () => {
     expect(wrong).toContain('new/c.ts imports kv/a.ts: its folder has no place')
   })
 
-  test('follow the layers of a tree, at any depth', async () => {
+  test('enforces layering in nested directories', async () => {
     const files = {
       'protocol/deep/a.ts': `import '../../database/b.ts'`,
       'database/b.ts': '',

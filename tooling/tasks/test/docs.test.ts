@@ -27,7 +27,7 @@ function leadsSomewhere(page: string, link: string): boolean {
   )
 }
 
-test('every link leads to a file, and to a heading if it names one', () => {
+test('all relative links and anchors resolve', () => {
   const broken = pages.flatMap((page) =>
     linksOf(read(page))
       .filter((link) => !leadsSomewhere(page, link))
@@ -36,7 +36,7 @@ test('every link leads to a file, and to a heading if it names one', () => {
   expect(broken).toEqual([])
 })
 
-test('the architecture page names the rule file of every message', () => {
+test('the architecture page lists the handler file for every message type', () => {
   const rows = [
     ...read('apps/docs/internals/architecture.md').matchAll(
       /^\| `([a-z-]+)` .*`([a-z-]+\.ts)` \|$/gm,
@@ -52,7 +52,7 @@ test('the architecture page names the rule file of every message', () => {
   expect(missing).toEqual([])
 })
 
-test('the architecture page leads to every folder of the server and of etcd-api', () => {
+test('the architecture page links to every server and etcd-api directory', () => {
   const targets = linksOf(read('apps/docs/internals/architecture.md')).map((link) =>
     join('apps/docs/internals', link),
   )
@@ -65,36 +65,36 @@ test('the architecture page leads to every folder of the server and of etcd-api'
   expect(folders.filter((each) => !parts.includes(each) && !targets.includes(each))).toEqual([])
 })
 
-test('the architecture page calls each file by the path that it links to', () => {
+test('file link labels on the architecture page match their targets', () => {
   const page = read('apps/docs/internals/architecture.md')
   const links = [...page.matchAll(/\[`([a-z\d/.-]+)`\]\(([^)]+)\)/g)]
   expect(links.length).toBeGreaterThan(40)
   for (const [, name, target] of links) expect(target!.split('/src/')[1]).toBe(name)
 })
 
-test('the first page of the manual leads to all others', () => {
+test("the manual's index links to every page", () => {
   const listed = linksOf(read('apps/docs/README.md')).map((link) => join('apps/docs', link))
   const unlisted = pages.filter((page) => page.startsWith('apps/docs/') && !listed.includes(page))
   expect(unlisted).toEqual(['apps/docs/README.md'])
 })
 
-test('no page has its reader ask a registry for our packages', () => {
+test('no documented command installs Coracle packages from a registry', () => {
   const fromRegistry = /\b(npm (i|install)|(pnpm|yarn|bun) add) .*@coracle\/[\w-]+(?![\w@-])/
   const manual = pages.filter((page) => !page.endsWith('CHANGELOG.md'))
   expect(manual.filter((page) => fromRegistry.test(read(page)))).toEqual([])
 })
 
-test('install lines name packages that exist', () => {
+test('install commands cover exactly the public packages', () => {
   const named = pages.flatMap((page) => findInstallLines(read(page))).flatMap(({ ours }) => ours)
   expect(new Set(named)).toEqual(new Set(publicPackages(root).keys()))
 })
 
-test('the table of packages has them all', () => {
+test('the package table lists every library', () => {
   const links = linksOf(read('apps/docs/start/choosing.md'))
   for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
 })
 
-test('the page on troubleshooting quotes texts that the server has', () => {
+test('messages quoted in the troubleshooting guide exist in the source', () => {
   const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split(
     '## The cluster is slow',
   )
@@ -106,7 +106,7 @@ test('the page on troubleshooting quotes texts that the server has', () => {
   for (const text of texts) expect(String(found).replaceAll('-', ' ')).toContain(text)
 })
 
-test('the page of errors quotes texts that the server has', () => {
+test('messages quoted in the error reference exist in the source', () => {
   const cells = read('apps/docs/reference/errors.md').match(/^\| `[^|]+/gm)!
   const source = read('packages/etcd-protocol/src/errors.ts')
   for (const [, text] of cells.join().matchAll(/`(.+?)`/g))

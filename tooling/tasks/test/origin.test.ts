@@ -7,7 +7,7 @@ test.each([
   'https://token@git.example/team/coracle.git/',
   'ssh://git@git.example:2222/team/coracle.git',
   'git@git.example:team/coracle.git',
-])('a package links to the web address of %s, without credentials', (origin) => {
+])('converts the remote %s to a web URL without credentials', (origin) => {
   expect(linksToSource(origin, 'packages/tables')).toEqual({
     homepage: 'https://git.example/team/coracle#readme',
     repository: {
@@ -18,6 +18,9 @@ test.each([
   })
 })
 
-test.each([null, '/home/me/coracle', 'file:///home/me/coracle'])('%s gives no link', (origin) => {
-  expect(linksToSource(origin, 'packages/tables')).toEqual({})
-})
+test.each([null, '/home/me/coracle', 'file:///home/me/coracle'])(
+  'omits repository links when the origin is %s',
+  (origin) => {
+    expect(linksToSource(origin, 'packages/tables')).toEqual({})
+  },
+)

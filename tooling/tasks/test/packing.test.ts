@@ -37,50 +37,50 @@ function packedLibrary(code = 'export {}'): string {
   return content
 }
 
-describe.runIf(isInstalled('pnpm'))('an archive in vendor', () => {
+describe.runIf(isInstalled('pnpm'))('a vendored tarball', () => {
   async function vendored(content: string): Promise<{ file: string; bytes: Buffer }> {
     const vendor = mkdtempSync(join(scratch, 'vendor-'))
     const file = await addToVendor(content, vendor)
     return { file, bytes: readFileSync(join(vendor, file)) }
   }
 
-  test('still fits the lockfile when it is made again on another day', async () => {
+  test('is reproducible regardless of file timestamps', async () => {
     const earlier = packedLibrary()
     utimesSync(join(earlier, 'index.js'), 86_400, 86_400)
     expect(await vendored(packedLibrary())).toEqual(await vendored(earlier))
   })
 
-  test('has another name when its content has changed', async () => {
+  test('gets a new name when its content changes', async () => {
     const { file } = await vendored(packedLibrary())
     expect((await vendored(packedLibrary('export const a = 1'))).file).not.toBe(file)
   })
 
-  test('is committed by a project that ignores other archives', async () => {
+  test('is tracked by git even if the project ignores *.tgz', async () => {
     writeFileSync(join(project, '.gitignore'), '*.tgz\n')
     const file = await addToVendor(packedLibrary(), join(project, 'vendor'))
     inProject('add', '--all')
     expect(inProject('ls-files', '*.tgz')).toBe(`vendor/${file}`)
   })
 
-  test("leaves the project's own .gitignore in that folder as it is", async () => {
+  test('does not overwrite an existing .gitignore', async () => {
     writeFileSync(join(project, '.gitignore'), '*\n')
     await addToVendor(packedLibrary(), project)
     expect(readFileSync(join(project, '.gitignore'), 'utf8')).toBe('*\n')
   })
 })
 
-describe('the branch of a release', () => {
+describe('a release commit', () => {
   function releaseAuthor(): string {
     const repository = join(project, '.git')
     const branch = commitToBranch(packedLibrary(), { repository, message: 'Release' })
     return inProject('log', '--format=%an', branch)
   }
 
-  test('is written where git knows no user', () => {
+  test('uses a fallback author if no git identity is configured', () => {
     expect(releaseAuthor()).toBe('pnpm release')
   })
 
-  test('is committed as the user whom git knows', () => {
+  test('uses the configured git identity', () => {
     inProject('config', 'user.name', 'Trial')
     inProject('config', 'user.email', 'trial@example.invalid')
     expect(releaseAuthor()).toBe('Trial')

@@ -61,7 +61,10 @@ function interrupted(command: string, awaited: string): Promise<string> {
 
 const canTry = hasTerminals() && isInstalled('pnpm')
 
-test.runIf(canTry)('pnpm says that it installs, and Ctrl-C ends it after its script', async () => {
-  const shown = await interrupted('pnpm slow', 'is running')
-  expect(shown).toMatch(/^Installing .*\r\nis running\r\n\^C.*has stopped\r\n/s)
-})
+test.runIf(canTry)(
+  'pnpm prints an install notice and waits for the script to exit on Ctrl-C',
+  async () => {
+    const shown = await interrupted('pnpm slow', 'is running')
+    expect(shown).toMatch(/^Installing .*\r\nis running\r\n\^C.*has stopped\r\n/s)
+  },
+)

@@ -42,7 +42,7 @@ test('every TypeScript package has the standard scripts', () => {
   expect(missing).toEqual([])
 })
 
-test('every entry point of a library runs from its source inside the workspace', () => {
+test('every library entry point resolves to source files within the workspace', () => {
   const wrong = libraries.flatMap(({ folder, manifest }) =>
     Object.entries(manifest.exports ?? {})
       .filter(([, target]) => Object.keys(target).join() !== '@coracle/source,types,default')
@@ -51,7 +51,7 @@ test('every entry point of a library runs from its source inside the workspace',
   expect(wrong).toEqual([])
 })
 
-test('every library says under which terms and for which Node', () => {
+test('every library declares its licence, Node version and publishing metadata', () => {
   for (const { folder, manifest } of libraries) {
     expect(manifest).toMatchObject({
       name: `@coracle/${basename(folder)}`,
@@ -67,7 +67,7 @@ test('every library says under which terms and for which Node', () => {
   }
 })
 
-test('deprecated names stand in deprecated.ts, except for members of a type and overloads', () => {
+test('deprecated exports are in deprecated.ts, except for members and overloads', () => {
   const member = /^(readonly )?\w+\??[:(<]/
   const isOverload = (line: string, file: string): boolean => {
     const [head] = /^export function \w+/.exec(line) ?? []
@@ -84,17 +84,17 @@ test('deprecated names stand in deprecated.ts, except for members of a type and 
   expect(misplaced).toEqual([])
 })
 
-test('both storages sync directories by the same code', () => {
+test('sync-directory.ts is identical in storage-level and storage-file', () => {
   const file = 'src/sync-directory.ts'
   expect(textOf('packages/storage-level', file)).toBe(textOf('packages/storage-file', file))
 })
 
-test('both packages at the bottom recognize copies of their errors by the same code', () => {
+test('copies.ts is identical in etcd-protocol and raft-core', () => {
   const file = 'src/copies.ts'
   expect(textOf('packages/etcd-protocol', file)).toBe(textOf('packages/raft-core', file))
 })
 
-test('npm, which knows no catalog, installs the same by the URL of the repository', () => {
+test('the root dependencies used for npm git installs match the pnpm catalog', () => {
   const { catalog } = parse(readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')) as {
     catalog: Readonly<Record<string, string>>
   }

@@ -8,7 +8,7 @@ import type { Product } from './product.ts'
 /** Registers the deployment tests. Every member is checked before and after each scenario. */
 export function testDeployments<Network>(product: Product<Network>): void {
   const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void =>
-    test.concurrent.for(sizes)(`${name}, with %i`, async (size) => {
+    test.concurrent.for(sizes)(`${name} (cluster size %i)`, async (size) => {
       await using fleet = new Fleet(product, size)
       await fleet.start(fleet.addresses)
       await fleet.check()
@@ -16,7 +16,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await fleet.check()
     })
 
-  deploy('a rolling restart under load closes with writes under way', [1, 3, 5], async (fleet) => {
+  deploy('survives a rolling restart with writes in flight', [1, 3, 5], async (fleet) => {
     await using _ = fleet.load()
     for (const address of fleet.addresses) {
       const service = fleet.at(address)
@@ -26,25 +26,33 @@ export function testDeployments<Network>(product: Product<Network>): void {
     }
   })
 
-  deploy('all stop at once, and only the founders start again', [1, 3, 5], async (fleet) => {
-    await expectVoters(fleet, fleet.founders)
-    await fleet.stop(fleet.addresses)
-    await fleet.start(fleet.founders)
-  })
+  deploy(
+    'restarts with only the initial members after a full shutdown',
+    [1, 3, 5],
+    async (fleet) => {
+      await expectVoters(fleet, fleet.founders)
+      await fleet.stop(fleet.addresses)
+      await fleet.start(fleet.founders)
+    },
+  )
 
-  deploy('all machines are replaced, in either order', [1, 3, 5], async (fleet) => {
-    await using _ = fleet.load()
-    for (const [at, old] of fleet.addresses.entries()) {
-      if (at % 2 === 1) await fleet.stop([old])
-      await fleet.start([`new-${at}`], { join: [...fleet.running.keys()] })
-      await fleet.stop([old])
-      await fleet.wipe([old])
-    }
-    const voters = fleet.founders.map(() => expect.stringMatching(/^new-/))
-    await expectVoters(fleet, voters)
-  })
+  deploy(
+    'replaces every machine, whether the old member stops first or last',
+    [1, 3, 5],
+    async (fleet) => {
+      await using _ = fleet.load()
+      for (const [at, old] of fleet.addresses.entries()) {
+        if (at % 2 === 1) await fleet.stop([old])
+        await fleet.start([`new-${at}`], { join: [...fleet.running.keys()] })
+        await fleet.stop([old])
+        await fleet.wipe([old])
+      }
+      const voters = fleet.founders.map(() => expect.stringMatching(/^new-/))
+      await expectVoters(fleet, voters)
+    },
+  )
 
-  deploy('a restore brings the backup back, in a higher term', [1, 3, 5], async (fleet) => {
+  deploy('restores a backup with a higher term', [1, 3, 5], async (fleet) => {
     const { addresses } = fleet
     const backup = await buffer(fleet.at(fleet.last).member.backup())
     // Advance the original cluster's term and data beyond the backup.
@@ -60,26 +68,30 @@ export function testDeployments<Network>(product: Product<Network>): void {
     expect(await fleet.at('machine-0').readAll()).not.toContain('late')
   })
 
-  deploy('a machine that a restore forgets is named, and never serves', [3, 5], async (fleet) => {
-    const { last: forgotten, others } = fleet
-    const backup = await buffer(fleet.at(forgotten).member.backup())
-    await fleet.stop(fleet.addresses)
-    await fleet.wipe(others)
-    await product.restore(backup, fleet.locate('machine-0'))
-    // The stale member is either rejected or blocks until it is stopped.
-    const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
-    const restored = fleet.start(others)
-    await until(`${forgotten} is named`, () =>
-      fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
-    )
-    await Promise.all([fleet.stop([forgotten]), refused])
-    await fleet.wipe([forgotten])
-    await Promise.all([fleet.start([forgotten]), restored])
-  })
+  deploy(
+    'reports and excludes a member that was not wiped before a restore',
+    [3, 5],
+    async (fleet) => {
+      const { last: forgotten, others } = fleet
+      const backup = await buffer(fleet.at(forgotten).member.backup())
+      await fleet.stop(fleet.addresses)
+      await fleet.wipe(others)
+      await product.restore(backup, fleet.locate('machine-0'))
+      // The stale member is either rejected or blocks until it is stopped.
+      const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
+      const restored = fleet.start(others)
+      await until(`${forgotten} is named`, () =>
+        fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
+      )
+      await Promise.all([fleet.stop([forgotten]), refused])
+      await fleet.wipe([forgotten])
+      await Promise.all([fleet.start([forgotten]), restored])
+    },
+  )
 
   // With five machines, the survivor is a learner rather than an initial member, so it must start
   // first.
-  deploy('the last machine alone survives, and is recovered', [1, 3, 5], async (fleet) => {
+  deploy('recovers from a single surviving member', [1, 3, 5], async (fleet) => {
     const { last: survivor, others: lost } = fleet
     const term = await fleet.fetchTerm()
     await fleet.stop(fleet.addresses)
