@@ -13,7 +13,7 @@ TUNINGS = {
     "batched": dict(autoTickPeriod=0.001, appendEntriesPeriod=0.002),
 }
 tuning, location, address, *others = sys.argv[1:]
-# Under load it logs many lines a second, which would slow it down.
+# Suppress verbose logging, which would slow PySyncObj down under load.
 logging.disable()
 
 

@@ -1,5 +1,5 @@
-// Command bench sends requests to servers with etcd's API, by etcd's own client, and prints the result as
-// JSON. Each client sends its next request when it has the response to the previous one.
+// Command bench runs a closed-loop workload with etcd's Go client and prints the result as JSON.
+// Each client waits for a response before sending its next request.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// The limits of the transactions that fill a store.
+// Size limits for bulk-load transactions.
 const (
 	maxPutsPerFill  = 100
 	maxBytesPerFill = 1 << 20
@@ -33,9 +33,9 @@ var (
 	compactEvery = flag.Int64("compact-every", 0, "puts between compactions; 0: none")
 
 	value string
-	// filled counts the keys that "fill" or "churn" has taken.
+	// filled counts the keys claimed by "fill" or "churn" workers.
 	filled atomic.Int64
-	// errDone ends a client before its time is over.
+	// errDone stops a client before the deadline.
 	errDone = errors.New("all keys are written")
 )
 
@@ -87,7 +87,7 @@ var operations = map[string]operation{
 	"put": func(ctx context.Context, client *clientv3.Client, key string) error {
 		response, err := client.Put(ctx, key, value)
 		if err == nil && *compactEvery > 0 && response.Header.Revision%*compactEvery == 0 {
-			// It is not part of the latency of this put.
+			// Exclude compaction from this put's latency.
 			go compact(ctx, client, response.Header.Revision)
 		}
 		return err
@@ -97,7 +97,7 @@ var operations = map[string]operation{
 		return err
 	},
 	"churn": func(ctx context.Context, client *clientv3.Client, _ string) error {
-		// A large prime as the stride: the keys of a transaction are far apart, and none occurs twice.
+		// A large prime stride scatters each transaction's keys without duplicates.
 		first := rand.IntN(*keyCount)
 		revision, err := putNext(ctx, client, func(at int) int { return (first + at*15_485_863) % *keyCount })
 		if err == nil && *compactEvery > 0 && revision%max(1, *compactEvery/int64(putsPerFill())) == 0 {
@@ -117,7 +117,7 @@ func putsPerFill() int {
 	return min(maxPutsPerFill, max(1, maxBytesPerFill/(len(value)+1)))
 }
 
-// putNext writes the next of as many keys as there are, in one transaction, and returns its revision.
+// putNext writes the next batch of keys in one transaction and returns its revision.
 func putNext(ctx context.Context, client *clientv3.Client, choose func(at int) int) (int64, error) {
 	end := int(filled.Add(int64(putsPerFill())))
 	var puts []clientv3.Op
@@ -134,7 +134,7 @@ func putNext(ctx context.Context, client *clientv3.Client, choose func(at int) i
 	return response.Header.Revision, nil
 }
 
-// compact ends the program if it fails during the run: without it, the load would be another one.
+// compact treats failures during the run as fatal, because they would invalidate the results.
 func compact(ctx context.Context, client *clientv3.Client, revision int64) {
 	if _, err := client.Compact(ctx, revision); err != nil && ctx.Err() == nil {
 		log.Fatal(err)

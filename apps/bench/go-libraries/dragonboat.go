@@ -21,7 +21,7 @@ type dragonboatNode struct {
 	session *client.Session
 }
 
-// dragonboat's defaults are made for thousands of Raft groups. Tuned, it has one worker of each kind.
+// dragonboat's defaults target thousands of Raft groups. The tuned variant uses one worker per pool.
 func startDragonboat(self member, isTuned bool) library {
 	for _, name := range []string{"config", "dragonboat", "logdb", "raft", "raftpb", "rsm", "settings", "transport"} {
 		logger.GetLogger(name).SetLevel(logger.CRITICAL)
@@ -63,10 +63,10 @@ func (node dragonboatNode) isLeader() bool {
 	return isKnown && leader == node.id
 }
 
-// Not SyncPropose, whose context would cost a timer for each proposal.
+// Avoids SyncPropose, whose context would allocate a timer per proposal.
 func (node dragonboatNode) propose(command []byte) error {
 	request, err := node.host.Propose(node.session, command, 5*time.Second)
-	// Its queue holds fewer proposals than are in flight. Callers that spin would take its processor.
+	// Back off when the proposal queue is full, because busy-waiting would starve dragonboat of CPU.
 	for errors.Is(err, dragonboat.ErrSystemBusy) {
 		time.Sleep(5 * time.Millisecond)
 		request, err = node.host.Propose(node.session, command, 5*time.Second)
@@ -81,7 +81,7 @@ func (node dragonboatNode) propose(command []byte) error {
 	return nil
 }
 
-// A state machine without state.
+// A no-op state machine.
 type dragonboatMachine struct{}
 
 func (dragonboatMachine) Update(command []byte) (statemachine.Result, error) {

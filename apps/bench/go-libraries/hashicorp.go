@@ -10,7 +10,7 @@ import (
 
 type hashicorp struct{ *raft.Raft }
 
-// With raft-wal, the faster of its two logs, a cache of recent entries, and its largest batches.
+// Uses raft-wal (the faster of the two log stores), a log cache and the maximum batch size.
 func startHashicorp(self member) library {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(self.address)
@@ -42,10 +42,10 @@ func startHashicorp(self member) library {
 func (node hashicorp) hasLeader() bool { return node.Leader() != "" }
 func (node hashicorp) isLeader() bool  { return node.State() == raft.Leader }
 
-// Without a timeout, which would cost a timer for each proposal.
+// Uses no timeout, to avoid allocating a timer per proposal.
 func (node hashicorp) propose(command []byte) error { return node.Apply(command, 0).Error() }
 
-// A state machine without state.
+// A no-op state machine.
 type hashicorpMachine struct{}
 
 func (hashicorpMachine) Apply(entry *raft.Log) any             { return len(entry.Data) }

@@ -10,7 +10,7 @@ export function tablesOf(root, header) {
   return `/** ${header}: the schema as data. */
 import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from '../schema-types.ts'
 
-/** In the order of the files. */
+/** All RPC methods, in declaration order. */
 export const METHODS: readonly MethodSchema[] = ${list(methodsIn(root).map(methodOf))}
 
 /** The fields of each message, by its full name. */
@@ -19,7 +19,7 @@ ${messagesIn(root)
   .map((type) => `  '${fullName(type)}': ${list(type.fieldsArray.map(fieldOf), '  ')},\n`)
   .join('')}}
 
-/** The numbers of each enum by their names, by its full name. */
+/** Name-to-number mappings, keyed by fully qualified enum name. */
 export const ENUMS: Readonly<Record<string, EnumSchema>> = {
 ${enumsIn(root)
   .map((type) => `  '${fullName(type)}': ${literal(type.values)},\n`)

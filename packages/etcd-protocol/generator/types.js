@@ -17,7 +17,7 @@ export function typesOf(root, header) {
   return `/**
  * ${header}: the messages as they are decoded.
  *
- * What was not on the wire has its zero value, or is null if it is a message or a member of a oneof.
+ * Absent fields decode to their zero value, or to null for message and oneof fields.
  */
 import type { Int64 } from '../int64.ts'
 

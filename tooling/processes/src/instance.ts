@@ -32,7 +32,7 @@ export class Instance {
       onLine: ({ text }) => console.error(text),
     })
     this.#process = child
-    // oxlint-disable-next-line typescript/no-floating-promises -- Nobody handles it, so that it ends the demo.
+    // oxlint-disable-next-line typescript/no-floating-promises -- A rejection should crash the demo.
     child.exited.then((exit) => this.#expectSuccess(exit))
     await until(`${this.url} serves`, () => this.call(healthPath).catch(() => null))
   }

@@ -1,5 +1,5 @@
-// Command steady starts a put at a fixed interval, by one of etcd's own clients that knows all servers. It
-// prints a line when it begins, and the result as JSON after its standard input has ended.
+// Command steady sends puts at a fixed rate through one etcd client configured with all endpoints.
+// It prints a line on startup, and prints the result as JSON when stdin closes.
 package main
 
 import (
@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// Longer than the timeout of the servers, so that they decide whether a put fails.
+// Longer than the server-side timeout, so that the client never times out first.
 const putTimeout = 10 * time.Second
 
 type outage struct {
@@ -46,7 +46,7 @@ func main() {
 	every := flag.Duration("every", 5*time.Millisecond, "time between two puts")
 	flag.Parse()
 
-	// The client would log each failed put.
+	// Suppress the client's log message for each failed put.
 	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*addresses, ","), Logger: zap.NewNop()})
 	if err != nil {
 		log.Fatal(err)

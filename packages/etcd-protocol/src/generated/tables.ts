@@ -1,7 +1,7 @@
 /** Generated from the .proto files by `pnpm schema`: the schema as data. */
 import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from '../schema-types.ts'
 
-/** In the order of the files. */
+/** All RPC methods, in declaration order. */
 export const METHODS: readonly MethodSchema[] = [
   {
     service: 'etcdserverpb.KV',
@@ -1257,7 +1257,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldSchema[]>> = {
   ],
 }
 
-/** The numbers of each enum by their names, by its full name. */
+/** Name-to-number mappings, keyed by fully qualified enum name. */
 export const ENUMS: Readonly<Record<string, EnumSchema>> = {
   'mvccpb.Event.EventType': { PUT: 0, DELETE: 1 },
   'authpb.Permission.Type': { READ: 0, WRITE: 1, READWRITE: 2 },
