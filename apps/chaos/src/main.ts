@@ -5,18 +5,20 @@ import { parseArgs } from 'node:util'
 import { run, type RunOptions } from './run.ts'
 import { newReport, type Report, Violation } from './report.ts'
 
-const USAGE = `Starts a cluster of real processes under load, and injects faults: members are killed, paused, partitioned
-and replaced. Checks linearizability, values of up to 1.5 MB, leases, locks, watches and backups; and at the end, that
-every call finishes and that disk space, descriptors and memory are given back. Exits with code 1 if an invariant is violated.
+const USAGE = `Runs a multi-process cluster under load while killing, pausing, partitioning and replacing members.
+Checks linearizability, the integrity of values up to 1.5 MB, leases, locks, watches and backups.
+Finally, checks for hung requests and for disk space, file descriptor and memory leaks.
+Exits with code 1 if an invariant is violated.
 
   pnpm chaos --minutes 60
 
-  --seed 7              replays the faults of another run, in the same order (default: random)
-  --members 5           the size of the cluster, 3 or 5 (default: 3)
-  --priorities          gives the members different leader priorities, one of them 0
-  --only replaced       injects only faults whose names contain this
-  --other FILE          runs another version on the first member
-  --upgrade-from FILE   starts all members on an earlier release, and upgrades one after the other`
+  --minutes N           duration of fault injection (default: 1)
+  --seed N              seed for the fault sequence (default: random)
+  --members N           cluster size, 3 or 5 (default: 3)
+  --priorities          assign different leader priorities, including 0
+  --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
+  --other FILE          run a different server version on the first member
+  --upgrade-from FILE   start on an earlier release and perform a rolling upgrade`
 
 /** An interrupted run still prints its summary. */
 const interruption = new AbortController()

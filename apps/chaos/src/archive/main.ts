@@ -5,20 +5,20 @@ import { coracle, etcd, startBucket } from '@coracle/tooling-processes'
 import { runDamage } from './damage.ts'
 import { runBackup } from './run.ts'
 
-const USAGE = `Backs up three members of Coracle, and then of etcd, to SeaweedFS (\`weed\` on the PATH), under load with leases and
-changes of users. Members and runners are killed, runners are paused, and the bucket fails. Restores to random
-revisions must equal what the cluster held at those revisions.
+const USAGE = `Tests continuous backup of three-member Coracle and etcd clusters to SeaweedFS (requires \`weed\`
+on the PATH). The workload includes leases and user changes. Faults include member crashes, backup
+agent crashes and pauses, and bucket outages. Restores to random revisions must match the cluster.
 
-Then each round deletes or truncates files, slows uploads, or adds a second cluster. After the detection interval,
-a status of "up to date" must imply that a restore equals the cluster.
+A second phase deletes or truncates backup files, delays uploads, or adds a second cluster. After
+the detection interval, a backup reported as "up to date" must match the cluster.
 
   pnpm chaos:backup
 
-  --seconds 120     of load and faults, for each product
-  --restores 100    for each product
-  --rounds 50       of archive damage, each with a restore, for each product
-  --seed N          repeats the order of the faults (default: random)
-  --etcd FILE       the program (default: etcd on the PATH)`
+  --seconds N    duration of load and fault injection per product (default: 120)
+  --restores N   number of restores per product (default: 100)
+  --rounds N     number of corrupt-and-restore rounds per product (default: 50)
+  --seed N       seed for the fault sequence (default: random)
+  --etcd FILE    etcd executable (default: etcd on the PATH)`
 
 const { values } = parseArgs({
   options: {

@@ -6,19 +6,19 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type MoveOptions, runMove } from './run.ts'
 
-const USAGE = `Moves from three members of etcd to three of Coracle under 100 writes a second, with compactions, leases and a
-held lock, and kills \`coracle migrate\` once. Checks keys, revisions, leases, the lock, and every pause of writes
-from \`switch\` to the end of that command, and during --finish.
+const USAGE = `Migrates a three-member etcd cluster to Coracle at 100 writes per second, with compaction, leases
+and a held lock. Kills \`coracle migrate\` once. Checks keys, revisions, leases, mutual exclusion,
+and write downtime during \`switch\` and --finish.
 
   pnpm chaos:move --kube-apiserver FILE --wait 120 --runs 10
 
-  --etcd FILE             the old cluster's program (default: etcd on the PATH)
-  --kube-apiserver FILE   writes through this program (default: plain clients)
-  --wait 120              seconds between the steps (default: 6)
-  --runs 10               the number of moves (default: 1)
-  --max-pause 1000        the longest time in ms in which no cluster may accept writes (default: 1000)
-  --min-rate 90           the writes a second that each cluster must acknowledge (default: 90)
-  --keys N, --leases N    data in the old cluster besides the load (default: 1000 and 100)`
+  --etcd FILE             etcd executable (default: etcd on the PATH)
+  --kube-apiserver FILE   write through this kube-apiserver (default: plain etcd clients)
+  --wait SECONDS          delay between steps (default: 6)
+  --runs N                number of migrations (default: 1)
+  --max-pause MS          maximum write downtime (default: 1000)
+  --min-rate N            minimum acknowledged writes per second on each cluster (default: 90)
+  --keys N, --leases N    data to preload into the source cluster (default: 1000 and 100)`
 
 const interruption = new AbortController()
 for (const signal of ['SIGINT', 'SIGTERM'] as const)

@@ -9,17 +9,18 @@ import { type Sample, SAMPLES, SAMPLES_FILE, trendsOf } from './growth.ts'
 import { PRODUCTS } from './products.ts'
 import { soak } from './run.ts'
 
-const USAGE = `Cycles connections, logins, watches, leases, locks, live queries and jobs, with elections, backups and
-certificate renewals. Heap objects, timers, file descriptors and disk use must stay flat. Requires Linux.
+const USAGE = `Checks for leaks by repeatedly creating and releasing connections, logins, watches, leases, locks,
+live queries and jobs during elections, backups and certificate renewals. Heap objects, timers, file
+descriptors and disk usage must not grow. Requires Linux.
 
   pnpm chaos:soak
 
-  --cycles 100000   of each resource, for each product
-  --minutes 120     spreads the cycles over this time; 0 runs at full speed
-  --light           saves CPU: a fifth of the cycles for all resources but watches and leases
-  --product NAME    server or embedded (default: both, concurrently)
-  --out DIR         a new directory for samples, logs and data (default: a temporary directory)
-  --evaluate DIR    only prints the result of an earlier or unfinished run`
+  --cycles N       cycles per resource and product (default: 100000)
+  --minutes N      target duration; 0 runs at full speed (default: 120)
+  --light          save CPU by running a fifth of the cycles, except for watches and leases
+  --product NAME   server or embedded (default: both, concurrently)
+  --out DIR        new directory for samples, logs and data (default: a temporary directory)
+  --evaluate DIR   print the result of an earlier or unfinished run, then exit`
 
 const { values } = parseArgs({
   options: {
