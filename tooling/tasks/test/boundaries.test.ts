@@ -48,8 +48,8 @@ describe('package dependency rules', () => {
   })
 
   test.each([
-    ['sideways', 'storage-file'],
-    ['up', 'simulator'],
+    ['on the same layer', 'storage-file'],
+    ['on a higher layer', 'simulator'],
     ['on an app', 'server'],
     ['on a tooling package', 'tooling-processes'],
   ])('rejects a dependency %s', async (_, other) => {
