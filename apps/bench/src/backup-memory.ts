@@ -1,4 +1,7 @@
-/** Peak memory of retention and of restores, for archives of 1 and 90 days with a file every five seconds. */
+/**
+ * Measures peak memory during pruning and restores, for 1-day and 90-day archives with one file
+ * every five seconds.
+ */
 import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -61,7 +61,7 @@ const progress = (what: string): void => {
 useScratchDirectory()
 const rows: Row[] = []
 for (const [name, bench] of Object.entries(BENCHES)) {
-  // `etcd` includes `objects`.
+  // Skip `objects` by default, because the `etcd` benchmark includes it.
   if (chosen.length > 0 ? !chosen.includes(name) : name === 'objects') continue
   for await (const row of await bench(progress)) {
     progress(line(row))

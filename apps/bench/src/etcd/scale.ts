@@ -18,7 +18,10 @@ const LOAD = { connections: 4, clients: 64 }
 const BYTES_PER_COMPACTION = 51_200_000
 export const FLAGS: readonly string[] = [`--quota-backend-bytes=${2 ** 35}`]
 export const MAX_SECONDS = 1_800
-/** With 5 GB, a new member of etcd 3.7 does not catch up with this load in 45 minutes on two cores. */
+/**
+ * Skip larger stores: at 5 GB on two cores, a new etcd 3.7 member fails to catch up under load
+ * within 45 minutes.
+ */
 const MAX_MEGABYTES_UNDER_LOAD = 1_000
 
 type Run = (cluster: Cluster, load: Partial<DataSetLoad>) => Promise<Measured>

@@ -12,7 +12,7 @@ const WARM_UP_SECONDS = 10
 
 interface LoadKind extends Omit<Load, 'addresses' | 'seconds'> {
   readonly what: string
-  /** Default: all members. */
+  /** Which member receives the requests. Default: all members. */
   readonly to?: 'follower' | 'leader'
 }
 

@@ -14,7 +14,7 @@ export async function memoryOf(pid: number): Promise<number> {
 /** Returns user plus system CPU time, with a resolution of 10 ms. */
 export async function cpuMsOf(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
-  // The program's name, in brackets, may contain spaces.
+  // Skip the parenthesized process name, which may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return (Number(fields[11]) + Number(fields[12])) * 10
 }

@@ -84,7 +84,7 @@ async function* benchPostgres(progress: (what: string) => void): AsyncGenerator<
   if ((await service.listMembers())[0] !== leader) throw new Error('the leader has changed')
 }
 
-/** All processes increment one row. */
+/** Measures fairness when all processes increment the same row. */
 async function* benchFairness(): AsyncGenerator<Row> {
   await using service = await startService({ ...DATA, rows: SMALL })
   for (const inFlight of [Math.floor(IN_FLIGHT / 3), 1]) {

@@ -19,7 +19,7 @@ export interface ServiceOptions {
 }
 
 export interface Service extends AsyncDisposable {
-  /** The leader comes first. */
+  /** Lists the members, leader first. */
   listMembers(): Promise<readonly [Member, ...Member[]]>
 }
 
