@@ -1,4 +1,4 @@
-/** Members as real processes with real disks. Their connections pass through proxies that inject faults. */
+/** A cluster of real processes with on-disk storage, connected through fault-injecting proxies. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,7 @@ export interface Cluster extends AsyncDisposable {
 export const KEPT_ENTRIES = 50
 /** Low thresholds force log compaction, so that lagging members need snapshots. */
 const FLAGS = ['--snapshot-count=1000', `--snapshot-catchup-entries=${KEPT_ENTRIES}`]
-/** Revisions pass 2^32 within the first seconds of load. */
+/** Start just below 2^32 to expose 32-bit revision overflows. */
 const BUMP = 2 ** 32 - 500
 
 /** Runs `use` against a temporary single-member cluster, optionally restored from a backup. */

@@ -111,7 +111,7 @@ async function stopOne({ cluster, random, report }: FaultContext): Promise<void>
   member.start()
 }
 
-/** One step of a rolling upgrade, as the manual describes it. */
+/** Upgrades one member using the documented rolling upgrade procedure. */
 export async function upgrade(member: Member, { report }: FaultContext): Promise<void> {
   await member.stop()
   member.upgrade()

@@ -77,7 +77,7 @@ function writerOf(
 ): () => Promise<number> {
   const random = randomFrom(keys)
   const acknowledged = new Map<string, Written>()
-  /** Keys with a deletion of unknown outcome, which may still be applied. */
+  /** Keys with an indeterminate delete that may still be applied. */
   const doubtful = new Set<string>()
   return async () => {
     const first = random.between(0, keys)

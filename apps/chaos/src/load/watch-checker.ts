@@ -40,7 +40,7 @@ export function newWatchChecker(report: Report): WatchChecker {
     revisions.push(revision)
     last = revision
     report.count('changes received by watchers')
-    // Every value is unique.
+    // Written values are unique, so a repeated value indicates a duplicate write.
     const twice = changes.startsWith('put ') ? valuesAt.get(changes) : undefined
     if (twice !== undefined)
       report.violation('no duplicate write', `${changes}, at revisions ${twice} and ${revision}`)

@@ -25,7 +25,7 @@ export function connect(url: string, directory: string): EtcdClient {
     user: ROOT,
     timeoutMs: TIMEOUT_MS,
     connectTimeoutMs: TIMEOUT_MS,
-    // A reconnect would release whatever has leaked on a long-lived connection.
+    // Avoid reconnects, which would hide leaks on long-lived connections.
     keepaliveTimeoutMs: 10 * TIMEOUT_MS,
   })
 }

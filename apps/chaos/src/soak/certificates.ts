@@ -7,7 +7,10 @@ import { connect } from 'node:tls'
 import { type Certified, certify } from '@coracle/tooling-test-support/certificates'
 import { readTls, TIMEOUT_MS, tlsFilesIn } from './access.ts'
 
-/** Each call of the result installs a new certificate. Only its predecessor and successor are also trusted. */
+/**
+ * Returns a function that rotates the certificate. The CA bundle trusts only the previous, current
+ * and next certificates.
+ */
 export function certificateRenewal(directory: string): () => void {
   let serial = 0
   const issue = (): Certified => certify(`soak-${++serial}`, '127.0.0.1')

@@ -3,7 +3,7 @@
 export interface Sample {
   readonly time: string
   readonly cycles: number
-  /** By process, then by metric. A metric is named `kind` or `kind: detail`. */
+  /** Values keyed by process and metric name (`kind` or `kind: detail`). */
   readonly metrics: Readonly<Record<string, Readonly<Record<string, number>>>>
 }
 
@@ -31,7 +31,7 @@ const GENERIC_TYPES = [
   '(concatenated string)',
 ]
 
-/** The tolerated growth, by metric or by kind. It does not depend on the length of the run. */
+/** Allowed growth per metric or metric kind, independent of run duration. */
 const TOLERANCES: Readonly<Record<string, number>> = {
   objects: 100,
   // Allow more growth for types used in bounded buffers, such as the receipts for the last 2,048 to
@@ -47,8 +47,8 @@ const TOLERANCES: Readonly<Record<string, number>> = {
 }
 
 /**
- * Logs and caches fill and empty periodically. So a metric is growing only if its minimum in the
- * last window exceeds its maximum in the first window after the warm-up.
+ * Reports growth only if the last window's minimum exceeds the maximum of the first window after
+ * warm-up. This ignores the sawtooth pattern of logs and caches.
  */
 export function trendsOf(samples: readonly Sample[]): Trend[] {
   return Object.entries(samples.at(-1)?.metrics ?? {}).flatMap(([process, latest]) =>

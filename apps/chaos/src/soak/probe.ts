@@ -4,5 +4,5 @@ import { writeHeapSnapshot } from 'node:v8'
 
 const file = new URL(import.meta.url).searchParams.get('file')
 
-// The driver waits for the final name, so it never reads a partial snapshot.
+// Rename atomically so that the driver never reads a partial snapshot.
 if (file !== null) process.on('SIGUSR2', () => renameSync(writeHeapSnapshot(`${file}.part`), file))

@@ -51,7 +51,7 @@ function watches({ etcd }: Context): Cycles {
 function connections({ url, directory }: Context): Cycles {
   return {
     async 'connections and logins'(id, signal) {
-      // TLS handshakes are expensive.
+      // Use TLS for only one in ten connections, because handshakes are expensive.
       await using etcd = connect(id % 10 === 0 ? url : url.replace('https:', 'http:'), directory)
       // The connection closes while this watch is open.
       await etcd.watchBatches(`connections/${id}`, { signal })[Symbol.asyncIterator]().next()
