@@ -94,7 +94,7 @@ export interface Change {
 
 export type Grant = { readonly key: Key } | { readonly prefix: Key } | KeyRange
 
-/** Includes `from` and excludes `to`. A missing bound is open. */
+/** The half-open range [from, to). An omitted bound means no limit. */
 export type KeyRange = NonNullable<RequestOf<'children'>['range']>
 
 export interface Cluster {
@@ -225,7 +225,7 @@ export interface Usage {
   readonly children: readonly (Size & { key: Key; isPrefix: boolean })[]
   /** Combined size of the children that are not listed. */
   readonly rest: Size | null
-  /** False for etcd. */
+  /** Whether history sizes are available. False on etcd. */
   readonly hasHistory: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Retrying and discarding jobs. */
+/** Dialogs for retrying and discarding jobs. */
 import { useEffect, useMemo } from 'preact/hooks'
 import type { Job, RequestOf } from '../api.ts'
 import { counted } from '../data/format.ts'
