@@ -8,7 +8,7 @@ const WANTED_SEATS = 12
 
 /** Simulates customers competing for seats and records the responses. */
 export class Customers {
-  /** The seat of each confirmed purchase. */
+  /** Seat numbers of confirmed purchases. */
   readonly bought: number[] = []
   holdsGranted = 0
   retries = 0
