@@ -7,7 +7,7 @@ import type { Output } from './output.ts'
 import { createWriter, type Writer } from './writer.ts'
 
 export interface Figures {
-  /** Acknowledged writes. */
+  /** Number of acknowledged writes. */
   readonly acknowledged: number
   /** Time from killing the leader until a newly sent write is acknowledged. */
   readonly failoverMs: number
