@@ -1,4 +1,4 @@
-/** The tables and the transactions of the shop. Version 2 adds a discount, a field and an index. */
+/** The shop's tables and transactions. Version 2 adds a discount field and an index. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
 import type { Embedded } from '@coracle/embedded'
