@@ -14,6 +14,6 @@ const node = (args, env = {}) =>
   execFileSync(process.execPath, args, { stdio: 'inherit', env: { ...process.env, ...env } })
 
 node(['tooling/tasks/api.js', '--release'])
-// The first run writes the new samples, and the second run verifies them.
+// The first run records the fixtures, and the second run verifies them.
 node(dataTests, { CORACLE_PROMISE: version })
 node(dataTests)

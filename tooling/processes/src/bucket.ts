@@ -24,7 +24,7 @@ export interface Bucket extends AsyncDisposable {
   readonly address: string
   /** Environment variables that restrict the AWS SDK to this local endpoint. */
   readonly variables: Readonly<Record<string, string>>
-  /** The method and the path of each request so far. */
+  /** A log of received requests, as `METHOD path`. */
   readonly requests: readonly string[]
   readonly files: BucketFiles
   /** Called for each request to choose the fault to inject. */

@@ -16,7 +16,7 @@ export interface Links extends AsyncDisposable {
   forward(to: string, port: number, target: number): Promise<void>
   /** Registers the id that this member sends when it connects. */
   identify(name: string, id: string): void
-  /** Blocks the traffic from one member to another. The returned function heals it. */
+  /** Blocks traffic from one member to another. Returns a function that heals the partition. */
   cut(from: string, to: string): () => void
   /** Adds latency from one member to another. The returned function removes it. */
   slow(from: string, to: string, delayMs: number): () => void
