@@ -1,6 +1,6 @@
 /**
- * `pnpm promise`, at a release: records what every later version must keep working. That is every name
- * that the packages export now, and a sample of each kind of data that this version writes.
+ * `pnpm promise` records a release's backward compatibility baseline: all exported names and a
+ * fixture for each data format.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -14,6 +14,6 @@ const node = (args, env = {}) =>
   execFileSync(process.execPath, args, { stdio: 'inherit', env: { ...process.env, ...env } })
 
 node(['tooling/tasks/api.js', '--release'])
-// The first run writes the new samples, and the second run verifies them.
+// The first run records the fixtures, and the second run verifies them.
 node(dataTests, { CORACLE_PROMISE: version })
 node(dataTests)

@@ -1,4 +1,7 @@
-/** Peak memory of retention and of restores, for archives of 1 and 90 days with a file every five seconds. */
+/**
+ * Measures peak memory during pruning and restores, for 1-day and 90-day archives with one file
+ * every five seconds.
+ */
 import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +38,7 @@ async function* compare(kind: string, open: () => Promise<Storage>): AsyncGenera
   }
 }
 
-/** The archive starts with one day more than it keeps, so retention does one day's work. */
+/** The archive starts one day longer than the retention period, so one day of files expires. */
 async function measure(
   open: () => Promise<Storage>,
   days: number,
@@ -51,7 +54,7 @@ async function measure(
     `--endpoints=${cluster.leader}`,
     `--keep=${days}d`,
   ]
-  // Each padded day takes one revision below the first real backup.
+  // Reserve one revision per synthetic day, below the first real backup.
   for (let day = 0; day <= days; day++) await etcd.put('key', '')
   await using first = backup(...run)
   await untilSaved(etcd, first)

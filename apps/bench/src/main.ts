@@ -44,7 +44,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   ...WAN_BENCHES,
 }
 
-/** A prefix such as `tables` or `wan:80ms` selects all its parts. */
+/** A prefix such as `tables` or `wan:80ms` selects all benchmarks in that group. */
 const chosen = process.argv.slice(2).flatMap((name) => {
   const parts = Object.keys(BENCHES).filter((each) => each.startsWith(`${name}:`))
   return parts.length > 0 && !(name in BENCHES) ? parts : name
@@ -61,7 +61,7 @@ const progress = (what: string): void => {
 useScratchDirectory()
 const rows: Row[] = []
 for (const [name, bench] of Object.entries(BENCHES)) {
-  // `etcd` includes `objects`.
+  // Skip `objects` by default, because the `etcd` benchmark includes it.
   if (chosen.length > 0 ? !chosen.includes(name) : name === 'objects') continue
   for await (const row of await bench(progress)) {
     progress(line(row))

@@ -1,4 +1,4 @@
-/** The types of the messages, as they are decoded. */
+/** Generates TypeScript types for decoded messages. */
 import protobuf from 'protobufjs'
 import { enumsIn, fullName, messagesIn, methodsIn, typeName } from './names.js'
 
@@ -17,7 +17,7 @@ export function typesOf(root, header) {
   return `/**
  * ${header}: the messages as they are decoded.
  *
- * What was not on the wire has its zero value, or is null if it is a message or a member of a oneof.
+ * Absent fields decode to their zero value, or to null for message and oneof fields.
  */
 import type { Int64 } from '../int64.ts'
 
@@ -32,7 +32,7 @@ ${methodsIn(root).map(method).join('')}}
 `
 }
 
-/** Packages of two versions have the same messages. */
+/** Deduplicates identical types that appear in multiple versions of a package. */
 function distinct(objects) {
   const byName = new Map()
   for (const object of objects) {
