@@ -1,9 +1,9 @@
 /**
- * Makes `instanceof` work across duplicate copies of a class, which occur when a package is loaded
- * through several dependencies, bundles or module formats.
+ * Makes `instanceof` work across duplicate copies of a class. A program can load a package more
+ * than once, through different libraries, bundles or module formats.
  *
- * Instances are branded with a global symbol, so `name` must never change. Subclasses inherit the
- * brand, but keep the default `instanceof` behaviour unless they also call this function.
+ * Instances are branded with a global symbol, so `name` must never change. A subclass inherits the
+ * brand, but matches only its own instances unless it also calls this function.
  *
  * @internal
  */

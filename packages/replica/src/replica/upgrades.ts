@@ -29,14 +29,14 @@ export class Upgrades {
       tasks.start('upgrade', PAUSE_TIMEOUTS * settings.electionMs, () => this.upgrade())
   }
 
-  /** Unlike the alarm, this has no delay: if only stopped members block an upgrade, no rollout may be in progress. */
+  /** Warns immediately if only stopped members block an upgrade. The alarm has a delay. */
   listWarnings({ members }: Health): readonly string[] {
-    const { node, local, settings } = this.#parts
+    const { node, local, settings } = this.#deps
     if (local.alarms.raised.some(({ type }) => type === 'upgrade-waiting')) return []
     const isDown = ({ id }: Peer): boolean =>
       sessionOf(local.interpreter.replicated.sessions, id)?.absence === 'closed' ||
       members.some((each) => each.id === id && (each.silentMs ?? 0) >= settings.electionMs)
-    const blocked = this.#listHoldups(node.status()).filter(([, peers]) => peers.every(isDown))
+    const blocked = this.#listBlockers(node.status()).filter(([, peers]) => peers.every(isDown))
     return blocked.length === 0 ? [] : [formatWarning(blocked)]
   }
 
@@ -148,17 +148,17 @@ export class Upgrades {
     const nowMs = settings.environment.now()
     this.#waitingSinceMs ??= nowMs
     if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
-    local.alarms.raise('upgrade-waiting', formatWarning(holdups))
+    local.alarms.raise('upgrade-waiting', formatWarning(blockers))
   }
 }
 
-function formatWarning(holdups: readonly Holdup[]): string {
+function formatWarning(blockers: readonly Blocker[]): string {
   const remedy =
     'deploy the new code to those members, or call remove(id) for any that are permanently down'
-  return `${holdups.map(formatHoldup).join('; ')}: ${remedy}`
+  return `${blockers.map(formatBlocker).join('; ')}: ${remedy}`
 }
 
-function formatHoldup([what, members]: Holdup): string {
+function formatBlocker([what, members]: Blocker): string {
   const names = members.map(({ id, address }) => `${address} (${id})`)
   return `${what} is waiting for ${names.join(', ')}`
 }
