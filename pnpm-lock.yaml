@@ -395,6 +395,9 @@ importers:
       '@coracle/tables':
         specifier: workspace:*
         version: link:../../packages/tables
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.27.7
       p-map:
         specifier: 'catalog:'
         version: 7.1.2

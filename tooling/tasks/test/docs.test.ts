@@ -96,7 +96,7 @@ test('the table of packages has them all', () => {
 
 test('the page on troubleshooting quotes texts that the server has', () => {
   const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split(
-    '## The cluster is slow',
+    '## High latency',
   )
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Health } from '@coracle/replica'
+import { transform } from 'esbuild'
 import { Violation } from '../report.ts'
 import { finishes, until } from '../until.ts'
 
@@ -40,11 +41,13 @@ export class Fleet implements AsyncDisposable {
     const page = await readFile(join(app, '../docs/operate/replicas.md'), 'utf8')
     const folder = await mkdtemp(join(tmpdir(), 'coracle-deploy-'))
     await symlink(join(app, 'node_modules'), join(folder, 'node_modules'))
-    for (const [at, [, code = '']] of [...page.matchAll(/^```js\n(.*?)^```/gms)].entries())
-      await writeFile(
-        join(folder, PROGRAMS[at] ?? ''),
-        code.replace('secret: SECRET,', '$& tickMs: 40,'),
-      )
+    // Only complete programs start with an import; the other blocks are fragments.
+    const programs = [...page.matchAll(/^```ts\n(import .*?)^```/gms)]
+    for (const [at, [, example = '']] of programs.entries()) {
+      const source = example.replace('secret: SECRET,', '$& tickMs: 40,')
+      const { code } = await transform(source, { loader: 'ts', target: 'node20' })
+      await writeFile(join(folder, PROGRAMS[at] ?? ''), code)
+    }
     return new Fleet(folder, drawPort)
   }
 
