@@ -95,9 +95,7 @@ test('the table of packages has them all', () => {
 })
 
 test('the page on troubleshooting quotes texts that the server has', () => {
-  const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split(
-    '## High latency',
-  )
+  const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split('## High latency')
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']
   // Some lines of the log are the types of events, which have hyphens.

@@ -33,7 +33,7 @@ export class Machine {
   async run(block: string | undefined): Promise<string> {
     if (block === undefined) throw new Error('the guide has fewer blocks than its test')
     const script = this.here(block).replaceAll(/^(useradd|chown) .*/gm, '')
-    this.#exports.push(...(script.match(/^export .*/gm) ?? []))
+    this.#exports.push(...(script.match(/^export (?:\\\n|.)*/gm) ?? []))
     let output = ''
     for (const part of script.split(/^(systemctl .*)\n/m)) {
       if (part.startsWith('systemctl')) await this.#systemctl(part)
