@@ -41,7 +41,7 @@ ${table(
 
 Durations are written as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, keys and revocation lists are PEM or DER,
 text files UTF-8 or UTF-16. The default of \`--data-dir\` is \`<name>.coracle\`, that of
-\`--auto-compaction-retention\` is \`1h\` in the mode \`periodic\`, except in a cluster that was [moved from etcd](../operate/moving.md#history).
+\`--auto-compaction-retention\` is \`1h\` in the mode \`periodic\`, except in a cluster that was [moved from etcd](../operate/moving.md#history-retention).
 
 ## URLs
 
