@@ -94,15 +94,8 @@ test('the package table lists every library', () => {
   for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
 })
 
-<<<<<<< HEAD
 test('messages quoted in the troubleshooting guide exist in the source', () => {
-  const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split(
-    '## The cluster is slow',
-  )
-=======
-test('the page on troubleshooting quotes texts that the server has', () => {
   const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split('## High latency')
->>>>>>> db1f15865a645b5b32509abdba77d7331ea851dd
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']
   // Some log messages are derived from hyphenated event types.
