@@ -1,6 +1,6 @@
 /**
- * Bundles the server from the sources of the workspace's packages and what others publish, so that a clone
- * becomes a program in one step. What package.json has as dependencies is installed beside it.
+ * Bundles the server from workspace sources and third-party packages, so that a fresh clone builds
+ * in one step. The dependencies listed in package.json stay external.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,11 +23,12 @@ const shared = {
     '@coracle/console/requests': join(here, '../console/src/requests.ts'),
   },
   external: Object.keys({ ...dependencies, ...optionalDependencies }),
-  // Bundled CommonJS calls it.
+  // Bundled CommonJS modules need `require`.
   banner: {
     js: "import { createRequire as _of } from 'node:module'; const require = _of(import.meta.url)",
   },
-  // Even with cached code, a start decodes and hashes every byte. Names and short lines keep stacks useful.
+  // Node decodes and hashes the entire source at startup, even with the compile cache. Identifiers
+  // and short lines are kept for readable stack traces.
   minifyWhitespace: true,
   lineLimit: 120,
   metafile: true,
@@ -48,16 +49,17 @@ const builds = await Promise.all([
     splitting: true,
     plugins: [httpByRequire(), leaveTo('./client-commands.js', /\/client\/commands\.ts$/)],
   }),
-  // Scripts start these in loops, and Node takes longer for thirty shared chunks than for one file.
+  // Client commands often run in shell loops, and Node loads one file faster than thirty shared
+  // chunks.
   build({
     ...shared,
     entryPoints: { 'client-commands': 'src/client/commands.ts' },
-    // Only `coracle console` needs the routes, and all other commands would have to parse them.
+    // Keep the routes out of this bundle, because only `coracle console` needs them.
     plugins: [httpByRequire(), leaveTo('./console-routes.js', /\/console\/routes\.ts$/)],
   }),
 ])
 const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs))
-// By their paths, like the packages: an install from git has no links within the workspace.
+// Import by path, because an installation from git has no workspace links.
 const { buildConsole } = await import(new URL('../console/build.js', import.meta.url).href)
 const { formatLicenses } = await import(
   new URL('../../tooling/tasks/packing/licenses.js', import.meta.url).href
@@ -69,7 +71,7 @@ writeFileSync(
   formatLicenses(bundled.map((file) => join(here, file))),
 )
 
-/** Imports the source that fits the filter from a file of the other build. */
+/** Redirects imports that match `filter` to `path`, an output file of the other build. */
 function leaveTo(path, filter) {
   return {
     name: 'leave-to',
@@ -80,8 +82,8 @@ function leaveTo(path, filter) {
 }
 
 /**
- * Loads `node:http` by `require`. An `import` evaluates all exports, and with them Node's `fetch`: a tenth of a
- * start.
+ * Loads `node:http` with `require`. An `import` evaluates every export, which loads Node's `fetch`
+ * and accounts for a tenth of the startup time.
  */
 function httpByRequire() {
   return {
@@ -97,7 +99,7 @@ function httpByRequire() {
   }
 }
 
-/** Where the source of each entry point of the workspace's packages is, by what it is imported as. */
+/** Maps the import specifier of each workspace entry point to its source file. */
 function sourcesOfWorkspace() {
   const entries = readdirSync(packages).flatMap((folder) => {
     const { name, exports, private: isPrivate } = manifestIn(join(packages, folder))

@@ -1,9 +1,9 @@
-/** The commands. Each is loaded on demand, so that none slows the start of another. */
+/** The command registry. Commands are loaded lazily to keep startup fast. */
 import type { Run } from './base/arguments/command.ts'
 
 interface Entry {
   readonly load: (name: string) => Promise<Run>
-  /** As in `etcdctl --endpoints=a get key`. */
+  /** Whether flags may precede the command, as in `etcdctl --endpoints=a get key`. */
   readonly mayFollowFlags?: true
 }
 
@@ -45,5 +45,5 @@ export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
   }),
 )
 
-/** Every word that is accepted as the first argument. `help` and `version` stand for their flags. */
+/** All valid command names. `help` and `version` are aliases for `--help` and `--version`. */
 export const COMMAND_WORDS: readonly string[] = [...COMMANDS.keys(), 'help', 'version']

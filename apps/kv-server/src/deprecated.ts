@@ -1,4 +1,7 @@
-/** `@coracle/server/client`, kept for the programs that use it: an adapter to `@coracle/etcd-client`. */
+/**
+ * The deprecated `@coracle/server/client` entry point, a compatibility wrapper around
+ * `@coracle/etcd-client`.
+ */
 import {
   type CallOptions as EtcdCallOptions,
   ClientError,
@@ -9,7 +12,7 @@ import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { MemberStatus } from './tools/processes/statuses.ts'
 
 export interface CallOptions {
-  /** The deadline. Default 5000. */
+  /** The request timeout in milliseconds. Default: 5000. */
   readonly timeoutMs?: number
   /** Cancels the request and rejects with the signal's reason. The request may still take effect. */
   readonly signal?: AbortSignal
@@ -17,18 +20,18 @@ export interface CallOptions {
   readonly failsFast?: boolean
 }
 
-/** PEM texts. */
+/** TLS options. Certificates and keys are PEM-encoded. */
 export interface ClientTls {
-  /** CA certificates. Default: those of Node. */
+  /** Trusted CA certificates. Default: Node's built-in CAs. */
   readonly ca?: string
   readonly cert?: string
   readonly key?: string
-  /** Default true. */
+  /** Whether to verify the server certificate. Default: true. */
   readonly rejectUnauthorized?: boolean
 }
 
 export interface Keepalive {
-  /** Time without data, during a call, before the client sends a ping. */
+  /** Idle time during a call after which the client sends a ping, in milliseconds. */
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
 }
@@ -36,15 +39,15 @@ export interface Keepalive {
 export interface MemberClient extends Disposable {
   /** `host:port` of the member. */
   readonly address: string
-  /** Resolves with the revision when the cluster has acknowledged the put. */
+  /** Writes a key. Resolves with the new revision once the cluster acknowledges the write. */
   put(key: string, value: string, options?: CallOptions): Promise<number>
-  /** Null if there is no such key. */
+  /** Returns the value of a key, or null if the key does not exist. */
   get(key: string, options?: CallOptions): Promise<string | null>
-  /** Puts unless the key exists. Resolves with the resulting value: the given or the existing one. */
+  /** Writes a key only if it does not exist. Resolves with the key's resulting value. */
   putIfAbsent(key: string, value: string, options?: CallOptions): Promise<string>
   /** Authenticates all following requests as this user. */
   authenticate(user: User, options?: CallOptions): Promise<void>
-  /** All keys with a prefix, at one revision. Linearizable by default. */
+  /** Lists all keys with a prefix at a single revision. Linearizable by default. */
   list(prefix: string, options?: ListOptions): Promise<ReadonlyMap<string, string>>
   /** The status of the member. */
   status(options?: CallOptions): Promise<MemberStatus>
@@ -72,9 +75,9 @@ export interface HashKv {
 }
 
 /**
- * Creates a client of the member at `host:port`. Its calls reject with gRPC's errors.
+ * Creates a client for the member at `host:port`. Failed calls reject with gRPC errors.
  *
- * @deprecated Use `etcdClient` of `@coracle/etcd-client`.
+ * @deprecated Use `etcdClient` from `@coracle/etcd-client`.
  */
 export function memberClient(
   address: string,
@@ -87,7 +90,7 @@ export function memberClient(
     keepaliveIntervalMs: keepalive?.keepaliveMs,
     keepaliveTimeoutMs: keepalive?.keepaliveTimeoutMs,
   })
-  // Its requests wait at the member for a leader.
+  // Make requests wait for a leader instead of failing immediately.
   const metadata: Record<string, string> = { hasleader: 'false' }
   const call = <Answer>(
     { timeoutMs = 5_000, signal, failsFast = true }: CallOptions = {},
@@ -147,7 +150,7 @@ export function memberClient(
   }
 }
 
-/** In the shape that `@grpc/grpc-js` gives its errors. */
+/** Rethrows a ClientError in the `@grpc/grpc-js` error format. */
 function throwAsGrpc(cause: unknown): never {
   if (!(cause instanceof ClientError)) throw cause
   const { code, message: details } = cause

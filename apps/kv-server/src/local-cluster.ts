@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The former program of `coracle cluster`, kept for compatibility. */
+/** The legacy entry point for `coracle cluster`, kept for compatibility. */
 import { fileURLToPath } from 'node:url'
 import { runCommand } from './run-command.ts'
 

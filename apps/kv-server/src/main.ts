@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 /**
- * Starts a member, or runs a command of `commands.ts`.
+ * Starts a member, or runs a command from `commands.ts`.
  *
  * | exit code | meaning |
  * |---|---|
  * | 0 | stopped by SIGTERM or SIGINT, or removed from the cluster |
- * | 1 | the start or the member failed: see the last line of the log; or an invalid `--config-file` |
- * | 2 | usage error: an invalid command, flag or variable, or combination of them; see stderr |
+ * | 1 | startup or runtime failure (see the last log line), or invalid `--config-file` |
+ * | 2 | invalid command, flag, environment variable or combination (see stderr) |
  */
 import * as nodeModule from 'node:module'
 import { join } from 'node:path'
@@ -22,7 +22,8 @@ if (major < LEAST_NODE[0] || (major === LEAST_NODE[0] && minor < LEAST_NODE[1]))
   process.exit(1)
 }
 
-// Later starts load compiled code. Node 20 has no such cache. If the directory is read-only, nothing is saved.
+// The compile cache speeds up subsequent runs. It is unavailable on Node 20, and is not written if
+// the directory is read-only.
 const { enableCompileCache, flushCompileCache } = nodeModule as {
   readonly enableCompileCache?: (directory: string) => unknown
   readonly flushCompileCache?: () => void
@@ -31,5 +32,5 @@ enableCompileCache?.(join(import.meta.dirname, '../compile-cache'))
 
 const { runCommand } = await import('./run-command.ts')
 const program = fileURLToPath(import.meta.url)
-// Node saves the rest of the cache when it exits, but not after SIGKILL.
+// Flush the cache early, because Node otherwise writes it on exit, which SIGKILL skips.
 process.exit(await runCommand(process.argv.slice(2), { program, onLoaded: flushCompileCache }))

@@ -1,6 +1,7 @@
 /**
- * A failure that an operator can act on. Its message is complete: one line that says what happened and what to
- * do, which `explain` prints without the causes. A subclass exists only where a caller must tell it from others.
+ * An error that an operator can act on. The message is one self-contained line that describes the
+ * problem and the remedy, so `explain` omits the causes. Add a subclass only if a caller needs to
+ * distinguish it.
  */
 export class OperatorError extends Error {
   override readonly name: string = 'OperatorError'

@@ -1,9 +1,12 @@
-/** Finds free ports, and ports in use. */
+/** Helpers for checking port availability. */
 import { type AddressInfo, createServer, type Server } from 'node:net'
 
 const LOOPBACK = '127.0.0.1'
 
-/** Finds free ports on `host`. Another process may bind them before they are used; then retry with others. */
+/**
+ * Finds free ports on `host`. Another process may bind them first, so callers should be prepared to
+ * retry.
+ */
 export async function freePorts(
   count: number,
   host: string = LOOPBACK,

@@ -1,4 +1,4 @@
-/** What a request must pass before an operation sees it: its origin, its caller, and then its body. */
+/** Validates console requests before dispatch: first the origin, then the caller, then the body. */
 import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api'
@@ -7,19 +7,19 @@ import { JSON_TYPE, type Request } from './http.ts'
 import { ConsoleError, toFailure } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
-/** The header that the page adds to its requests. */
+/** The header that the web UI sends with every request. */
 const PAGE_HEADER = 'x-coracle-console'
 
-/** For a user and a password, from anybody. */
+/** Body size limit for sign-in requests, which are unauthenticated. */
 const SIGN_IN_BYTES = 64 * 1024
-/** For four keys of the greatest length, in which JSON doubles every backslash. */
+/** Large enough for four maximum-length keys after JSON escaping. */
 const KEYS_BYTES = 1024 * 1024
 const JSON_LIMITS = { maxDepth: 4, maxValues: 32 }
 
 /**
- * Another origin can send neither JSON nor the page's header without a preflight, which fails. Browsers
- * also name the site, but only over HTTPS and to localhost. `Host` proves nothing if it differs from the
- * origin, since most proxies replace it.
+ * CSRF protection. A cross-origin request with a JSON body or the console header requires a
+ * preflight, which fails. Browsers also send `Sec-Fetch-Site`, but only over HTTPS or to localhost.
+ * A mismatch between `Host` and `Origin` is inconclusive, because most proxies rewrite `Host`.
  */
 export function checkOrigin({ method, headers }: Request): void {
   const { origin, host, 'sec-fetch-site': site, 'content-type': type } = headers
@@ -43,8 +43,9 @@ export function checkName(name: string): asserts name is RequestName {
 }
 
 /**
- * Rejects if the cluster has users and the caller is none of them. A status is the cheapest call that needs
- * a user, and needs no quorum. Some versions of etcd deny it to all but root, once they know the user.
+ * Rejects unauthenticated callers if authentication is enabled. Status is the cheapest
+ * authenticated RPC and needs no quorum. Some etcd versions restrict it to root, so "permission
+ * denied" also counts as authenticated.
  */
 export async function checkCaller(name: RequestName, { etcd, options }: Caller): Promise<void> {
   if (name === 'signIn') return
@@ -53,7 +54,9 @@ export async function checkCaller(name: RequestName, { etcd, options }: Caller):
   })
 }
 
-/** `maxValueBytes` is the size of the largest put that is worth passing on. */
+/**
+ * Reads and validates a request body. `maxValueBytes` is the size of the largest put to forward.
+ */
 export async function readRequest<Name extends RequestName>(
   name: Name,
   request: Request,
@@ -76,7 +79,7 @@ function parseJson(text: string): unknown {
     checkJsonLimits(text, JSON_LIMITS)
     return JSON.parse(text)
   } catch (error) {
-    // The parser's own message would quote the text, which may hold a password.
+    // Omit the parser's message, because it quotes the input, which may contain a password.
     throw invalid([error instanceof SyntaxError ? 'it is not JSON' : toFailure(error).message])
   }
 }

@@ -1,6 +1,7 @@
 /**
- * A browser streams a download to disk only from a plain link, which carries no token. So the page starts a
- * backup with its token, and gets a link that works once.
+ * Snapshot downloads. Browsers stream to disk only from a plain link, which cannot carry the auth
+ * token. The UI therefore starts the backup with an authenticated request and receives a single-use
+ * URL.
  */
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
@@ -24,7 +25,7 @@ interface Backup {
 export class Backups {
   readonly #links = new Map<string, Backup>()
 
-  /** Reads the first bytes, so that a refusal reaches the page. */
+  /** Starts a snapshot and reads the first chunk, so that the UI can display early errors. */
   async start({ etcd, options }: Caller): Promise<{ url: string }> {
     const stop = new AbortController()
     const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
@@ -55,8 +56,9 @@ export class Backups {
   }
 
   /**
-   * If the backup fails, the response is cut off, and the browser keeps no file. It can tell only by the
-   * length if a proxy asks in HTTP/1.0, as nginx does by default: there, every response ends that way.
+   * Streams a snapshot, and aborts the response on failure so that the browser discards the file.
+   * `Content-Length` is needed to detect truncation behind an HTTP/1.0 proxy (nginx's default),
+   * where every response ends by closing the connection.
    */
   async download(url: string, response: Response): Promise<void> {
     const backup = this.#links.get(url)

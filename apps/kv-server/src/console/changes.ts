@@ -1,4 +1,4 @@
-/** Streams the changes below a prefix to the page, in a few small batches a second however many there are. */
+/** Streams changes under a prefix to the UI, throttled to a few small batches per second. */
 import type { Change, ChangeBatch, Key, RequestOf } from '@coracle/console/api'
 import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
@@ -11,10 +11,15 @@ import type { Caller } from './operations/operation.ts'
 
 const BATCH_MS = 300
 const BATCH_CHANGES = 50
-/** Proxies end a response that is silent for long: nginx after a minute, others after half of one. */
+/**
+ * Keepalive interval. Proxies close idle responses: nginx after 60 seconds, some others after 30.
+ */
 const MAX_SILENCE_MS = 15_000
 
-/** Ends with the watch. It is not resumed, so that a member that shuts down need not wait for it. */
+/**
+ * Streams until the watch closes. The watch is not resumed, so that it cannot delay member
+ * shutdown.
+ */
 export async function streamChanges(
   { prefix, range, listed }: RequestOf<'changes'>,
   { etcd, options }: Caller,
@@ -49,7 +54,7 @@ export async function streamChanges(
   }
 }
 
-/** Gathers what is worth sending of any number of events. */
+/** Coalesces watch events into batches of bounded size. */
 class Batches {
   readonly #listed: Uint8Array
   #keys: Key[] | null = []

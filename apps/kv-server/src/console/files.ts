@@ -1,4 +1,4 @@
-/** The files of the page, which the build puts beside the program. */
+/** Serves the UI's static assets, which the build places next to the server bundle. */
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -11,7 +11,7 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['icon.svg', 'image/svg+xml'],
 ])
 
-/** So that requests, which need no login, do not occupy the threads that write the log. */
+/** Caching prevents unauthenticated requests from tying up the thread pool that log writes use. */
 const cache = new Map<string, { readonly plain: Buffer; readonly compressed: Buffer }>()
 
 export async function sendFile(

@@ -1,4 +1,4 @@
-/** What the console needs of HTTP/1.1 and HTTP/2. */
+/** HTTP/1.1 and HTTP/2 helpers for the console. */
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 
 export type OnHttp = NonNullable<EtcdServerOptions['onHttp']>

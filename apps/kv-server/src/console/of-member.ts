@@ -1,4 +1,6 @@
-/** The console of a member, at `/console`. Its code is loaded by the first request, not by the start. */
+/**
+ * Serves a member's built-in console at `/console`. The code is loaded lazily on the first request.
+ */
 import type { RunningEtcdServer } from '@coracle/etcd-api'
 import { clientOver } from '@coracle/etcd-client/carrier'
 import { type OnHttp, refuse } from './http.ts'
@@ -21,7 +23,7 @@ export function memberConsole(
   return (request, response) => {
     const { url = '' } = request
     if (`${url}/` === BASE) {
-      // Relative, for a proxy that serves the member below a path.
+      // Use a relative redirect, in case a proxy serves the member under a path prefix.
       response.writeHead(302, { Location: `.${BASE}`, 'Content-Length': 0 }).end()
       return true
     }

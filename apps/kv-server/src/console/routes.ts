@@ -1,4 +1,4 @@
-/** Serves the page and its operations, in a member or in `coracle console`. */
+/** Serves the web UI and its API, from a member or from `coracle console`. */
 import { setMaxListeners } from 'node:events'
 import { toConsoleMetadata } from '@coracle/etcd-api'
 import type { EtcdClient } from '@coracle/etcd-client'
@@ -24,15 +24,18 @@ import { userOperations } from './operations/users.ts'
 interface Target {
   readonly etcd: EtcdClient
   readonly connect: Connect
-  /** The size of the largest put that is worth passing on. */
+  /** The size of the largest put to forward to the cluster. */
   readonly maxRequestBytes: number
-  /** For a cluster that may be etcd. */
+  /** Per-member clients. Required if the target may be an etcd cluster. */
   readonly clients?: ClusterClients
-  /** The user that `etcd` connects as. */
+  /** The user that the `etcd` client authenticates as. */
   readonly user?: string | undefined
 }
 
-/** `path` is relative to the page. Failures become responses. */
+/**
+ * Handles a request, and sends an error response on failure. `path` is relative to the console
+ * root.
+ */
 export type Routes = (path: string, request: Request, response: Response) => void
 
 const HEADERS = {
@@ -109,7 +112,7 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
 function toCallOptions(request: Request, response: Response): Caller['options'] {
   const token = request.headers['x-etcd-token']
   const gone = new AbortController()
-  // An operation makes many calls at a time.
+  // Many concurrent RPCs share this signal.
   setMaxListeners(0, gone.signal)
   if (response.destroyed) gone.abort()
   else response.once('close', () => gone.abort())

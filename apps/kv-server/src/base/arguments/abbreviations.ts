@@ -1,12 +1,12 @@
-/** As in etcdctl, a command may be shortened as long as no other begins the same. */
+/** As in etcdctl, a command can be abbreviated to any unambiguous prefix. */
 
-/** All commands of etcdctl 3.7, so that an abbreviation means here what it means there. */
+/** All etcdctl 3.7 commands, so that abbreviations resolve as they do in etcdctl. */
 export const ETCDCTL_COMMANDS: readonly string[] = [
   'alarm auth check compaction completion defrag del downgrade elect endpoint get help lease lock',
   'make-mirror member move-leader options put role snapshot txn user version watch',
 ].flatMap((names) => names.split(' '))
 
-/** The one name that begins with the word. Otherwise the word itself. */
+/** Expands an unambiguous prefix to the full name. Returns any other word unchanged. */
 export function expand(word: string, names: readonly string[]): string {
   const [only, ...others] = names.filter((name) => name.startsWith(word))
   return word !== '' && only !== undefined && others.length === 0 ? only : word

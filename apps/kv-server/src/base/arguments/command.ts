@@ -1,8 +1,8 @@
-/** What the dispatcher knows, and a command cannot find out without importing it. */
+/** Passed in by the dispatcher, so that commands do not have to import the dispatcher. */
 export interface CommandContext {
   /** The path of the main program, which starts a member. */
   readonly program: string
-  /** The words that are accepted as the first argument. */
+  /** Valid command names. */
   readonly commands: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** The flags without a value that etcdctl takes before a command, or between its two words. */
+/** Boolean flags that etcdctl accepts before a command or subcommand. */
 const TOGGLES = [
   '--cluster',
   '--debug',
@@ -8,8 +8,8 @@ const TOGGLES = [
 ]
 
 /**
- * Takes out the first argument that is neither a flag nor its value; empty if there is none. So
- * `--endpoints a get` is the command `get`, and `--name get` is a member of that name.
+ * Extracts the first positional argument, or an empty string if there is none. For example,
+ * `--endpoints a get` runs the `get` command, whereas `--name get` starts a member named "get".
  */
 export function splitCommand(args: readonly string[]): {
   readonly word: string

@@ -1,12 +1,15 @@
 /** "Did you mean" for unknown flags, variables, keys and commands. */
 import editDistance from 'damerau-levenshtein'
 
-/** More edits than this are another name, not a typing error. */
+/** The maximum edit distance that is treated as a typo. */
 const MAX_EDITS = 3
 /** The maximum number of suggestions. */
 const MAX_NAMES = 3
 
-/** A suffix for the error about `given`. Empty if no name of `known` is near. */
+/**
+ * Returns a "did you mean" suffix for an error message, or an empty string if no known name is
+ * similar.
+ */
 export function didYouMean(
   given: string,
   known: readonly string[],
@@ -16,7 +19,7 @@ export function didYouMean(
   return names.length === 0 ? '' : `: did you mean ${names.join(' or ')}?`
 }
 
-/** The names with the smallest edit distance; otherwise names that share all words of the other. */
+/** Returns the closest names by edit distance. Falls back to matching hyphen-separated words. */
 function nearest(given: string, known: readonly string[]): readonly string[] {
   // The difference in length is a lower bound of the edit distance.
   const isNear = (name: string): boolean => Math.abs(name.length - given.length) <= MAX_EDITS

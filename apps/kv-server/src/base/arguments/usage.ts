@@ -1,4 +1,4 @@
-/** Errors of the command line and the configuration. Messages are one line. */
+/** Command-line and configuration errors. Each message is a single line. */
 import { didYouMean } from './suggestions.ts'
 
 const FAILED = 1
@@ -21,7 +21,7 @@ export function reportUsageError(error: unknown): number {
   return error instanceof ConfigFileError ? FAILED : BAD_USAGE
 }
 
-/** Converts an error of commander, and suggests the nearest of the given names. */
+/** Converts a commander error to a `UsageError` that suggests the closest flag or command. */
 export function toUsageError(
   error: unknown,
   {

@@ -10,7 +10,7 @@ export class CertificateError extends OperatorError {
   override readonly name = 'CertificateError'
 }
 
-/** For `catch`: adds the flags that have named the files to a {@link CertificateError}. */
+/** Returns a `catch` handler that appends the relevant flag names to a {@link CertificateError}. */
 export function blameFlags(...flags: readonly string[]): (cause: unknown) => never {
   return (cause) => {
     if (!(cause instanceof CertificateError)) throw cause
@@ -24,16 +24,16 @@ export interface PairFiles {
   readonly keyFile: string
 }
 
-/** In PEM, whatever the format of the files. */
+/** A certificate and its key, PEM-encoded regardless of the file format. */
 export interface Pair {
-  /** With the intermediate certificates. */
+  /** Includes intermediate certificates. */
   readonly cert: string
   readonly key: string
 }
 
-/** A certificate and its key. Rejects with a {@link CertificateError}. */
+/** Reads a certificate and its key. Rejects with a {@link CertificateError}. */
 export async function readPair({ certFile, keyFile }: PairFiles): Promise<Pair> {
-  // In sequence, so that the error is about the certificate if both files are invalid.
+  // Read sequentially, so that the certificate error is reported if both files are invalid.
   const certificates = await readCertificates(certFile)
   const key = await readKey(keyFile)
   if (certificates[0]?.checkPrivateKey(key) !== true)
@@ -46,12 +46,12 @@ export async function readPair({ certFile, keyFile }: PairFiles): Promise<Pair> 
   }
 }
 
-/** The CA certificates in a file. Rejects with a {@link CertificateError}. */
+/** Reads CA certificates from a file. Rejects with a {@link CertificateError}. */
 export async function readAuthorities(file: string): Promise<string> {
   return formatPem(await readCertificates(file))
 }
 
-/** The revocation list in a file. Rejects with a {@link CertificateError}. */
+/** Reads a certificate revocation list from a file. Rejects with a {@link CertificateError}. */
 export async function readRevoked(file: string): Promise<RevocationList> {
   const blocks = await readBlocks(file)
   const block = blocks.find(({ label }) => label === null || label === 'X509 CRL')
@@ -67,10 +67,10 @@ function formatPem(certificates: readonly X509Certificate[]): string {
   return certificates.map(String).join('')
 }
 
-/** At least one. */
+/** Rejects if the file contains no certificate. */
 async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
   const blocks = await readBlocks(file)
-  // A TRUSTED CERTIFICATE of OpenSSL is followed by trust settings, which are ignored.
+  // OpenSSL's TRUSTED CERTIFICATE blocks end with trust settings, which are ignored.
   const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
   if (found.length === 0)
     throw new CertificateError(`${file} contains no certificate${insteadIn(blocks)}`)
@@ -110,7 +110,7 @@ async function readBlocks(file: string): Promise<readonly Block[]> {
   }
 }
 
-/** A suffix for errors with the actual content, in case two files were confused. */
+/** Returns an error suffix that lists the PEM labels found, to help diagnose swapped files. */
 function insteadIn(blocks: readonly Block[]): string {
   const labels = new Set(blocks.flatMap(({ label }) => label ?? []))
   return labels.size === 0 ? '' : ` but ${[...labels].join(', ')}`

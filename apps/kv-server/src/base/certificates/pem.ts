@@ -10,7 +10,7 @@ export interface Block {
 }
 
 const FORM = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
-/** Headers of legacy keys. */
+/** Matches the headers in legacy PEM keys. */
 const HEADERS = /^\s*(?:[\w-]+:.*\n)+/
 
 /** Empty if the file is neither PEM nor DER. Throws an Error for text in an unknown encoding. */
@@ -23,7 +23,7 @@ export function blocksIn(bytes: Uint8Array): readonly Block[] {
   }))
 }
 
-/** One DER sequence (X.690) that spans all bytes. */
+/** Whether the input is exactly one DER sequence (X.690). */
 function isDer(bytes: Uint8Array): boolean {
   const [tag, first = 0] = bytes
   if (tag !== 0x30) return false

@@ -1,4 +1,4 @@
-/** Reloads the TLS files of a command, which may run for longer than its certificate is valid. */
+/** Reloads TLS files for long-running commands, which may outlive their certificates. */
 import { fileWatcher } from '@coracle/cluster/file-watcher'
 import type { ClientTls } from '@coracle/etcd-client'
 

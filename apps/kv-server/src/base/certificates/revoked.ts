@@ -1,6 +1,6 @@
 /**
- * Certificate revocation lists (RFC 5280, section 5). As in etcd, only the serial numbers count: an
- * expired list must not lock out every client.
+ * Certificate revocation lists (RFC 5280, section 5). As in etcd, only serial numbers are checked,
+ * so that an expired list does not lock out every client.
  */
 import type { X509Certificate } from 'node:crypto'
 import type { CertificateList } from '@peculiar/asn1-x509'
@@ -10,7 +10,7 @@ export type Revoked = ReadonlySet<string>
 
 export interface RevocationList {
   readonly revoked: Revoked
-  /** When the next list is due. Null if the list does not say. */
+  /** When the next list is due, or null if unspecified. */
   readonly nextUpdate: Date | null
 }
 

@@ -3,7 +3,10 @@ import { getSystemErrorMap } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
 import { OperatorError } from '../operator-error.ts'
 
-/** The message of the outermost error that was written for an operator, or else the messages of all causes. */
+/**
+ * Returns the message of the outermost operator-facing error. Falls back to joining the messages in
+ * the cause chain.
+ */
 export function explain(error: unknown): string {
   const chain = causes(error)
   const known = chain.find((each) => each instanceof OperatorError || each instanceof StorageError)

@@ -1,4 +1,4 @@
-/** The log of a member: JSON lines with etcd's field names, or readable text. */
+/** The member's logger. Writes JSON lines with etcd's field names, or human-readable text. */
 import { fstatSync, openSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'
@@ -11,20 +11,20 @@ export type Log = Logger
 
 export interface LogOptions {
   readonly level: LogLevel
-  /** Empty: readable text on a terminal, JSON otherwise. */
+  /** An empty string selects text on a terminal and JSON otherwise. */
   readonly format: 'json' | 'console' | ''
-  /** `default` and `stderr`, `stdout`, or paths of files. Default: stderr. */
+  /** Each output is `default`, `stderr`, `stdout` or a file path. Default: stderr. */
   readonly outputs?: readonly string[]
 }
 
-/** A log with its outputs. */
+/** A logger and the functions that control its outputs. */
 export interface OpenLog {
   readonly log: Log
-  /** Waits for a write that is under way, which `flush` would overtake. Gives up after a second. */
+  /** Waits up to a second for in-flight writes. Call before `flush` to keep lines in order. */
   readonly settle: () => Promise<void>
-  /** Writes buffered lines, before the process exits. */
+  /** Flushes buffered lines synchronously. Call before the process exits. */
   readonly flush: () => void
-  /** Prints a text to outputs that are terminals. */
+  /** Prints text to terminal outputs only. */
   readonly tell: (text: string) => void
 }
 
@@ -64,7 +64,7 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
   }
 }
 
-/** An open file descriptor, or a path. systemd's journal collects stderr. */
+/** Resolves an output name to a file descriptor or path. The systemd journal reads from stderr. */
 function resolveOutput(output: string): number | string {
   if (output === 'stdout') return 1
   return ['default', 'stderr', 'systemd/journal'].includes(output) ? 2 : output
@@ -78,7 +78,7 @@ function isJournal(target: number | string): boolean {
   return journal === `${dev}:${ino}`
 }
 
-/** The journal takes the prefix off, and keeps it as the priority of the line (sd-daemon(3)). */
+/** The journal strips this prefix and uses it as the line's priority (sd-daemon(3)). */
 function syslogPrefix(line: string): string {
   return `<${PRIORITIES[parseLine(line).level] ?? PRIORITIES['info']}>`
 }
@@ -94,7 +94,7 @@ const PRIORITIES: Readonly<Record<string, number>> = {
 function openOutput(target: number | string): ReturnType<typeof pino.destination> {
   try {
     const fd = typeof target === 'number' ? target : openSync(target, 'a', 0o600)
-    // Asynchronous: a slow reader of the log must not block the member.
+    // Write asynchronously, so that a slow log consumer cannot block the member.
     const stream = pino.destination({ fd, sync: false })
     // A closed pipe must not stop the member.
     stream.on('error', () => {})
@@ -108,7 +108,7 @@ function openOutput(target: number | string): ReturnType<typeof pino.destination
 export function createLog(level: LogLevel, destination: DestinationStream): Log {
   return pino(
     {
-      // pino has no level panic; nothing is logged at it.
+      // pino has no `panic` level, and the server never logs at that level.
       level: level === 'panic' ? 'fatal' : level,
       base: null,
       messageKey: 'msg',
@@ -123,13 +123,13 @@ function jsonLine(line: string): string {
   return line
 }
 
-/** Time, level, message, and the other fields as `key=value`. */
+/** Formats the timestamp, level and message, followed by the other fields as `key=value`. */
 function consoleLine(line: string): string {
   const { ts, level, msg, fields } = parseLine(line)
   return `${ts} ${level.toUpperCase().padEnd(5)} ${msg}${fields}\n`
 }
 
-/** Time of day, message and fields; the level only from warnings on. */
+/** Formats the local time, message and fields. The level is shown only for warnings and above. */
 function terminalLine(line: string): string {
   const { ts, level, msg, fields } = parseLine(line)
   const time = new Date(ts).toLocaleTimeString('en-GB')

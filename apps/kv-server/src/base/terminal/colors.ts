@@ -3,7 +3,7 @@ import pc from 'picocolors'
 
 const STDOUT = 1
 
-/** Colours for terminals that support them. Pipes, also in CI, get plain text. */
+/** Terminal colours. Disabled for piped output, even in CI. */
 export const colors: ReturnType<typeof pc.createColors> = pc.createColors(
   isatty(STDOUT) && pc.isColorSupported,
 )

@@ -1,16 +1,16 @@
 /**
- * SIGHUP, which says that the terminal is gone. `nohup` has it ignored, but Node undoes that at its start
- * and leaves no trace. What remains of `nohup` is that no standard stream is a terminal.
+ * SIGHUP handling. `nohup` sets the signal to be ignored, but Node resets that at startup. The only
+ * remaining way to detect `nohup` is that no standard stream is a terminal.
  */
 import { isatty } from 'node:tty'
 
-/** Only GNU's `nohup` also redirects the input. */
+/** Only GNU `nohup` redirects stdin as well. */
 const STREAMS = process.platform === 'linux' ? [0, 1, 2] : [1, 2]
 
-/** As of the start: a terminal that has hung up is none any more. */
+/** Evaluated at startup, because `isatty` returns false after a hangup. */
 export const IS_ON_TERMINAL: boolean = STREAMS.some((fd) => isatty(fd))
 
-/** The signals that ask a command to end. */
+/** The signals that terminate a command. */
 export const ENDING_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGINT', 'SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM']

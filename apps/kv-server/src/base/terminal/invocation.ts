@@ -2,9 +2,12 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { quoted } from '../text/quoted.ts'
 
-/** What runs this program in another terminal: `coracle` only if it is installed. */
+/**
+ * Returns the shell command that runs this program: `coracle` if it is on the PATH, otherwise Node
+ * and the script path.
+ */
 export function invocation(program: string = process.argv[1] ?? ''): string {
-  // A package manager puts its folders on the PATH for one command only.
+  // Skip node_modules directories, which package managers add to the PATH only temporarily.
   const isInstalled = (process.env['PATH'] ?? '')
     .split(delimiter)
     .some((folder) => !folder.includes('node_modules') && existsSync(join(folder, 'coracle')))

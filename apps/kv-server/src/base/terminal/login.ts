@@ -3,8 +3,9 @@ import { authFailed } from '@coracle/etcd-protocol/errors'
 import { askPassword } from './password.ts'
 
 /**
- * Prompts for a user's password. `--interactive=false` trims a new password, as etcdctl does, but the other
- * ways to set one do not. So if the line has surrounding whitespace, only the cluster knows which form is right.
+ * Prompts for a user's password. As in etcdctl, a password is trimmed only if it was set with
+ * `--interactive=false`. Input with surrounding whitespace is therefore tried verbatim first, and
+ * trimmed if the cluster rejects it.
  */
 export async function askLogin(name: string, connect: () => EtcdClient): Promise<User> {
   const password = await askPassword('Password: ')

@@ -1,7 +1,7 @@
 import { UsageError } from '../arguments/usage.ts'
 import { readLine } from './read-line.ts'
 
-/** Reads a line from stdin, which a terminal does not show. */
+/** Reads a line from stdin with terminal echo disabled. */
 export async function askPassword(prompt: string): Promise<string> {
   const line = process.stdin.isTTY ? await askTerminal(prompt) : (await readLine())?.toString()
   if (line === undefined) throw new UsageError('no password was entered')

@@ -1,4 +1,4 @@
-/** The one place in which lines of standard input are decoded, so that a file means the same to every command. */
+/** Shared line reader, so that all commands decode stdin consistently. */
 import { detectEncoding, type Encoding } from '../text/text-file.ts'
 
 const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
@@ -7,13 +7,13 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   'utf-16be': Buffer.of(0, 0x0a),
 }
 
-/** Only the first bytes of an input show its encoding. */
+/** Cached per stream, because the encoding can be detected only from the first bytes. */
 const encodings = new WeakMap<object, Encoding>()
 
 /**
- * The next line of standard input in UTF-8, without a byte order mark and its line end, or null at the end. Bytes
- * that are not UTF-8 stay as they are. What follows the line stays there for the next reader: one pipe may bring a
- * password, and then a value or a transaction.
+ * Reads the next line from stdin as UTF-8, without the byte order mark or line ending. Returns null
+ * at EOF. Invalid UTF-8 is passed through. The remaining input is left unread, because a password
+ * may be followed by a value or transaction on the same pipe.
  */
 export async function readLine(): Promise<Buffer | null> {
   const { stdin } = process
@@ -23,7 +23,7 @@ export async function readLine(): Promise<Buffer | null> {
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
-    // A long line is joined once. In UTF-16, its line feed may begin in the chunk before.
+    // Avoid concatenating a long line repeatedly. A UTF-16 line feed may span two chunks.
     if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
     const bytes = Buffer.concat(chunks)
     const end = findUnit(bytes, LINE_FEED[encoding])
@@ -34,7 +34,9 @@ export async function readLine(): Promise<Buffer | null> {
   return encoding && chunks.length > 0 ? decodeLine(Buffer.concat(chunks), encoding) : null
 }
 
-/** In UTF-16, the bytes of a line feed may also be halves of two other characters. */
+/**
+ * Finds an aligned code unit. In UTF-16, an unaligned match would straddle two other characters.
+ */
 function findUnit(bytes: Buffer, unit: Buffer): number {
   let at = bytes.indexOf(unit)
   while (at > 0 && at % unit.length !== 0) at = bytes.indexOf(unit, at + 1)

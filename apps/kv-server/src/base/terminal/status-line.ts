@@ -1,12 +1,12 @@
-/** The progress of a command: one line that a terminal updates in place. */
+/** A progress line that is updated in place on a terminal. */
 export interface StatusLine {
   show(text: string): void
-  /** Leaves the line as it is. Further output starts on the next one. */
+  /** Keeps the current text and moves the cursor to the next line. */
   end(): void
   clear(): void
 }
 
-/** A pipe gets no progress. */
+/** Creates a status line, which is a no-op unless `out` is a terminal. */
 export function statusLine(out: NodeJS.WriteStream): StatusLine {
   if (!out.isTTY) return { show() {}, end() {}, clear() {} }
   let isOpen = false
@@ -28,9 +28,9 @@ export function statusLine(out: NodeJS.WriteStream): StatusLine {
 
 const CLEAR = '\r\x1b[K'
 
-/** A bar for each part of a long task. Disposal removes it from the terminal. */
+/** A progress bar for a multi-phase task. Cleared from the terminal when disposed. */
 export interface ProgressBar extends Disposable {
-  /** Begins a part. Returns the function that counts its bytes. */
+  /** Starts a phase. Returns a callback for reporting processed bytes. */
   begin(what: string, totalBytes: number): (bytes: number) => void
 }
 

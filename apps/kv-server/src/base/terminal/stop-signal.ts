@@ -1,6 +1,7 @@
 /**
- * Aborts at SIGINT or SIGTERM, with that name as its reason. Further signals are ignored, since Ctrl-C may
- * arrive twice: from the terminal, and from a parent such as pnpm.
+ * Returns a signal that aborts on SIGINT or SIGTERM, with the signal name as the reason. Later
+ * signals are ignored, because both the terminal and a parent process such as pnpm may deliver
+ * Ctrl-C.
  */
 export function stopSignal(): AbortSignal {
   const controller = new AbortController()

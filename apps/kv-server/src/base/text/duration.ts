@@ -12,7 +12,10 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 
 const FORM = /^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/
 
-/** In milliseconds. Null if invalid. Only `0` needs no unit. */
+/**
+ * Parses a duration into milliseconds, or returns null if it is invalid. A unit is required except
+ * for `0`.
+ */
 export function parseDuration(text: string): number | null {
   if (text === '0') return 0
   if (!FORM.test(text)) return null
@@ -22,7 +25,7 @@ export function parseDuration(text: string): number | null {
   return Number.isFinite(ms) ? ms : null
 }
 
-/** To the nanosecond, as Go prints a time that it has measured: `1.5ms`, `2m3.25s`. */
+/** Formats a duration as Go does, with nanosecond precision: `1.5ms`, `2m3.25s`. */
 export function formatGoDuration(ms: number): string {
   const ns = Math.round(ms * 1e6)
   if (ns < 1e6) return `${ns / 1e3}µs`

@@ -1,8 +1,8 @@
-/** Arbitrary bytes as text. */
+/** Escapes and unescapes binary data. */
 import type { Bytes } from '@coracle/etcd-client'
 import { escaped, hexEscaped } from '@coracle/etcd-protocol'
 
-/** Captures what follows the backslash. */
+/** Captures an escape sequence without its backslash. */
 const ESCAPE = /\\(x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-3][0-7]{2}|.?)/s
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
@@ -17,14 +17,14 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\',
 }
 
-/** For a terminal: without control characters, except for line feeds and tabs. */
+/** Escapes control characters, except line feeds and tabs, for terminal output. */
 export function printable(bytes: Bytes): string {
   return escaped(bytes, (character) =>
     /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u.test(character) ? hexEscaped(character) : character,
   )
 }
 
-/** As Go's `%q` writes it. */
+/** Quotes bytes like Go's `%q`. */
 export function goQuoted(bytes: Bytes): string {
   const text = escaped(bytes, (character) => {
     if (character in SHORT_ESCAPES) return `\\${SHORT_ESCAPES[character]}`
@@ -37,7 +37,10 @@ export function goQuoted(bytes: Bytes): string {
   return `"${text}"`
 }
 
-/** The inverse of {@link goQuoted}, for text with one character for each byte. Null if an escape is invalid. */
+/**
+ * The inverse of {@link goQuoted}. Expects a Latin-1 string, and returns null if an escape is
+ * invalid.
+ */
 export function parseGoQuoted(quoted: string): Buffer | null {
   const parts = quoted.slice(1, -1).split(ESCAPE)
   const texts = parts.map((part, i) => (i % 2 === 0 ? part : parseEscape(part)))

@@ -1,4 +1,4 @@
-/** The lines of a table as etcdctl draws it: titles centred, cells to the right. */
+/** Formats a table in etcdctl's style, with centred headers and right-aligned cells. */
 export function formatTable(
   titles: readonly string[],
   rows: readonly (readonly string[])[],

@@ -1,10 +1,11 @@
-/** Decodes text files in the encodings of common editors. */
+/** Decodes UTF-8 and UTF-16 text files. */
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
 /**
- * Decodes UTF-8, or UTF-16 with or without a byte order mark, and normalizes line ends to `\n`. Throws an
- * Error that names the line for other encodings: a guess could change letters of a name or a path.
+ * Decodes UTF-8 or UTF-16, with or without a byte order mark, and normalizes line endings to `\n`.
+ * Throws on other encodings, because a wrong guess could corrupt a name or path. UTF-8 errors
+ * include the line number.
  */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = detectEncoding(bytes)
@@ -25,7 +26,7 @@ export function detectEncoding([first, second]: Uint8Array): Encoding {
   return 'utf-8'
 }
 
-/** Counted from 1. */
+/** Returns the 1-based number of the first line that contains invalid UTF-8. */
 function badLine(bytes: Uint8Array): number {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let line = 1

@@ -1,4 +1,4 @@
-/** Sizes, counts and durations for people. */
+/** Human-readable sizes, counts and durations. */
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 const DECIMAL_UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
@@ -9,11 +9,11 @@ export function formatBytes(bytes: number): string {
   return `${amount.toFixed(power > 0 && amount < 100 ? 1 : 0)} ${BYTE_UNITS[power]}`
 }
 
-/** In powers of 1,000, as the tools of etcd write sizes. */
+/** Formats a size in SI units (powers of 1,000), as etcd's tools do. */
 export function formatDecimalBytes(bytes: number): string {
   const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), DECIMAL_UNITS.length - 1)
   const tenths = Math.round((bytes / 1000 ** power) * 10)
-  // Go rounds a half to the even neighbour.
+  // Round half to even, as Go does.
   const whole = tenths % 20 === 5 ? Math.floor(tenths / 10) : Math.round(tenths / 10)
   return `${bytes >= 10 && tenths < 100 ? (tenths / 10).toFixed(1) : whole} ${DECIMAL_UNITS[power]}`
 }

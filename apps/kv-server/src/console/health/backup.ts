@@ -1,4 +1,4 @@
-/** How far the continuous backup of a cluster is, according to its runners. */
+/** Continuous backup status, as reported by the backup agents. */
 import { type CallOptions, ClientError, type EtcdClient, type Pair } from '@coracle/etcd-client'
 import {
   BACKUP_KEYS,
@@ -9,27 +9,30 @@ import {
 } from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
-  /** Null in a cluster that was restored, until a runner has begun. */
+  /** The archive location. Null in a restored cluster until an agent starts. */
   readonly to: string | null
   readonly timeline?: string | null
   /** The last revision that can be restored; 0 if none. */
   readonly revision: number
   readonly ageMs: number
-  /** The one that works, and those that wait. */
+  /** The number of backup agents, active and standby. */
   readonly runners: number
   readonly problem: string | null
   /** Problems that do not affect a restore of the latest state. */
   readonly warnings?: readonly string[]
-  /** For how long the last gap has been over; null if there was none. */
+  /** Time since the last gap in the backup ended, or null if there was no gap. */
   readonly gapAgeMs: number | null
-  /** The prefixes of the databases of `@coracle/tables` that a put-back has closed. */
+  /** Prefixes of the `@coracle/tables` databases that are closed for an in-place restore. */
   readonly closed: readonly string[]
 }
 
 const AGENTS = `${BACKUP_KEYS.prefix}${BACKUP_KEYS.election}/`
 const TIMEOUT_MS = 2_000
 
-/** Null if there is no backup, the user may not read of it, or the member does not answer. Needs no quorum. */
+/**
+ * Reads the backup status without a quorum. Returns null if there is no backup, permission is
+ * denied or the member does not respond.
+ */
 export async function fetchBackup(
   etcd: EtcdClient,
   options: CallOptions = {},
@@ -61,7 +64,7 @@ export async function fetchBackup(
   }
 }
 
-/** The key of a put-back may outlast it, so the catalog decides. */
+/** Checks each database's catalog, because the marker key of an in-place restore may be stale. */
 async function findClosed(
   etcd: EtcdClient,
   pairs: readonly Pair[],

@@ -1,4 +1,4 @@
-/** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
+/** Diagnoses cluster problems and suggests remedies, for the console and `coracle status`. */
 import { BACKUP_KEYS, freezeOf } from '@coracle/etcd-protocol'
 import { formatBytes, formatCount, formatDuration } from '../../base/text/units.ts'
 import type { BackupFacts } from './backup.ts'
@@ -6,41 +6,41 @@ import type { BackupFacts } from './backup.ts'
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
   readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
-  /** The elections that a member has seen. etcd does not tell. */
+  /** Elections observed by a member. Not reported by etcd. */
   readonly elections?: readonly { readonly ageMs: number }[]
-  /** Whether a request that needs a quorum has succeeded, if one was made. */
+  /** The result of the quorum probe, if it ran. */
   readonly hasQuorum?: boolean
   readonly backup?: BackupFacts | null
 }
 
 export interface MemberFacts {
-  /** In hexadecimal, like all IDs here. */
+  /** The member ID. All IDs in this module are hexadecimal. */
   readonly id: string
   /** Empty if the member was added and has never started. */
   readonly name: string
   readonly isLearner: boolean
-  /** Null if the member does not answer. */
+  /** Null if the member is unresponsive. */
   readonly status: StatusFacts | null
-  /** For how long it has not answered, if that is known. */
+  /** How long the member has been unresponsive, if known. */
   readonly silentMs?: number
 }
 
 export interface StatusFacts {
   readonly leaderId: string | null
   readonly term: number
-  /** 0 if the member does not tell. */
+  /** 0 if not reported. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeInUseBytes: number
-  /** 0 if there is none, or the member does not tell. */
+  /** 0 if the quota is disabled or not reported. */
   readonly quotaBytes: number
-  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  /** Bytes counted against the quota: the file size in etcd, the size in use in Coracle. */
   readonly quotaUsedBytes: number
-  /** The `errors` of its status response. */
+  /** The `errors` field of the status response. */
   readonly errors: readonly string[]
-  /** The 99th percentile of recent log writes. */
+  /** The p99 latency of recent log writes. */
   readonly fsyncMs?: number
-  /** etcd and releases up to 0.4 do not report it. */
+  /** Not reported by etcd, or by Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
 }
 
@@ -48,24 +48,30 @@ export interface Finding {
   /** `critical`: requests fail, or data is at risk. */
   readonly severity: 'ok' | 'warning' | 'critical'
   readonly text: string
-  /** What to do, with commands in backticks; empty if nothing. */
+  /** The suggested remedy, with commands in backticks. May be empty. */
   readonly advice: string
 }
 
 type Answering = MemberFacts & { readonly status: StatusFacts }
 
-/** Members are not asked at the same instant, so under load a smaller difference means nothing. */
+/**
+ * Replication lag threshold. Members are polled at slightly different times, so smaller differences
+ * are noise under load.
+ */
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
-/** Two heartbeat intervals, since the figure is the bound of a bucket: up to twice the true one. */
+/**
+ * Two heartbeat intervals, because the reported latency is a histogram bucket bound and can be
+ * twice the actual value.
+ */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
-/** As in the alerts. */
+/** Matches the threshold in the alerting rules. */
 const BACKUP_AGE_MS = 300_000
 const RECENT_GAP_MS = 86_400_000
 const SEVERITIES = ['critical', 'warning', 'ok']
 
-/** The findings, worst first. A healthy cluster has exactly one, of severity `ok`. */
+/** Returns the findings, most severe first. A healthy cluster yields a single `ok` finding. */
 export function diagnose(facts: ClusterFacts): readonly Finding[] {
   const findings = [
     availability,
@@ -83,13 +89,13 @@ export function diagnose(facts: ClusterFacts): readonly Finding[] {
   return findings.length > 0 ? findings : [healthy(facts)]
 }
 
-/** The leader of the highest term that has one, according to the members that answer. */
+/** Returns the leader with the highest term among the leaders that members report. */
 export function findLeader({ members }: ClusterFacts): MemberFacts | null {
   const led = members.filter(isWorking).sort((a, b) => b.status.term - a.status.term)
   return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
 }
 
-/** Whether fewer voters answer than a quorum needs. */
+/** Whether fewer than a quorum of voters responded. */
 export function lacksAnswers({ members }: ClusterFacts): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner)
   return voters.filter(isAnswering).length < countQuorum(voters)
@@ -133,7 +139,10 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** As from behind a tunnel, or outside the network of some containers. */
+/**
+ * Reports members that this client cannot reach, for example through a tunnel or from outside a
+ * container network.
+ */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
     `The cluster has a quorum, but ${silent.map(formatMember).join(', ')} cannot be reached from here. Some of them may be down.`,
@@ -169,7 +178,7 @@ function* migration(facts: ClusterFacts): Iterable<Finding> {
     if (error.startsWith('unfinished migration:')) yield warning(`There is an ${error}.`, '')
 }
 
-/** Whether `coracle migrate` has raised the alarm, to stop the writes. */
+/** Whether `coracle migrate` raised the alarm to block writes. */
 export function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
   return type === 'CORRUPT' && freezeOf(BigInt(`0x${memberId}`)) !== null
 }
@@ -192,7 +201,7 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** Members hold the same data, so the fullest one speaks for all. */
+/** Reports only the member closest to its quota, because all members store the same data. */
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
   const share = ({ status }: Answering): number =>
@@ -225,7 +234,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
   for (const member of members.filter(isAnswering)) {
     const { fsyncMs = 0, errors } = member.status
-    // Alarms, a migration, a missing leader and a lag have findings of their own.
+    // Alarms, migrations, a missing leader and replication lag are reported separately.
     for (const error of errors.filter(
       (each) => !/alarm:|migration:|no leader|catching up:/.test(each),
     ))
@@ -288,7 +297,10 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** How many more voters may fail; negative without a quorum that follows a leader. */
+/**
+ * Returns how many more voter failures the cluster tolerates. Negative if fewer than a quorum of
+ * voters have a leader.
+ */
 function spareVoters({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner)
   return voters.filter(isWorking).length - countQuorum(voters)

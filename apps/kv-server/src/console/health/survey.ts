@@ -1,4 +1,4 @@
-/** Asks every member of a cluster for its status. Needs no quorum, except to log in. */
+/** Polls the status of every member. Only authentication requires a quorum. */
 import {
   type CallOptions,
   ClientError,
@@ -28,9 +28,9 @@ export interface Survey extends ClusterFacts {
 export interface SurveyedMember extends MemberFacts {
   readonly clientUrls: readonly string[]
   readonly status: (StatusFacts & { readonly revision: number; readonly sizeBytes: number }) | null
-  /** Where it has answered. */
+  /** The endpoint that responded. */
   readonly endpoint?: string
-  /** Why its client URLs gave no answer. */
+  /** The errors from the member's client URLs, if the member was unreachable. */
   readonly failure?: string
 }
 
@@ -40,12 +40,12 @@ interface Election {
   readonly ageMs: number
 }
 
-/** What a member says of itself. */
+/** A member's self-reported state. */
 export interface Report {
   readonly id: string
   readonly status: NonNullable<SurveyedMember['status']>
   readonly elections: readonly Election[]
-  /** From the leader: for how long each of the others has not replied. */
+  /** Time since each peer last responded. Reported only by the leader. */
   readonly silences: readonly { readonly id: string; readonly ms: number }[]
 }
 
@@ -53,7 +53,10 @@ type Answer = Report | ClientError
 
 const QUORUM_TIMEOUT_MS = 2_000
 
-/** Clients of a cluster and of its single members, kept so that a repeated survey needs no new logins. */
+/**
+ * Caches a cluster-wide client and per-member clients, so that repeated polls do not
+ * re-authenticate.
+ */
 export class ClusterClients implements AsyncDisposable {
   readonly options: EtcdClientOptions
   readonly any: EtcdClient
@@ -77,10 +80,13 @@ export class ClusterClients implements AsyncDisposable {
   }
 }
 
-/** Rejects with a ClientError if no endpoint answers, or the user may not ask. */
+/**
+ * Polls all members. Rejects with a ClientError if no endpoint responds or permission is denied.
+ */
 export async function survey(clients: ClusterClients, options: CallOptions = {}): Promise<Survey> {
   const { clusterId, members } = await clients.any.members.list({ ...options, serializable: true })
-  // Behind a tunnel or outside a container, only the given endpoints can be reached.
+  // Include the configured endpoints, because advertised URLs may be unreachable through a tunnel
+  // or from outside a container.
   const endpoints = new Set(
     [clients.options.endpoints ?? [], ...members.map((each) => each.clientUrls)].flat(),
   )
@@ -101,13 +107,13 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
   }
 }
 
-/** Completes the members by what the reports tell of each other and of the cluster. */
+/** Merges peer liveness, alarms and election history into a cluster-wide view. */
 export function combineReports(
   members: readonly SurveyedMember[],
   reports: readonly Report[],
 ): Omit<Survey, 'clusterId'> {
   const silences = reports.flatMap((report) => report.silences)
-  // A member forgets the elections when it restarts.
+  // Use the longest election history, because a member loses its history on restart.
   const [elections = []] = reports.map((each) => each.elections).sort((a, b) => b.length - a.length)
   return {
     members: members.map((member) => {
@@ -119,7 +125,10 @@ export function combineReports(
   }
 }
 
-/** The one linearizable read that needs no permission. etcd 3.4 answers it alone, so a leader must be known. */
+/**
+ * Probes for a quorum with MemberList, the only linearizable read that needs no permission. etcd
+ * 3.4 serves it locally, so the caller must also check for a leader.
+ */
 async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolean> {
   try {
     await etcd.members.list({ ...options, serializable: false, timeoutMs: QUORUM_TIMEOUT_MS })
@@ -135,13 +144,13 @@ async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
     return await requestReport(etcd, options)
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
-    // A member that refuses the user is not down.
+    // An auth error does not mean that the member is down.
     if (error.code === Code.PERMISSION_DENIED || error.code === Code.INVALID_ARGUMENT) throw error
     return error
   }
 }
 
-/** etcd and earlier releases tell only their status. */
+/** Falls back to the Status RPC for etcd and older Coracle releases. */
 async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Report> {
   try {
     return toReport(await etcd.raw.call('coracle.Inspection/Report', {}, options))
@@ -217,7 +226,7 @@ function toStatus(response: StatusResponse): Report['status'] {
   }
 }
 
-/** From the errors of the members, since the list of alarms needs a quorum. */
+/** Parses alarms from the members' status errors, because the Alarm RPC requires a quorum. */
 function findAlarms(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
   const errors = new Set(members.flatMap(({ status }) => status?.errors ?? []))
   return [...errors].flatMap((error) => {

@@ -1,4 +1,4 @@
-/** Merges the statistics of all members: each knows only the requests that it has received. */
+/** Aggregates request statistics across members. Each member tracks only its own requests. */
 import type { Activity, Load, RequestOf } from '@coracle/console/api'
 import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
 import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
@@ -9,7 +9,9 @@ import { MEMBER_TIMEOUT_MS } from './reports.ts'
 
 const TOP = 8
 
-/** The statistics of this member, and those of each member: null if it sends none. */
+/**
+ * Fetches statistics from this member and its peers. A peer's report is null if the request fails.
+ */
 async function fetchReports({ etcd, options }: Caller) {
   const { members, status } = await etcd.raw.call('coracle.Inspection/Report', {}, options)
   const own = await etcd.raw.call('coracle.Inspection/Activity', {}, options)
@@ -75,7 +77,7 @@ export async function writers(request: RequestOf<'writers'>, caller: Caller): Pr
   return summed(byBytes, (load) => load.prefix)
 }
 
-/** Intervals are aligned by their age, so that the clocks of the members do not matter. */
+/** Aligns intervals by age, so that clock skew between members has no effect. */
 function toSeries(reports: readonly ActivityResponse[], intervalMs: number): Activity['series'] {
   type Field = (interval: ActivityInterval) => Int64 | undefined
   const length = Math.max(0, ...reports.map(({ intervals }) => intervals.length))
@@ -110,7 +112,10 @@ function toLoads({ loads, window_ms }: ActivityResponse): Load[] {
   }))
 }
 
-/** Those with the most requests, and those that write the most bytes: they fill the database. */
+/**
+ * Returns the top groups by request rate, plus the top groups by bytes written, which drive
+ * database growth.
+ */
 function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
   const pairs = summed(loads, toLoadKey)
   const groups = summed(pairs, (load) => load[by])
@@ -122,7 +127,7 @@ function toLoadKey({ client, prefix }: Load): string {
   return `${client}\0${prefix}`
 }
 
-/** The busiest group first. Each has the names of its first load. */
+/** Sums loads by group, busiest first. Each group keeps the client and prefix of its first load. */
 function summed(loads: readonly Load[], toGroup: (load: Load) => string): Load[] {
   const groups = new Map<string, Load>()
   for (const load of loads) {

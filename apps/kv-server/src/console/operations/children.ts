@@ -1,6 +1,7 @@
 /**
- * One level of the tree of keys, by a skip scan: a range finds the next child, and the scan goes on after
- * its last key. So the cost follows what is shown, and it works with etcd.
+ * Lists one level of the key tree with a skip scan: each range request finds the next child, and
+ * the scan resumes after that child's last key. The cost is proportional to the output, and the
+ * method also works with etcd.
  */
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
@@ -9,7 +10,7 @@ import { findChild, parseKey, formatKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 
 const PAGE_CHILDREN = 100
-/** A page ends early if its ranges are slow, as those of a large or distant etcd are. */
+/** Time limit per page. Range requests can be slow on a large or remote etcd cluster. */
 const PAGE_MS = 2_000
 
 export async function children(
@@ -38,7 +39,7 @@ export async function children(
     }
     let left = count - pairs.length
     const last = found.at(-1)
-    // The limit may have cut the last prefix short.
+    // The limit may have truncated the last prefix, so count its keys separately.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
       const whole = await etcd.range(ofLast, { ...local, countOnly: true })

@@ -6,10 +6,13 @@ import { ConsoleError, nullIfUnsupported } from './failure.ts'
 import type { Caller, Handlers } from './operation.ts'
 import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
 
-/** After a longer pause between two surveys, a member may have answered in between. */
+/**
+ * Downtime tracking resets if polls are further apart than this, because a member may have
+ * recovered in between.
+ */
 const MAX_GAP_MS = 15_000
 
-/** With etcd, each member has to be asked itself, through `clients`. */
+/** `clients` is required for etcd, whose members must be queried directly. */
 export function clusterOperations(
   clients: ClusterClients | undefined,
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
@@ -23,7 +26,7 @@ export function clusterOperations(
       const reported = await reportedSurvey(caller).catch(nullIfUnsupported)
       const surveyed = reported ?? (await surveyOfEtcd(caller))
       const backup = await fetchBackup(caller.etcd, caller.options)
-      // Otherwise the members would count as silent.
+      // Do not report members as unresponsive just because the request was aborted.
       caller.options.signal?.throwIfAborted()
       const members = withSilences(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
       const facts = { ...surveyed, members, backup }
@@ -60,7 +63,10 @@ export function clusterOperations(
   }
 }
 
-/** Remembers since when each member is silent: etcd does not tell, and a new leader does not know. */
+/**
+ * Tracks how long each member has been unresponsive. etcd does not report this, and a new leader
+ * has no history.
+ */
 function silenceTracker() {
   let silentSince = new Map<string, number>()
   let surveyedAt = 0

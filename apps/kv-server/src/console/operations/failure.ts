@@ -1,4 +1,4 @@
-/** Errors as the page understands them. */
+/** Converts errors to the format that the UI expects. */
 import type { Failure } from '@coracle/console/api'
 import { ClientError, Code } from '@coracle/etcd-client'
 
@@ -14,7 +14,7 @@ export class ConsoleError extends Error implements Failure {
 
 export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
   invalid: 400,
-  // Not 401, upon which browsers forget their credentials for a proxy in front.
+  // Avoid 401, which makes browsers discard their credentials for a reverse proxy.
   unauthenticated: 403,
   denied: 403,
   refused: 403,
@@ -30,13 +30,15 @@ export function toFailure(error: unknown): Failure {
   }
 }
 
-/** For `catch`: null if the server lacks the method, as etcd lacks those of coracle.Inspection. */
+/**
+ * A `catch` handler that returns null for unimplemented RPCs, such as coracle.Inspection on etcd.
+ */
 export function nullIfUnsupported(error: unknown): null {
   if (classifyError(error) !== 'unsupported') throw error
   return null
 }
 
-/** etcd gives these with various codes and prefixes. */
+/** Matched by message, because etcd returns these errors with varying codes and prefixes. */
 const NEEDS_LOGIN = /user name is empty|invalid auth token|revision .* is old/
 
 function classifyError(error: unknown): Failure['reason'] {

@@ -1,4 +1,4 @@
-/** Earlier versions and deleted keys, and putting them back. */
+/** Operations for browsing key history and restoring deleted keys. */
 import type { History, RequestOf, Version } from '@coracle/console/api'
 import type { Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
@@ -9,7 +9,7 @@ import { parseKey, formatKey } from './key-text.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS, SCAN_TIMEOUT_MS } from './operation.ts'
 
 const PAGE = 30
-/** Keys that are put back at the same time. */
+/** The number of keys restored concurrently. */
 const RESTORE_BATCH = 64
 
 export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRestore' | 'restore'> =
@@ -56,7 +56,7 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
       }
       return preview
     },
-    /** One transaction for each key, since limits on their size differ between clusters. */
+    /** Uses one transaction per key, because transaction size limits vary between clusters. */
     async restore({ prefix, revision }, { etcd, options }) {
       let restored = 0
       const create = async ({ key, value }: Pair): Promise<void> => {
@@ -102,7 +102,7 @@ async function listedVersions(
   })
 }
 
-/** With etcd: each version is found by reading at the revision before the next one. */
+/** Fallback for etcd: finds each older version by reading at `modRevision - 1`. */
 async function walkedVersions(
   request: RequestOf<'history'>,
   { etcd, options }: Caller,

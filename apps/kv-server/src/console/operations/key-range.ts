@@ -2,10 +2,13 @@ import type { KeyRange } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
 import { parseKey } from './key-text.ts'
 
-/** As the end of a range, this means that it has none. */
+/** The range end that denotes an unbounded range. */
 const NO_END = Buffer.of(0)
 
-/** The keys of `range` that have the prefix and are not before `start`. Null if there can be none. */
+/**
+ * Restricts `range` to keys that have `prefix` and sort at or after `start`. Returns null if the
+ * intersection is empty.
+ */
 export function intersect(
   prefix: Uint8Array,
   range: KeyRange = {},

@@ -1,11 +1,11 @@
-/** Keys as the page shows them and takes them: text from which every byte can be told. */
+/** The lossless text encoding that the UI uses for binary keys. */
 import type { Key } from '@coracle/console/api'
 
 export { formatKey } from '@coracle/etcd-protocol'
 
 const SLASH = 0x2f
 
-/** A backslash that starts no escape stands for itself. */
+/** A backslash that does not start an escape sequence is treated literally. */
 export function parseKey(text: Key): Buffer {
   const parts = text.split(/\\(\\|x[\da-fA-F]{2})/)
   return Buffer.concat(
@@ -16,8 +16,8 @@ export function parseKey(text: Key): Buffer {
 }
 
 /**
- * The child of `prefix` that holds `key`: the key itself, or its prefix up to the next slash. A slash at the
- * start of a key separates nothing.
+ * Returns the direct child of `prefix` that contains `key`: either the key itself or its prefix up
+ * to the next slash. A leading slash is not a separator.
  */
 export function findChild(
   prefix: Uint8Array,

@@ -1,4 +1,7 @@
-/** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
+/**
+ * Key operations. Reads need no quorum, and writes use compare-and-swap on the revision that was
+ * read.
+ */
 import type { Condition, Operation } from '@coracle/etcd-client'
 import { children } from './children.ts'
 import { ConsoleError } from './failure.ts'

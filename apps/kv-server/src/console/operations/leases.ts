@@ -1,4 +1,4 @@
-/** Leases, and the locks and elections that are made of them. */
+/** Operations for inspecting leases and lease-based locks and elections. */
 import { setImmediate } from 'node:timers/promises'
 import type { Id, Lease, Lock } from '@coracle/console/api'
 import type { LeaseInfo } from '@coracle/etcd-client'
@@ -59,8 +59,9 @@ async function leaseIds({ etcd, options }: Caller): Promise<BigInt64Array> {
 }
 
 /**
- * What `read` makes of each lease that still exists. A lease comes with all of its keys, and Kubernetes attaches
- * a thousand to each: so few are asked at a time, and the member does its other work in between.
+ * Applies `read` to each lease that still exists. Responses include all attached keys (a thousand
+ * per lease in Kubernetes), so leases are fetched in small batches, yielding to the event loop in
+ * between.
  */
 async function readLeases<Result>(
   ids: BigInt64Array,
@@ -90,7 +91,7 @@ function describe({ id, ttl, remainingTtl, keys }: LeaseInfo, maxKeys: number): 
   }
 }
 
-/** The first `count` in key order, without sorting the others. */
+/** Returns the `count` smallest keys in order, using a partial sort. */
 function takeFirst(keys: readonly Uint8Array[], count: number): Uint8Array[] {
   const first: Uint8Array[] = []
   const trim = (): Uint8Array | undefined =>

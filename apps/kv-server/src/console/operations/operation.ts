@@ -1,10 +1,12 @@
 import type { Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 
-/** An operation is a client like any other, so the cluster checks its permissions. */
+/** Operations go through an ordinary client, so the cluster enforces the caller's permissions. */
 export interface Caller {
   readonly etcd: EtcdClient
-  /** For every call: the token of the page's user, and a signal that aborts when the page has gone. */
+  /**
+   * Options for every RPC: the user's token and a signal that aborts when the browser disconnects.
+   */
   readonly options: CallOptions
 }
 
@@ -12,8 +14,8 @@ export type Handlers<Names extends Operation = Operation> = {
   readonly [Name in Names]: (request: RequestOf<Name>, caller: Caller) => Promise<ResponseOf<Name>>
 }
 
-/** How many keys a preview names. */
+/** The maximum number of keys in a preview. */
 export const PREVIEW_KEYS = 100
 
-/** For a call that scans a large store. */
+/** Timeout for RPCs that scan a large store. */
 export const SCAN_TIMEOUT_MS = 300_000

@@ -1,11 +1,11 @@
-/** The members of a Coracle cluster, all asked through one of them. */
+/** Polls all members of a Coracle cluster through a single member. */
 import type { Member } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
 import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
 import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 
-/** After this time, a member counts as not answering. */
+/** A member is considered unresponsive after this timeout. */
 export const MEMBER_TIMEOUT_MS = 2_000
 
 /** Rejects with UNIMPLEMENTED for etcd. */
@@ -38,7 +38,10 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
   }
 }
 
-/** During a rolling upgrade. All that is known of such a member is that it answers. */
+/**
+ * Builds a placeholder report for a reachable member that runs an older release during a rolling
+ * upgrade.
+ */
 function ofEarlierRelease(id: Member['ID'], own: Report): Report {
   const { leaderId, term, revision } = own.status
   const status = {

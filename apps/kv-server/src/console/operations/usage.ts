@@ -1,4 +1,4 @@
-/** Bytes and keys by prefix, for the page and `coracle du`. */
+/** Storage usage by prefix, for the UI and `coracle du`. */
 import type { RequestOf, Size, Usage } from '@coracle/console/api'
 import { intervalOf, type Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
@@ -20,7 +20,7 @@ const PAGE_BYTES = 16 << 20
 const FIRST_PAGE_PAIRS = 16
 const MAX_PAGE_PAIRS = 1_000
 
-/** With the `limit` largest children. */
+/** Returns the usage of a prefix and its `limit` largest children. */
 export async function usage(
   request: RequestOf<'usage'>,
   caller: Caller,
@@ -94,7 +94,10 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
   return { total, children: largest(children) }
 }
 
-/** etcd holds a page in memory and limits only its pairs, so their number follows the size of the last ones. */
+/**
+ * Adapts the page size to the size of recent pairs, because etcd buffers each page in memory and
+ * has no byte limit.
+ */
 async function* fetchPages(
   prefix: Uint8Array,
   { etcd, options }: Caller,

@@ -3,7 +3,7 @@ import type { Permission } from '@coracle/etcd-client'
 import { formatKey } from './key-text.ts'
 import type { Handlers } from './operation.ts'
 
-/** `ownUser` is the one that the client connects as, if any. */
+/** `ownUser` is the user that the client authenticates as, if any. */
 export function userOperations(ownUser: string | undefined): Handlers<'signIn' | 'grants'> {
   return {
     async signIn({ user: name, password }, { etcd, options }) {

@@ -1,6 +1,7 @@
 /**
- * The audit log as JSON lines. No call waits for it: while the destination is full or slow, lines wait
- * in a bounded queue. Beyond that they are lost, and a line in their place says how many.
+ * Writes the audit log as JSON lines without blocking requests. Records are buffered in a bounded
+ * queue while the destination is full or slow. On overflow, records are dropped and a marker line
+ * reports the count.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { AuditLog, CallRecord } from '@coracle/etcd-api'
@@ -10,15 +11,20 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { type Destination, openDestination } from './destination.ts'
 
-/** About 80,000 puts. */
+/** The queue limit, enough for about 80,000 put records. */
 const MAX_PENDING_BYTES = 16 << 20
-/** Lines gather for this long after each write, so that a busy member makes few system calls. */
+/** Batching delay after each write, which reduces system calls under load. */
 const GATHER_MS = 100
-/** Lines leave the heap in pieces of this size, or the garbage collector would copy them while they wait. */
+/**
+ * Queued lines are moved off-heap in chunks of this size, so that the garbage collector does not
+ * copy them.
+ */
 const PIECE_LENGTH = 8 << 10
-/** A full pipe usually has room again at once. The pause doubles up to this. */
+/**
+ * The cap for exponential backoff. Retries start fast, because a full pipe usually drains quickly.
+ */
 const MAX_RETRY_MS = 1_000
-/** A shutdown waits this long for the destination. */
+/** The timeout for flushing on shutdown. */
 const CLOSE_MS = 5_000
 const NEWLINE = 0x0a
 const NO_ROOM = new Error('the queue of the audit log is full')
@@ -27,13 +33,15 @@ export interface AuditLinesOptions {
   /** The name of this member. */
   readonly member: string
   readonly log: Pick<Log, 'error' | 'info'>
-  /** Default: real time. */
+  /** Default: the system clock. */
   readonly clock?: { readonly timeOfDay: () => number; sleep(ms: number): Promise<void> }
 }
 
 const SYSTEM_CLOCK = { timeOfDay: Date.now, sleep: (ms: number) => setTimeout(ms) }
 
-/** Undefined if the member has no audit log. Rejects if its file is not writable. */
+/**
+ * Opens the audit log, or returns undefined if it is disabled. Rejects if the file is not writable.
+ */
 export async function openAuditLog(
   { auditLogPath, name }: Pick<ServerConfig, 'auditLogPath' | 'name'>,
   log: AuditLinesOptions['log'],
@@ -51,19 +59,19 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   readonly #log: AuditLinesOptions['log']
   readonly #member: string
   readonly #clock: NonNullable<AuditLinesOptions['clock']>
-  /** The queue: full pieces, and then the newest lines. */
+  /** The queue consists of these encoded chunks, followed by the lines in `#newest`. */
   readonly #pieces: Buffer[] = []
   #newest = ''
   #queuedLines = 0
-  /** Of the pieces, and of the batch that is being written. */
+  /** Total size of the queued chunks and the in-flight batch. */
   #encodedBytes = 0
-  /** Lines that were lost after the last one in the queue. */
+  /** The number of records dropped since the last enqueued record. */
   #lost = 0
-  /** Lines that were neither written nor reported as lost in the audit log. */
+  /** The number of records not yet written or counted in a written marker line. */
   #unwritten = 0
   #writing: Promise<void> | null = null
   #isClosed = false
-  /** How the lines of one millisecond begin. */
+  /** The cached line prefix for the current millisecond. */
   #head = { time: Number.NaN, text: '' }
 
   constructor(destination: Destination, { member, log, clock = SYSTEM_CLOCK }: AuditLinesOptions) {
@@ -77,7 +85,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     return this.#encodedBytes + this.#newest.length
   }
 
-  /** Throws if the line is lost. */
+  /** Enqueues a record. Throws if the queue is full and the record is dropped. */
   write(record: CallRecord): void {
     this.#unwritten += 1
     if (this.#lost > 0 || this.pendingBytes >= MAX_PENDING_BYTES) {
@@ -89,13 +97,13 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#writing ??= this.#writeAll()
   }
 
-  /** Writes the lines that wait, or logs how many are lost. */
+  /** Flushes the queue. On timeout, logs the number of lost records. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.race([this.#writing, this.#untilGivingUp()])
     this.#isClosed = true
     if (this.#unwritten > 0)
       this.#log.error({ lost: this.#unwritten }, 'stopping with lines that the audit log lacks')
-    // A write that hangs would also hold up the closing of its file.
+    // Close only after a successful flush, because a hung write would block the close.
     else await this.#destination[Symbol.asyncDispose]()
   }
 
@@ -139,7 +147,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#writing = null
   }
 
-  /** Tries until it succeeds. Resolves with false if the log was closed first. */
+  /** Writes a batch, retrying on errors. Resolves with false if the log is closed first. */
   async #writeWhole(batch: Buffer): Promise<boolean> {
     let written = 0
     let retryMs = 1
@@ -147,7 +155,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     while (written < batch.length) {
       if (this.#isClosed) return false
       try {
-        // A new file must not begin with the rest of a line.
+        // After rotation, rewind so that the new file does not start with a partial line.
         if (await this.#destination.refresh())
           written = batch.subarray(0, written).lastIndexOf(NEWLINE) + 1
         written += await this.#destination.write(batch.subarray(written))

@@ -1,13 +1,15 @@
-/** Where the audit log goes: a file, a named pipe, or standard output. */
+/** Audit log destinations: a file, a named pipe or stdout. */
 import { constants, write } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { promisify } from 'node:util'
 
 export interface Destination extends AsyncDisposable {
-  /** Follows a rotation. Resolves with whether what was written so far is no longer there. */
+  /**
+   * Reopens the file after log rotation. Resolves with true if the file was replaced or truncated.
+   */
   refresh(): Promise<boolean>
-  /** Resolves with the number of bytes that were taken. Rejects with EAGAIN while a pipe is full. */
+  /** Resolves with the number of bytes written. Rejects with EAGAIN if the pipe is full. */
   write(bytes: Uint8Array): Promise<number>
 }
 
@@ -36,7 +38,9 @@ export async function openDestination(path: string): Promise<Destination> {
   }
 }
 
-/** A full volume must not prevent a start. The first write opens the file again, and reports the error. */
+/**
+ * A full volume must not prevent startup. The first write retries the open and reports the error.
+ */
 function nullIfFull(error: NodeJS.ErrnoException): null {
   // Node.js has no error code for EDQUOT.
   if (error.code === 'ENOSPC' || error.errno === -os.errno.EDQUOT) return null
@@ -55,13 +59,16 @@ async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint
   }
 }
 
-/** A process that has ended on a full disk may have left half a line. */
+/** Terminates a partial line, which a previous process may have left when the disk was full. */
 async function endLastLine(handle: FileHandle, size: number): Promise<void> {
   const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1)
   if (buffer[0] !== NEWLINE) await handle.write('\n')
 }
 
-/** Without a reader every write fails, so that no line counts as written which would end with the pipe's buffer. */
+/**
+ * Writes fail while the pipe has no reader, so that records are not silently lost in the pipe
+ * buffer.
+ */
 function namedPipe(path: string): Destination {
   let handle: FileHandle | undefined
   return {
@@ -75,7 +82,8 @@ function namedPipe(path: string): Destination {
 }
 
 function standardOutput(): Destination {
-  // Node makes a pipe non-blocking when this stream is first used, so no write can hold up the exit.
+  // Accessing `process.stdout` puts a pipe in non-blocking mode, so that a write cannot block
+  // process exit.
   const { fd } = process.stdout
   return {
     refresh: () => Promise.resolve(false),

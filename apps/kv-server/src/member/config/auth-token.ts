@@ -40,7 +40,7 @@ export function parseAuthToken(text: string): AuthToken {
   return { type, method, publicKeyFile, privateKeyFile, ttlMs: Math.round(ttlMs) }
 }
 
-/** Warnings about options without an effect, with which etcd starts, too. */
+/** Returns warnings for ignored token options. etcd also accepts these options. */
 export function idleTokenOptions(text: string): readonly string[] {
   const [type, ...rest] = text.split(',')
   const idle = type === 'jwt' ? rest.filter((each) => !KNOWN.includes(parseOptionName(each))) : rest
@@ -58,7 +58,7 @@ function nameAndValue(text: string): readonly [string, string] {
   throw new UsageError(`--auth-token takes ${KNOWN.join(', ')}, each with a value, not '${text}'`)
 }
 
-/** Reads the key files. Rejects if one is unreadable, or does not fit the method. */
+/** Reads the key files. Rejects if a key is unreadable or does not match the signing method. */
 export async function loadAuthToken(token: AuthToken): Promise<EtcdAuthOptions['tokens'] & {}> {
   if (token.type === 'simple') return 'simple'
   const { method, publicKeyFile, privateKeyFile, ttlMs } = token

@@ -1,4 +1,4 @@
-/** Converts cipher suite names of the IANA, which Go uses, to those of OpenSSL. */
+/** Converts IANA cipher suite names, which Go uses, to OpenSSL names. */
 import { getCiphers } from 'node:tls'
 
 const AVAILABLE: ReadonlySet<string> = new Set(getCiphers())
@@ -6,7 +6,7 @@ const AVAILABLE: ReadonlySet<string> = new Set(getCiphers())
 /** Null if OpenSSL does not support the suite. */
 export function openSslName(suite: string): string | null {
   const name = suite
-    // The names of TLS 1.3 are the same.
+    // TLS 1.3 suite names need no conversion.
     .replace(/^TLS_(.*)_WITH_(.*)$/, (_, exchange: string, cipher: string) =>
       [...(exchange === 'RSA' ? [] : [exchange]), cipher]
         .join('_')
@@ -18,7 +18,7 @@ export function openSslName(suite: string): string | null {
   return AVAILABLE.has(name.toLowerCase()) ? name : null
 }
 
-/** Suites that Go supports and OpenSSL disables as too weak. They are skipped, not errors. */
+/** Weak suites that Go supports but OpenSSL disables. They are skipped rather than rejected. */
 const TOO_WEAK = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128|3DES_EDE_CBC)_SHA$/
 
 /** Whether etcd accepts a suite that OpenSSL disables. */

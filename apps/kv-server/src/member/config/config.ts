@@ -1,4 +1,4 @@
-/** Converts flags to the configuration of a member, and checks their combinations. */
+/** Builds and validates the member configuration from flags. */
 import type { AutoCompaction } from '@coracle/etcd-api'
 import type { Peer } from '@coracle/raft-core'
 import { UsageError } from '../../base/arguments/usage.ts'
@@ -23,30 +23,33 @@ export interface ServerConfig extends Beginning, Security {
   readonly name: string
   readonly dataDir: string
   readonly listenClients: readonly Endpoint[]
-  /** For HTTP only. If empty, `listenClients` serve HTTP, too. */
+  /** HTTP-only endpoints. If empty, HTTP is served on `listenClients`. */
   readonly listenHttp: readonly Endpoint[]
   readonly advertiseClientUrls: readonly string[]
-  /** For metrics and health checks only. */
+  /** Endpoints that serve only metrics and health checks. */
   readonly listenMetrics: readonly Endpoint[]
   readonly listenPeers: readonly Endpoint[]
-  /** `--initial-advertise-peer-urls`: they identify this member among the initial members. */
+  /** The `--initial-advertise-peer-urls`, which identify this member in the initial cluster. */
   readonly advertisePeerUrls: readonly string[]
   readonly clusterToken: string
-  /** The domain of DNS discovery, which finds the other initial members at the first start. Null: not used. */
+  /** The domain for DNS discovery during bootstrap, or null if disabled. */
   readonly srvDomain: SrvDomain | null
-  /** The same for the discovery service. */
+  /** The discovery service used during bootstrap, or null if disabled. */
   readonly discovery: DiscoveryService | null
-  /** False: this member joins an existing cluster, to which it was added. */
+  /** False if this member was added to an existing cluster. */
   readonly isNewCluster: boolean
-  /** With an empty data directory, this member adds itself to the cluster of its peers. */
+  /** Whether this member adds itself to its peers' cluster if the data directory is empty. */
   readonly autoJoin: boolean
-  /** Names the snapshot that the cluster was restored from, if any. Not a flag: the data directory has it. */
+  /**
+   * Identifies the snapshot that the cluster was restored from, if any. Read from the data
+   * directory.
+   */
   readonly origin?: string | undefined
-  /** The addresses of the other members, for a member that joins and has no membership yet. */
+  /** Seed peers, used by a joining member until it receives the cluster membership. */
   readonly contacts: readonly Peer[]
   /** Restart as a one-member cluster from this member's data. */
   readonly forceNewCluster: boolean
-  /** Interval of data corruption checks by the leader, in milliseconds. 0: disabled. */
+  /** Interval between the leader's corruption checks, in milliseconds. 0 disables the checks. */
   readonly corruptCheckMs: number
   /** Check for data corruption before serving clients. */
   readonly initialCorruptCheck: boolean
@@ -54,28 +57,28 @@ export interface ServerConfig extends Beginning, Security {
   readonly electionMs: number
   readonly leaderPriority: number
   readonly preVote: boolean
-  /** Whether most of the first election timeout counts as elapsed when the member starts. */
+  /** Whether to fast-forward most of the first election timeout at startup. */
   readonly electsEarly: boolean
   readonly snapshotEntries: number
   readonly keepEntries: number
   readonly maxRequestBytes: number
-  /** Null: disabled. */
+  /** Null if auto-compaction is disabled. */
   readonly autoCompaction: AutoCompaction | null
   readonly authToken: AuthToken
   readonly servesConsole: boolean
-  /** The thresholds of the log of slow requests. */
+  /** Slow request log thresholds. */
   readonly slowRequests: { readonly requestMs: number; readonly applyMs: number }
-  /** `stdout`, or the path of a file. Null: no audit log. */
+  /** `stdout` or a file path. Null disables the audit log. */
   readonly auditLogPath: string | null
   readonly logRedaction: boolean
   readonly logRedactionSecretFile: string | null
-  /** What only the client API reads, as it takes it. */
+  /** Options passed through to the client API server. */
   readonly api: ApiOptions
   readonly peerTransport: 'tcp' | 'grpc'
-  /** Of a new data directory. Existing ones keep theirs. */
+  /** The storage engine for a new data directory. Ignored for an existing directory. */
   readonly storage: 'file' | 'level'
   readonly fsync: boolean
-  /** Warnings about flags without an effect. */
+  /** Warnings about ignored flags. */
   readonly remarks: readonly string[]
 }
 
@@ -83,8 +86,8 @@ export interface ServerConfig extends Beginning, Security {
 const MAX_ELECTION_MS = 50_000
 
 /**
- * Throws a {@link UsageError} if the settings contradict each other. If the data directory is initialized,
- * the flags about the initial cluster are not checked.
+ * Throws a {@link UsageError} for conflicting settings. Bootstrap flags are not validated if the
+ * data directory is already initialized.
  */
 export function resolveConfig(
   settings: Settings,
@@ -148,7 +151,7 @@ export function resolveConfig(
     maxRequestBytes: settings['max-request-bytes'],
     autoCompaction: parseAutoCompaction(settings),
     authToken: parseAuthToken(settings['auth-token']),
-    // Who has turned off the gateway wants no access to keys over HTTP.
+    // Disabling the gateway also disables the console, because both expose keys over HTTP.
     servesConsole: settings['enable-console'] && settings['enable-grpc-gateway'],
     slowRequests: {
       requestMs: Math.ceil(settings['warning-unary-request-duration']),
@@ -176,7 +179,7 @@ export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): s
 
 function resolveAuditLogPath(settings: Settings): string | null {
   const path = settings['audit-log-path']
-  // Otherwise `stderr` would be taken for the name of a file.
+  // Prevent names such as `stderr` from being treated as file paths.
   if (['stderr', 'default', '-', ...settings['log-outputs']].includes(path))
     throw new UsageError(
       `--audit-log-path must be stdout or a file, and none of --log-outputs, not '${path}'`,
@@ -188,7 +191,7 @@ const HOUR_MS = 3_600_000
 /** Unlike etcd, auto-compaction is enabled by default: otherwise history grows until the quota is exceeded. */
 const DEFAULT_HISTORY_MS = HOUR_MS
 
-/** A number without a unit is in hours, or in revisions. */
+/** A retention without a unit means hours in periodic mode and revisions in revision mode. */
 function parseAutoCompaction(settings: Settings): AutoCompaction | null {
   const mode = settings['auto-compaction-mode']
   const text = settings['auto-compaction-retention']

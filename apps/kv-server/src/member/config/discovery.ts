@@ -4,27 +4,27 @@ import type { Settings } from '../flags/parse.ts'
 
 export interface SrvDomain {
   readonly domain: string
-  /** Distinguishes several clusters of a domain. Empty: no suffix. */
+  /** An optional SRV name suffix that distinguishes clusters in the same domain. */
   readonly serviceName: string
 }
 
 const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
 
-/** Another cluster, at which the initial members register. */
+/** A separate cluster that the initial members register with. */
 export interface DiscoveryService {
   /** Identifies the new cluster. Replaces `--initial-cluster-token`. */
   readonly token: string
-  /** At least one. */
+  /** Never empty. */
   readonly endpoints: readonly DiscoveryEndpoint[]
   readonly dialTimeoutMs: number
   readonly requestTimeoutMs: number
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
   readonly certificate: { readonly certFile: string; readonly keyFile: string } | null
-  /** Null: Node's default CA certificates. */
+  /** If null, Node's default CA certificates are used. */
   readonly trustedCaFile: string | null
   readonly verifiesCertificates: boolean
-  /** Null: no authentication. */
+  /** Null disables authentication. */
   readonly user: { readonly name: string; readonly password: string } | null
 }
 
@@ -82,7 +82,7 @@ export function resolveDiscoveryService(settings: Settings): DiscoveryService | 
     certificate,
     trustedCaFile,
     verifiesCertificates: !settings['discovery-insecure-skip-tls-verify'],
-    // As in etcd, both are required.
+    // As in etcd, authentication requires both a user name and a password.
     user: name === '' || password === '' ? null : { name, password },
   }
 }
@@ -123,7 +123,7 @@ const OF_SERVICE = [
   'discovery-password',
 ] as const
 
-/** Warnings about flags without an effect. */
+/** Returns warnings for ignored discovery flags. */
 export function idleDiscovery(
   settings: Settings,
   { isInitialized }: { readonly isInitialized: boolean },

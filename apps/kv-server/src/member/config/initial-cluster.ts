@@ -1,4 +1,4 @@
-/** The initial members of a cluster, and which of them is this one. */
+/** Parses the initial cluster configuration and identifies the local member. */
 import { isIP } from 'node:net'
 import { clusterId, type EtcdId, memberId, nodeIdOf } from '@coracle/etcd-api'
 import type { NodeId } from '@coracle/raft-core'
@@ -6,7 +6,7 @@ import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
 import { checkUrl, parseHost, urls } from './urls.ts'
 
-/** A member with which the cluster is bootstrapped. */
+/** A member of the initial cluster. */
 export interface InitialMember {
   readonly name: string
   readonly id: EtcdId
@@ -15,7 +15,7 @@ export interface InitialMember {
 }
 
 export interface Beginning {
-  /** This member. It is one of `initialMembers`. */
+  /** The local member's entry in `initialMembers`. */
   readonly member: InitialMember
   readonly initialMembers: readonly InitialMember[]
   readonly clusterId: EtcdId
@@ -30,7 +30,10 @@ export function resolveBeginning(settings: BeginningSettings): Beginning {
   }
 }
 
-/** For an initialized data directory: contradictory flags are ignored, because addresses may have changed. */
+/**
+ * Lenient variant for an initialized data directory. Ignores conflicting flags, because addresses
+ * may have changed since bootstrap.
+ */
 export function beginningIfAny(settings: Settings): Beginning {
   try {
     return resolveBeginning(settings)
@@ -89,7 +92,7 @@ function ownMember(settings: BeginningSettings, members: readonly InitialMember[
   return own
 }
 
-/** Host names may resolve to the same addresses, which is checked at the first start. */
+/** Different host names may resolve to the same address. This is verified during bootstrap. */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
   const isName = (url: string): boolean =>
     isIP(parseHost(url)) === 0 && parseHost(url) !== 'localhost'

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 
-/** Reads `--log-redaction-secret-file`, without surrounding whitespace. */
+/** Reads `--log-redaction-secret-file` and trims surrounding whitespace. */
 export async function loadRedactionSecret(path: string | null): Promise<string | undefined> {
   try {
     return path === null ? undefined : (await readFile(path, 'utf8')).trim()

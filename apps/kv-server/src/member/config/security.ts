@@ -1,4 +1,4 @@
-/** The TLS configuration for clients and for peers, by flags and URLs. */
+/** Derives the client and peer TLS configuration from flags and URLs. */
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
 import { resolveClientTls, idleTls, resolvePeerTls, type TlsConfig } from './tls.ts'
@@ -12,13 +12,13 @@ import {
 } from './urls.ts'
 
 export interface Security {
-  /** Null: no client URL is https. */
+  /** Null if no client URL uses HTTPS. */
   readonly clientTls: TlsConfig | null
   readonly peerTls: TlsConfig | null
 }
 
 export interface Listening {
-  /** For gRPC, HTTP and metrics. */
+  /** The gRPC, HTTP and metrics endpoints. */
   readonly clients: readonly Endpoint[]
   readonly peers: readonly Endpoint[]
   readonly dataDir: string
@@ -52,12 +52,15 @@ export function resolveSecurity(settings: Settings, listening: Listening): Secur
   return { clientTls, peerTls }
 }
 
-/** Warnings about flags without an effect. */
+/** Returns warnings for ignored TLS flags. */
 export function idleSecurity(settings: Settings, listening: Listening): readonly string[] {
   return idleTls(settings, wantedBy(listening))
 }
 
-/** The first kind of URL that needs the certificate for clients; `client urls` is etcd's wording. */
+/**
+ * Names the first setting that requires client-facing TLS, for error messages. `client urls` is
+ * etcd's wording.
+ */
 function nameSecureUrls(settings: Settings): string {
   const endpoints = listenEndpoints(settings)
   const isSecure = (flag: ListenFlag): boolean => endpoints[flag].some((each) => each.isSecure)

@@ -1,16 +1,19 @@
-/** Cuts JSON into its fields without parsing their values, which would round 64-bit numbers. */
+/** Splits JSON into fields. Values are not parsed, because 64-bit integers would lose precision. */
 import type { Cell } from '@coracle/console/api'
 
 const MAX_FIELDS = 100
 const MAX_LENGTH = 200
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
 
-/** The text must be JSON. */
+/** The input must be valid JSON. */
 export function toCells(json: string): Cell[] {
   return splitFields(json).map(([field, text]) => [field && shorten(field), shorten(text)])
 }
 
-/** The first fields of an object, with the whole text of each. Any other value is one field without a name. */
+/**
+ * Returns up to `MAX_FIELDS` fields of an object with their raw JSON values. A non-object yields a
+ * single unnamed field.
+ */
 export function splitFields(json: string): Cell[] {
   if (!json.trimStart().startsWith('{')) return [[null, json]]
   const fields: Cell[] = []

@@ -1,4 +1,4 @@
-/** Changing rows and jobs, by transactions of `@coracle/tables`. */
+/** Modifies rows and jobs using `@coracle/tables` transactions. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { type Key as RowKey, TablesError } from '@coracle/tables'
 import { changeJobs, ConflictError, fetchDeadIds, writeRow } from '@coracle/tables/inspect'
@@ -9,8 +9,8 @@ import { openReader } from './databases.ts'
 import { parseCursor } from './reads.ts'
 
 /**
- * Makes a client that sends the metadata, and so the user's token, with every call. A database makes calls of
- * its own, which take no options from the console.
+ * Creates a client that attaches `metadata`, including the user's token, to every RPC. The console
+ * cannot pass per-call options to the RPCs that a database makes internally.
  */
 export type Connect = (metadata: Readonly<Record<string, string>>) => EtcdClient
 
@@ -61,7 +61,7 @@ function checkChanged(count: number, conflict: string): null {
   return null
 }
 
-/** Says what became of a single transaction. */
+/** Rethrows a transaction error with a message that states whether anything was written. */
 function explain(error: unknown): never {
   if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN')
     throw new ConsoleError('unavailable', 'The cluster has not confirmed the change.')

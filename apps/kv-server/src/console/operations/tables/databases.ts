@@ -1,4 +1,4 @@
-/** Finds the databases of tables among the keys. No list of them is stored. */
+/** Discovers `@coracle/tables` databases by scanning the keyspace, because there is no registry. */
 import type { Key, RequestOf, ResponseOf } from '@coracle/console/api'
 import { TablesLayout } from '@coracle/etcd-protocol'
 import { isDatabase, Reader } from '@coracle/tables/inspect'
@@ -11,7 +11,7 @@ const MAX_DEPTH = 8
 const MAX_PREFIXES = 300
 const SEARCH_MS = 3_000
 
-/** Level by level, so that a large tree beside a database does not hide it. */
+/** Searches breadth-first, so that one large subtree cannot exhaust the search budget. */
 export async function databases(
   request: RequestOf<'databases'>,
   caller: Caller,
@@ -48,7 +48,7 @@ export function openReader(database: Key, { etcd, options }: Caller): Reader {
   return new Reader(etcd, parseKey(database).toString(), options)
 }
 
-/** A user may have the rights to a database, and not to the prefixes above it. */
+/** A user may have access to a database but not to its parent prefixes. */
 function falseIfDenied(error: unknown): false {
   if (toFailure(error).reason !== 'denied') throw error
   return false

@@ -1,4 +1,4 @@
-/** Reading tables and queues. As with keys, that needs no quorum. */
+/** Read operations for tables and queues. Like key reads, they need no quorum. */
 import type { Job, Key, Row } from '@coracle/console/api'
 import type { Job as StoredJob } from '@coracle/tables'
 import {
@@ -47,7 +47,10 @@ function toRow({ stored, key, text, isJson, flaw }: StoredRow): Row {
   }
 }
 
-/** Ages are by the clock of this process, which is more likely to agree with the workers than a browser's. */
+/**
+ * Computes ages on the server, whose clock is more likely than the browser's to match the workers'
+ * clocks.
+ */
 function toJob({ stored, text, job }: FoundJob, now: number): Job {
   if (job === null)
     return { stored: formatKey(stored), id: null, payload: [[null, shorten(text)]], attempts: 0 }
@@ -64,7 +67,7 @@ function toJob({ stored, text, job }: FoundJob, now: number): Job {
   }
 }
 
-/** Nothing has checked the types of these fields, which another tool may have written. */
+/** Checks the field types, because another tool may have written the job. */
 function toFailure({ error, cause, failedAt }: StoredJob, now: number): Job['failure'] {
   if (typeof error !== 'string') return undefined
   const ageMs = typeof failedAt === 'number' ? now - failedAt : null
