@@ -1,4 +1,4 @@
-/** Finds the command of a command line, and runs it. */
+/** Dispatches a command line to its command. */
 import { ETCDCTL_COMMANDS, expand } from './base/arguments/abbreviations.ts'
 import type { Run } from './base/arguments/command.ts'
 import { splitCommand } from './base/arguments/split-command.ts'
@@ -7,8 +7,8 @@ import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { COMMAND_WORDS, COMMANDS } from './commands.ts'
 
 /**
- * Resolves with the exit code. `program` is the path of the main program, which starts a member. `onLoaded`
- * is called between loading the code of the command and running it.
+ * Resolves with the exit code. `program` is the path of the server entry point. `onLoaded` is
+ * called after the command is imported and before it runs.
  */
 export async function runCommand(
   args: readonly string[],
@@ -30,7 +30,7 @@ async function load(args: readonly string[]): Promise<readonly [Run, readonly st
   const isFirst = args[0] === word
   if (isFirst && name === 'help') return load([...rest, '--help'])
   if (isFirst && name === 'version') return load(['--version', ...rest])
-  // The other commands of `snapshot` work on files, with the flags of etcdutl.
+  // Except for `save`, the `snapshot` subcommands operate on files and take etcdutl's flags.
   const isOfFiles = name === 'snapshot' && expand(splitCommand(rest).word, ['save']) !== 'save'
   const entry = isOfFiles ? undefined : COMMANDS.get(name)
   if (entry !== undefined && (isFirst || entry.mayFollowFlags))

@@ -1,4 +1,7 @@
-/** Generates apps/docs/reference/flags.md from the flags: `vitest -u` updates it. */
+/**
+ * Generates apps/docs/reference/flags.md from the flag definitions. Run `vitest -u` to update the
+ * page.
+ */
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { OLD_NAMES } from '../src/member/flags/old-names.ts'

@@ -1,4 +1,4 @@
-/** The text of `--version`. Installers look for the last line, which is etcd's first. */
+/** The `--version` output. The last line matches etcd's first line, which installers search for. */
 import { ETCD_VERSION } from '@coracle/etcd-api'
 import manifest from '../../package.json' with { type: 'json' }
 

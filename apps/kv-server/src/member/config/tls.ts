@@ -1,4 +1,4 @@
-/** Converts the TLS flags to the configuration for clients or for peers. */
+/** Builds the client and peer TLS configurations from flags. */
 import { join } from 'node:path'
 import type { SecureVersion } from 'node:tls'
 import { UsageError } from '../../base/arguments/usage.ts'
@@ -6,40 +6,45 @@ import type { SecuritySettings, TlsVersion } from '../flags/security.ts'
 import { isTooWeak, openSslName } from './ciphers.ts'
 
 export interface TlsConfig {
-  /** For messages: `clients` or `members`. */
+  /** The label used in log and error messages. */
   readonly side: 'clients' | 'members'
   readonly certFile: string
   readonly keyFile: string
-  /** The certificate for outgoing connections. Null: the same as for incoming ones. */
+  /** The client certificate for outgoing connections. If null, the server certificate is used. */
   readonly calling: { readonly certFile: string; readonly keyFile: string } | null
-  /** Null: Node's default CA certificates. */
+  /** If null, Node's default CA certificates are used. */
   readonly trustedCaFile: string | null
   readonly crlFile: string | null
-  /** The host name that certificates of peers must be valid for. Null: the host of their URL. */
+  /**
+   * The host name to verify peer certificates against. If null, the host in the peer URL is used.
+   */
   readonly serverName: string | null
   /** Whether incoming connections need a client certificate. */
   readonly requiresCertificate: boolean
-  /** Empty: any. */
+  /** An empty list allows any name. */
   readonly allowedCommonNames: readonly string[]
   readonly allowedHostnames: readonly string[]
   /** Whether the SAN of a client certificate must match the source address. */
   readonly checksCallerAddress: boolean
-  /** For generated certificates, which encrypt but do not authenticate. Null: from files. */
+  /**
+   * Settings for self-signed certificates, which provide encryption but no authentication. Null if
+   * the operator supplies the certificates.
+   */
   readonly selfSigned: { readonly hosts: readonly string[]; readonly years: number } | null
   readonly minVersion: SecureVersion
   readonly maxVersion: SecureVersion
-  /** In OpenSSL's syntax. Null: Node's default. */
+  /** An OpenSSL cipher list, or null for Node's default. */
   readonly ciphers: string | null
 }
 
-/** What the TLS of one side, clients or peers, depends on besides its own flags. */
+/** Inputs to the client or peer TLS configuration other than the TLS flags. */
 export interface TlsContext {
   readonly dataDir: string
-  /** Whether a listen URL of this side is https. */
+  /** Whether any listen URL uses HTTPS. */
   readonly isWanted: boolean
-  /** The domain of DNS discovery. Null: not used. */
+  /** The DNS discovery domain, or null if DNS discovery is disabled. */
   readonly srvDomain: string | null
-  /** The SAN of a generated certificate. */
+  /** Subject alternative names for a generated certificate. */
   readonly hosts: readonly string[]
 }
 
@@ -73,8 +78,8 @@ export function resolveClientTls(
 }
 
 /**
- * The same for peers. The certificate is also used for outgoing connections to https URLs, even if this member
- * listens without TLS.
+ * The peer counterpart of {@link resolveClientTls}. The certificate is also used for outgoing HTTPS
+ * connections, even if this member listens without TLS.
  */
 export function resolvePeerTls(settings: SecuritySettings, context: TlsContext): TlsConfig | null {
   const common = resolveProtocol(settings)
@@ -100,8 +105,8 @@ export function resolvePeerTls(settings: SecuritySettings, context: TlsContext):
     ...files,
     side: 'members',
     calling: resolveKeyPair(settings, 'peer-client-cert-file', 'peer-client-key-file'),
-    // As in etcd: SRV records may be forged, and a public CA signs certificates for any host. So the certificate
-    // must be valid for the domain itself.
+    // As in etcd, verify the certificate against the discovery domain, because a forged SRV record
+    // could point to any host with a publicly trusted certificate.
     serverName: isAuto || trustedCaFile !== null ? null : context.srvDomain,
     trustedCaFile,
     crlFile: settings['peer-crl-file'] || null,
@@ -113,7 +118,10 @@ export function resolvePeerTls(settings: SecuritySettings, context: TlsContext):
   }
 }
 
-/** Warnings about TLS flags without an effect, because no listen URL is https. */
+/**
+ * Returns warnings for weak cipher suites, and for TLS flags that are ignored because no listen URL
+ * uses HTTPS.
+ */
 export function idleTls(
   settings: SecuritySettings,
   isWanted: { readonly clients: boolean; readonly members: boolean },

@@ -8,7 +8,10 @@ import type { Settings } from '../flags/parse.ts'
 /** A listen address: an IP address with a port, or the path of a Unix socket. */
 export type Endpoint = Place & { readonly isSecure: boolean }
 
-/** Default: the listen URLs. Throws a {@link UsageError} if one is a wildcard, which clients cannot use. */
+/**
+ * Returns the advertised client URLs, which default to the listen URLs. Throws a {@link UsageError}
+ * if that default would advertise a wildcard address.
+ */
 export function advertisedClientUrls(settings: Settings): readonly string[] {
   if (settings['advertise-client-urls'] !== '') return urls(settings, 'advertise-client-urls')
   const listening = urls(settings, 'listen-client-urls')
@@ -33,14 +36,17 @@ const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
   'listen-metrics-urls',
 ])
 
-/** Flags whose http and https URLs may share a port: the server detects TLS by the first bytes. Peers cannot. */
+/**
+ * Flags whose HTTP and HTTPS URLs may share a port, because the listener sniffs for TLS. Peer
+ * listeners do not support this.
+ */
 const BOTH_WAYS: ReadonlySet<ListenFlag> = new Set([
   'listen-client-urls',
   'listen-client-http-urls',
   'listen-metrics-urls',
 ])
 
-/** The listen addresses of each flag. Throws a {@link UsageError} if two flags have the same address. */
+/** Parses the listen addresses of each flag. Throws a {@link UsageError} on duplicate addresses. */
 export function listenEndpoints(
   settings: Settings,
 ): Readonly<Record<ListenFlag, readonly Endpoint[]>> {
@@ -77,12 +83,12 @@ export function urls<Flag extends UrlFlag>(
 }
 
 const URL_FORM = /^(https?):\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+):(\d{1,5})\/?$/
-/** As in etcd, everything after the scheme is a path, also if it looks like a host and a port. */
+/** As in etcd, everything after the scheme is a path, even if it looks like `host:port`. */
 const SOCKET_FORM = /^(unixs?):\/\/(\S+)$/
-/** The maximum length of a socket path on all systems (`sun_path`), without the final zero byte. */
+/** The longest portable socket path (`sun_path`), excluding the NUL terminator. */
 const MAX_PATH_BYTES = 103
 
-/** Normalizes a URL as etcd does: without a path, unless it is a Unix socket. */
+/** Validates and normalizes a URL as etcd does. Only Unix socket URLs may have a path. */
 export function checkUrl(given: string, flag: UrlFlag | 'initial-cluster'): string {
   const url = given.trim()
   const [, , path] = SOCKET_FORM.exec(url) ?? []
@@ -102,7 +108,7 @@ export function checkUrl(given: string, flag: UrlFlag | 'initial-cluster'): stri
 
 const ALMOST_A_URL = /^(?:(https?):\/*)?(\[[^\]]+\]|[^\s:/?#[\]@]*)(?::(\d*))?(?:\/.*)?$/i
 
-/** A suffix for errors about a URL without a scheme or port, or with a path: the probable URL. */
+/** Returns a "did you mean" suffix for a URL that has a path or lacks a scheme or port. */
 function meantBy(text: string, flag: string): string {
   const [, scheme = 'http', host = '', port = ''] = ALMOST_A_URL.exec(text) ?? []
   if (host === '' && port === '') return ''
@@ -133,7 +139,7 @@ function listenEndpoint(url: string, flag: ListenFlag): Endpoint {
   return { host, port: Number(port), isSecure: scheme === 'https' }
 }
 
-/** The host of a checked URL, without brackets. A Unix socket is on localhost. */
+/** Returns the host of a validated URL without IPv6 brackets, or `localhost` for a Unix socket. */
 export function parseHost(url: string): string {
   const [, , host] = URL_FORM.exec(url) ?? []
   return host?.replaceAll(/[[\]]/g, '') ?? 'localhost'
@@ -143,7 +149,7 @@ function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::'
 }
 
-/** `host:port`, with the brackets that IPv6 needs, or `unix://path`. */
+/** Formats an endpoint as `host:port`, `[ipv6]:port` or `unix://path`. */
 export function formatEndpoint(endpoint: Place): string {
   if ('path' in endpoint) return `unix://${endpoint.path}`
   const { host, port } = endpoint

@@ -1,8 +1,14 @@
-/** A member with a full disk rejects puts, serves reads, and continues when there is space. */
+/**
+ * Disk-full handling. The member rejects puts, keeps serving reads and recovers once space is
+ * freed.
+ */
 import { type DiskSpace, diskSpace } from '@coracle/storage-file'
 import type { Log } from '../../base/log/log.ts'
 
-/** Writes wait until `stop` aborts, or until disposal. */
+/**
+ * Creates a disk space monitor that logs state changes. Blocked writes are cancelled when `stop`
+ * aborts or the monitor is disposed.
+ */
 export function loggedDiskSpace(dataDir: string, log: Log, stop: AbortSignal): DiskSpace {
   const space = diskSpace(
     {

@@ -1,9 +1,9 @@
-/** Small files and directories that survive a power loss, and that only the user of the process can read. */
+/** Crash-safe creation of small files and directories with owner-only permissions. */
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory, syncPath } from '@coracle/storage-file'
 
-/** Writes and syncs a temporary file, then renames it: after a crash, either the old or the new file exists. */
+/** Replaces a file atomically by writing, syncing and renaming a temporary file. */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const temporary = toTemporaryPath(path)
   await writeFile(temporary, text, { mode: 0o600, flush: true })
@@ -11,15 +11,14 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   await syncDirectory(dirname(path))
 }
 
-/** The name of the temporary file. */
 export function toTemporaryPath(path: string): string {
   return `${path}.new`
 }
 
 /**
- * Creates a directory if it is missing, and syncs the names in it and those that lead to it. One that exists
- * is synced, too: a killed process or `mv` leaves names that are only in the page cache. Resolves with the
- * outermost directory that it created.
+ * Creates a directory if needed, and fsyncs it and its ancestors. Existing directories are synced
+ * as well, because a killed process or `mv` may have left unsynced entries. Resolves with the
+ * topmost directory created.
  */
 export async function durableDirectory(path: string): Promise<string | undefined> {
   const created = await mkdir(path, { recursive: true, mode: 0o700 })

@@ -1,6 +1,7 @@
 /**
- * etcd's own data in a data directory: `migrate` leaves it there, and a member never reads it. If it changes,
- * etcd has run again or a restore job has replaced it, and the operator expects it to be served.
+ * Detects changes to the etcd files that `migrate` leaves in a data directory. Members never serve
+ * these files. A change means that etcd ran again or a restore job replaced them, in which case the
+ * operator expects that data to be served.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -10,10 +11,15 @@ import type { Log } from '../../base/log/log.ts'
 import { replaceFile } from './durable.ts'
 import { ETCD_MEMBER } from './foreign-files.ts'
 
-/** Contains the fingerprint of etcd's database. Hidden, so that earlier releases ignore it. */
+/**
+ * The file that stores the etcd database fingerprint. It is a dotfile so that older releases ignore
+ * it.
+ */
 export const ETCD_FINGERPRINT = '.etcd-fingerprint'
 const ABSENT = 'absent'
-/** Covers both meta pages at every page size. Each commit of bbolt changes one of them. */
+/**
+ * Large enough to cover both bbolt meta pages at any page size. Every commit updates one meta page.
+ */
 const META_BYTES = 128 << 10
 
 export function etcdDatabaseLocation(dataDir: string): string {
@@ -24,13 +30,16 @@ export async function recordEtcdData(dataDir: string): Promise<void> {
   await replaceFile(join(dataDir, ETCD_FINGERPRINT), await readFingerprint(dataDir))
 }
 
-/** Whether etcd's data is the recorded one. */
+/** Whether the etcd database matches the recorded fingerprint. */
 export async function isEtcdDataRecorded(dataDir: string): Promise<boolean> {
   const path = join(dataDir, ETCD_FINGERPRINT)
   return existsSync(path) && (await readFile(path, 'utf8')) === (await readFingerprint(dataDir))
 }
 
-/** Whether there is data of etcd that differs from the recorded one. The first call in a directory records it. */
+/**
+ * Whether an etcd database exists and differs from the recorded fingerprint. Records the
+ * fingerprint if there is none.
+ */
 export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean> {
   const isPresent = existsSync(etcdDatabaseLocation(dataDir))
   if (existsSync(join(dataDir, ETCD_FINGERPRINT)))
@@ -40,7 +49,7 @@ export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean
       { path: join(dataDir, ETCD_MEMBER) },
       'data of etcd is not served: if etcd has written there since `coracle migrate`, those writes are missing',
     )
-  // A member must start on a full disk, too.
+  // A full disk must not prevent startup.
   await recordEtcdData(dataDir).catch((error: unknown) =>
     log.warn(
       { error: String(error) },

@@ -1,12 +1,12 @@
-/** Detects data of other programs in a data directory. */
+/** Detects other programs' files in a data directory. */
 import { lstat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { quoted } from '../../base/text/quoted.ts'
 
-/** The directory in etcd's data directory that contains everything. */
+/** The subdirectory in which etcd stores all its data. */
 export const ETCD_MEMBER = 'member'
 
-/** Programs by a file name that is typical of their data directories. */
+/** Maps characteristic file names to the programs that create them. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   [ETCD_MEMBER]: 'etcd',
   CURRENT: 'a LevelDB or RocksDB',
@@ -15,10 +15,16 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   WiredTiger: 'MongoDB',
   'dump.rdb': 'Redis',
 }
-/** Scripts of container images leave small files, such as one with the member ID. Data is larger. */
+/**
+ * Files up to this size are tolerated, because container entrypoint scripts leave small files such
+ * as a member ID.
+ */
 const SMALL_FILE_BYTES = 64 << 10
 
-/** Why a member cannot use a directory with these foreign files. Null if all of them are small files. */
+/**
+ * Returns the reason that these unknown files make the directory unusable, or null if they are all
+ * small regular files.
+ */
 export async function reasonAgainst(
   dataDir: string,
   names: readonly string[],

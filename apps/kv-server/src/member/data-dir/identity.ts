@@ -1,4 +1,7 @@
-/** `member.json`: the member that a data directory belongs to. A member must not vote with another's log (§5.2). */
+/**
+ * `member.json` records which member owns a data directory. A member must not vote using another
+ * member's log (§5.2).
+ */
 import { existsSync } from 'node:fs'
 import { access, chmod, constants, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,7 +18,7 @@ import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
-/** This member cannot use the data directory. The message names it. */
+/** The data directory is unusable for this member. The message includes the path. */
 export class DirectoryError extends OperatorError {
   override readonly name = 'DirectoryError'
 }
@@ -35,11 +38,11 @@ export interface Identity {
   /** In hexadecimal, like `clusterId`. */
   readonly memberId: string
   readonly clusterId: string
-  /** Names the snapshot that the cluster was restored from, if any. */
+  /** Identifies the snapshot that the cluster was restored from, if any. */
   readonly origin?: string | undefined
-  /** `--initial-cluster-token` at the first start. */
+  /** The `--initial-cluster-token` used at bootstrap. */
   readonly token?: string
-  /** The advertised peer URLs that the membership has, as far as this member knows. */
+  /** The advertised peer URLs last known to be in the cluster membership. */
   readonly peerUrls?: readonly string[]
   /** The member joined an existing cluster. */
   readonly joined?: boolean
@@ -61,37 +64,40 @@ type IdentifiedConfig = Pick<
 >
 
 const FILE = 'member.json'
-/** The fields that never change. Earlier releases change the others without renewing the checksum. */
+/**
+ * Only immutable fields are checksummed, because older releases update the other fields without
+ * recomputing the checksum.
+ */
 const SEALED = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
 const STORAGE = 'raft'
 const STATE = 'state'
 /** Generated self-signed certificates. */
 const FIXTURES = 'fixtures'
 const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, toTemporaryPath(name)])
-/** The names in a data directory that make up a member. */
+/** The data directory entries that hold a member's state. */
 export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
 const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
 /** Hidden files, and the directory that ext4 creates at the root of a volume. */
 const IGNORED = /^(?:\.|lost\+found$)/
 
-/** The directory of Raft's log and snapshots. */
+/** Returns the directory for the Raft log and snapshots. */
 export function storageLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): string {
   return join(dataDir, STORAGE)
 }
 
-/** The directory of the key-value store. */
+/** Returns the key-value store directory. */
 export function stateLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): string {
   return join(dataDir, STATE)
 }
 
-/** The directories of the log and the store. Each may be a link, or a disk of its own. */
+/** Returns the log and store directories. Either may be a symlink or a mount point. */
 export function listPartDirectories(dataDir: string): readonly string[] {
   return [storageLocation({ dataDir }), stateLocation({ dataDir })]
 }
 
 /**
- * Whether a member has started in the directory, or a snapshot was restored for a specific member. Then the
- * flags about the initial cluster are ignored.
+ * Whether a member has run in the directory, or a snapshot was restored into it for a specific
+ * member. If so, bootstrap flags are ignored.
  */
 export function isInitialized(dataDir: string): boolean {
   if (existsSync(join(dataDir, FILE))) return true
@@ -108,18 +114,21 @@ export async function readFileNames(dataDir: string): Promise<readonly string[]>
   return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
 }
 
-/** The names that no member has made. */
+/** Returns the file names that Coracle did not create. */
 export function foreignAmong(names: readonly string[]): readonly string[] {
   return names.filter((name) => name !== FIXTURES && !MEMBER_FILES.includes(name))
 }
 
-/** The ways out of a directory with these names, among them data of both etcd and Coracle. */
+/** Returns recovery instructions for a directory that contains both etcd and Coracle data. */
 export function howToChooseData(dataDir: string, names: readonly string[]): string {
   const own = names.filter((name) => MEMBER_FILES.includes(name)).join(', ')
   return `To serve etcd's data, move ${own} out of the directory, and run \`coracle migrate --data-dir ${quoted(dataDir)}\`. To serve Coracle's, move ${ETCD_MEMBER} out of it`
 }
 
-/** The same without sockets and directories; none if the directory is missing. */
+/**
+ * Like {@link readFileNames}, but lists only files and symlinks. Returns an empty list if the
+ * directory is missing.
+ */
 export async function filesIn(directory: string): Promise<readonly string[]> {
   const found = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : []
   const files = found.filter((each) => each.isFile() || each.isSymbolicLink())
@@ -137,7 +146,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
     const names = await readFileNames(dataDir)
     const isInUse = names.includes(FILE)
     const foreign = foreignAmong(names)
-    // `migrate` keeps the files of etcd.
+    // `migrate` leaves etcd's files in place.
     const others = names.includes(RESTORED_FILE)
       ? foreign.filter((name) => name !== ETCD_MEMBER)
       : foreign
@@ -199,7 +208,10 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
     )
 }
 
-/** The recorded identity overrides the flags: members and addresses may have changed since the first start. */
+/**
+ * The stored identity overrides the flags, because members and addresses may have changed since
+ * bootstrap.
+ */
 export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
   const isFounder = identity.joined !== true && formatClusterId(config) === identity.clusterId
   return {
@@ -216,8 +228,8 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
 }
 
 /**
- * Records the identity at the first start. Must be called while the new log is open, and so locked, and
- * before the member votes: if `member.json` exists without a log, the log was lost.
+ * Persists the identity on first start. Call it while holding the new log's lock and before the
+ * member votes, so that a `member.json` without a log always indicates data loss.
  */
 export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
   const { dataDir } = config
@@ -230,7 +242,10 @@ export async function recordIdentity(config: IdentifiedConfig): Promise<Identity
   return identity
 }
 
-/** Undoes a first start. The log must be closed, and contain only the initial membership. */
+/**
+ * Rolls back data directory initialization. The log must be closed and contain only the initial
+ * membership.
+ */
 export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
   const log = storageLocation({ dataDir })
   await reportFailure(dataDir, async () => {
@@ -239,7 +254,10 @@ export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>
   })
 }
 
-/** Adds the checksum to the file of an earlier release. Call it when the log has confirmed the identity. */
+/**
+ * Adds a checksum to a `member.json` from an older release. Call it only after the identity is
+ * verified against the log.
+ */
 export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
   if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
     await amendIdentity(dataDir, {})
@@ -250,7 +268,7 @@ export function recordRemoval({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promi
   return amendIdentity(dataDir, { removed: true })
 }
 
-/** Records that the membership has the advertised peer URLs. */
+/** Persists the advertised peer URLs after the membership update commits. */
 export function recordMove({ dataDir, advertisePeerUrls }: ServerConfig): Promise<void> {
   return amendIdentity(dataDir, { peerUrls: advertisePeerUrls })
 }
@@ -307,7 +325,7 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
     )
   if (found.removed === true) throw new RemovedError()
   if (!isNewCluster) return
-  // The default token means that the flag is not set, so it matches any.
+  // Treat the default token as unset, so that it matches any stored token.
   const tokens = [found.token, CLUSTER_FLAGS['initial-cluster-token'].default]
   const isSame =
     found.token === undefined

@@ -3,15 +3,18 @@ import { join } from 'node:path'
 import { ETCD_FINGERPRINT } from './etcd-data.ts'
 import { MEMBER_FILES } from './identity.ts'
 
-/** If root has created a member, gives its files to the owner of `model`, who is the user of the service. */
+/**
+ * When running as root, transfers ownership of the member's files to the owner of `model`, the
+ * service account.
+ */
 export async function copyOwnership(model: string, dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const { uid, gid } = await stat(model)
   const give = async (path: string): Promise<void> => {
     if ((await lstat(path)).isDirectory())
       for (const name of await readdir(path)) await give(join(path, name))
-    // Root may lack this right, in a container or on NFS. The files are still good, and a member that
-    // cannot write them says what to do.
+    // Even root may get EPERM in a container or on NFS. The files are still valid, and the member
+    // reports any permission problem at startup.
     await lchown(path, uid, gid).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPERM') throw error
     })

@@ -1,4 +1,7 @@
-/** `restored.json`: describes a data directory made by `snapshot restore`, until a member has started in it. */
+/**
+ * `restored.json` describes a data directory created by `snapshot restore`. It is removed on first
+ * start.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,13 +14,17 @@ const SEALED = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
-  /** False while the snapshot is written: a member must not start from an incomplete one. */
+  /**
+   * False while the restore is in progress, so that a member cannot start from a partial snapshot.
+   */
   readonly isWhole: boolean
   /** Identifies the restored state. Only members with the same state form a cluster. */
   readonly state: string
-  /** Names the snapshot to other members. Earlier releases wrote none. */
+  /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
-  /** The initial members given to `snapshot restore`. Null: those of the flags of the first start. */
+  /**
+   * The initial cluster passed to `snapshot restore`. If null, the member's startup flags are used.
+   */
   readonly beginning: BeginningSettings | null
 }
 

@@ -1,4 +1,7 @@
-/** Small JSON files with a checksum: after a flipped bit, an ID is as well-formed as before. */
+/**
+ * Checksummed JSON files. Validation alone cannot detect a bit flip, because a corrupted ID may
+ * still be well-formed.
+ */
 import { crc32 } from 'node:zlib'
 import { decodeText } from '../../base/text/text-file.ts'
 
@@ -7,7 +10,9 @@ export function encodeSealed<Value>(value: Value, sealed: readonly (keyof Value)
   return `${JSON.stringify({ ...value, checksum: computeChecksum(value, sealed) }, null, 2)}\n`
 }
 
-/** Null if the file is corrupted. Files of earlier releases have no checksum. */
+/**
+ * Returns null if the file is corrupted. Accepts files from older releases, which have no checksum.
+ */
 export function decodeSealed<Value>(
   bytes: Uint8Array,
   sealed: readonly (keyof Value)[],

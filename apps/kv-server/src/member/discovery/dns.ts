@@ -1,9 +1,9 @@
-/** DNS lookups for discovery, and the comparison of URLs by their addresses. */
+/** DNS lookups for discovery, and URL comparison by resolved address. */
 import { lookup, Resolver } from 'node:dns/promises'
 
 /** A target of an SRV record (RFC 2782). */
 export interface Service {
-  /** A host name, without the final dot. */
+  /** A host name without the trailing dot. */
   readonly host: string
   readonly port: number
 }
@@ -15,7 +15,7 @@ export interface Dns {
   readonly lookUpAddresses: (host: string) => Promise<readonly string[]>
 }
 
-/** Errors of successful queries without records. */
+/** Error codes that indicate an empty result rather than a failed query. */
 const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
 
 /** SRV records come from `resolver`, addresses from the operating system, which also reads `/etc/hosts`. */
@@ -35,7 +35,10 @@ export function systemDns(resolver: Pick<Resolver, 'resolveSrv'> = new Resolver(
   }
 }
 
-/** Whether two normalized URLs lead to the same address. Names that do not resolve are compared as text. */
+/**
+ * Whether two normalized URLs resolve to the same address. Unresolvable names are compared as
+ * strings.
+ */
 export async function areSameAddress(one: string, other: string, dns: Dns): Promise<boolean> {
   if (one === other) return true
   const [a, b] = [parseUrl(one), parseUrl(other)]

@@ -1,4 +1,4 @@
-/** A client of the discovery service that retries at all endpoints, with exponential backoff. */
+/** A discovery service client with endpoint failover and exponential backoff. */
 import { setTimeout } from 'node:timers/promises'
 import {
   ClientError,
@@ -15,14 +15,14 @@ import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts
 
 export interface Endpoints extends AsyncDisposable {
   /**
-   * Resolves with the response of the first endpoint that answers. As in etcd, it retries without limit: the
-   * discovery service may be starting. Rejects with an {@link OperatorError} if the service rejects this
-   * member, and with the signal's reason.
+   * Resolves with the first successful response. As in etcd, it retries indefinitely, because the
+   * discovery service may still be starting. Rejects with an {@link OperatorError} if the service
+   * rejects this member, or with the signal's reason on abort.
    */
   ask<Answer>(request: Request<Answer>): Promise<Answer>
 }
 
-/** May be called several times, each time with another client. */
+/** A request callback, which may be retried with a different client. */
 export type Request<Answer> = (
   client: EtcdClient,
   options: { readonly signal: AbortSignal },
@@ -35,7 +35,7 @@ export interface EndpointsOptions {
 
 const FIRST_BACKOFF_MS = 500
 const MAX_BACKOFF_MS = 30_000
-/** As in etcd's client: servers reject more frequent pings. */
+/** Matches etcd's client. Servers reject more frequent pings. */
 const MIN_KEEPALIVE_MS = 10_000
 
 /** Rejects with a CertificateError if files are missing or invalid. */
@@ -44,7 +44,8 @@ export async function openEndpoints(
   { log, signal }: EndpointsOptions,
 ): Promise<Endpoints> {
   const tls = await readTls(service)
-  // A client for each, so that the log can name every endpoint that fails. The first is in use.
+  // Use one client per endpoint, so that failures can be logged per endpoint. The head of the queue
+  // is active.
   const queue = service.endpoints.map((each) => ({
     ...each,
     client: createClient(each, service, tls),
@@ -89,7 +90,7 @@ function createClient(
       : { endpoints: address }),
     user: service.user ?? undefined,
     waitForReady: false,
-    // The flags may be 0, which leaves the client's default.
+    // A flag value of 0 selects the client's default.
     connectTimeoutMs: service.dialTimeoutMs || undefined,
     timeoutMs: service.dialTimeoutMs + service.requestTimeoutMs || undefined,
     keepaliveIntervalMs: Math.max(service.keepaliveMs, MIN_KEEPALIVE_MS),
@@ -110,7 +111,7 @@ async function readTls(service: DiscoveryService): Promise<ClientTls> {
   }
 }
 
-/** Whether a retry is useless: authentication failed, or permission is denied. */
+/** Whether the error is non-retryable, such as an authentication or permission failure. */
 function isRefusal({ code, message }: ClientError): boolean {
   if (code === Code.PERMISSION_DENIED) return true
   return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message

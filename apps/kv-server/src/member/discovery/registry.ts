@@ -1,20 +1,22 @@
-/** Finds the initial members by etcd's v3 discovery service: they register at another cluster. */
+/**
+ * Implements etcd's v3 discovery protocol, in which the initial members register with a separate
+ * cluster.
+ */
 import { posix } from 'node:path'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { type Endpoints, type EndpointsOptions, openEndpoints, pause } from './endpoints.ts'
 
-/** Same keys as etcd, so members of both can form a cluster. */
+/** Uses the same key layout as etcd, for compatibility. */
 const PREFIX = '/_etcd/registry'
 
 const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 2_000
 
 /**
- * Registers this member and waits until the cluster is complete. Resolves with the values of the members in
- * order of registration, `name=url[,name=url]`. Rejects with an {@link OperatorError}, or with the signal's
- * reason.
+ * Registers this member and waits for the others. Resolves with one `name=url[,name=url]` entry per
+ * member, in registration order. Rejects with an {@link OperatorError} or the signal's reason.
  */
 export async function foundersByRegistry(
   service: DiscoveryService,
@@ -24,7 +26,7 @@ export async function foundersByRegistry(
   await using endpoints = await openEndpoints(service, { log, signal })
   const registry = new Registry(service.token, endpoints)
   const ownKey = registry.toMemberKey(itself)
-  // Check before registering, so that a surplus member does not leave a key.
+  // Check for a full cluster before registering, to avoid leaving a stray key.
   await registry.find(ownKey)
   await registry.register(itself)
   let known = 0
@@ -33,7 +35,7 @@ export async function foundersByRegistry(
     if (founders.length !== known)
       log.info({ members: founders }, `found ${founders.length} of ${size} members`)
     if (founders.length === size) return founders
-    // After a registration, poll faster: others probably follow soon.
+    // Reset the backoff after a new registration, because more are likely to follow.
     if (founders.length !== known) pauseMs = FIRST_PAUSE_MS
     known = founders.length
     await pause(pauseMs, signal)
@@ -42,7 +44,7 @@ export async function foundersByRegistry(
 
 interface Found {
   readonly size: number
-  /** At most `size`, in order of registration. */
+  /** Up to `size` members, in registration order. */
   readonly founders: readonly string[]
 }
 
@@ -59,7 +61,10 @@ class Registry {
     return `${this.#members}${nodeId}`
   }
 
-  /** Rejects with an {@link OperatorError} if the cluster is complete without `ownKey`. */
+  /**
+   * Lists the registered members. Rejects with an {@link OperatorError} if the cluster is full and
+   * does not include `ownKey`.
+   */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()
     const { pairs } = await this.#endpoints.ask((client, options) =>
@@ -78,7 +83,7 @@ class Registry {
     return { size, founders: founders.map(({ value }) => value) }
   }
 
-  /** Idempotent, for a member that restarts before its first start has finished. */
+  /** Registration is idempotent, because a member may restart during bootstrap. */
   async register(itself: InitialMember): Promise<void> {
     const value = itself.peerUrls
       .map((url) => `${itself.name}=${url}`)

@@ -1,4 +1,6 @@
-/** Determines the initial members at the first start, by DNS or the discovery service if configured. */
+/**
+ * Resolves the initial cluster on first start, using DNS or the discovery service if configured.
+ */
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
@@ -69,7 +71,10 @@ function beginningByRegistry(
   }
 }
 
-/** Compares the two flags by addresses: one may have a host name where the other has an IP address. */
+/**
+ * Compares `--initial-cluster` and `--initial-advertise-peer-urls` by resolved address, because
+ * they may mix host names and IP addresses.
+ */
 async function checkAdvertised(
   { member, advertisePeerUrls }: Pick<ServerConfig, 'member' | 'advertisePeerUrls'>,
   dns: Dns,

@@ -1,4 +1,4 @@
-/** Finds the initial members by the SRV records of a domain (`--discovery-srv`). */
+/** Discovers the initial members from DNS SRV records (`--discovery-srv`). */
 import { OperatorError } from '../../base/operator-error.ts'
 import type { SrvDomain } from '../config/discovery.ts'
 import { areSameAddress, type Dns, type Service } from './dns.ts'
@@ -9,9 +9,10 @@ export interface Founder {
 }
 
 /**
- * Each record is an initial member. This member takes all records that match its advertised URLs. etcd names
- * the others by their position in the DNS response and omits those that do not resolve, so two members may
- * bootstrap different clusters. Here the name is `host:port`, and no record is omitted.
+ * Returns one initial member per SRV record, except that all records matching the local advertised
+ * URLs belong to this member. Peers are named `host:port`, and no record is skipped. etcd instead
+ * names peers by response order and skips unresolvable records, which can make two members
+ * bootstrap different clusters.
  */
 export async function foundersBySrv(
   asked: SrvDomain,
@@ -64,7 +65,7 @@ function urlAt(scheme: string, { host, port }: Service): string {
   return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** A target in both the http and the https records is one member. The scheme of this member is preferred. */
+/** Deduplicates targets that have both HTTP and HTTPS records, preferring this member's scheme. */
 function withoutTwins(urls: readonly string[], wanted: string): readonly string[] {
   const chosen = new Map<string, string>()
   for (const url of urls)

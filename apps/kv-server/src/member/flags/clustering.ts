@@ -1,16 +1,16 @@
-/** Flags of the cluster: its members, elections and consistency checks. */
+/** Clustering flags: membership, elections and consistency checks. */
 import { duration, type FlagsFor, onOff, oneOf, text, whole } from './kinds.ts'
 
 export interface ClusterSettings {
   readonly name: string
   readonly 'listen-peer-urls': string
   readonly 'initial-advertise-peer-urls': string
-  /** Empty: not set, so this member is the only one. */
+  /** If empty, the member bootstraps a single-member cluster. */
   readonly 'initial-cluster': string
   readonly 'initial-cluster-state': 'new' | 'existing'
   readonly 'auto-join': boolean
   readonly 'initial-cluster-token': string
-  /** Empty: not set. */
+  /** Empty if not set. */
   readonly 'discovery-srv': string
   readonly 'discovery-srv-name': string
   readonly 'force-new-cluster': boolean

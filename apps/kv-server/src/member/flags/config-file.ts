@@ -1,4 +1,4 @@
-/** Reads `--config-file`: YAML with etcd's keys, which are names of flags, and its sections. */
+/** Reads `--config-file`, a YAML file in etcd's format. */
 import { readFileSync } from 'node:fs'
 import {
   type Document,
@@ -15,11 +15,11 @@ import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { ConfigFileError } from '../../base/arguments/usage.ts'
 import { decodeText } from '../../base/text/text-file.ts'
 
-/** A flag that is set in the file, with its value as on the command line. */
+/** A flag set in the file, with its value converted to command-line syntax. */
 export interface FileEntry {
   readonly name: string
   readonly text: string
-  /** Counted from 1. */
+  /** The 1-based line number. */
   readonly line: number
 }
 
@@ -33,13 +33,13 @@ export interface Understood {
 }
 
 export interface ConfigFile {
-  /** In the order of the file. The last entry of a name counts. */
+  /** Entries in file order. For duplicate names, the last entry wins. */
   readonly entries: readonly FileEntry[]
-  /** A line for each ignored part. */
+  /** Warnings about ignored content. */
   readonly warnings: readonly string[]
 }
 
-/** The flag of each key, or a nested section. */
+/** Maps each key to a flag name or a nested section. */
 interface Section {
   readonly [key: string]: string | Section
 }
@@ -92,12 +92,12 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   },
 }
 
-/** Larger files are not configuration files. */
+/** A sanity limit on the file size. */
 const MAX_BYTES = 1 << 20
 
 /**
- * As in etcd, unknown and duplicate keys are warnings. Throws a {@link ConfigFileError} that names the
- * file, and the line of the error.
+ * As in etcd, unknown and duplicate keys only produce warnings. Other problems throw a
+ * {@link ConfigFileError} with the file name and line number.
  */
 export function readConfigFile(path: string, understood: Understood): ConfigFile {
   const lines = new LineCounter()
@@ -187,7 +187,7 @@ class Reader {
     return new ConfigFileError(`${this.#path}:${this.#lineAt(at)}: ${why}`)
   }
 
-  /** The name of a flag, or a section. Null for an unknown key. */
+  /** Resolves a key to a flag name or section. Returns null for an unknown key. */
   #resolveKey(key: string, section: Section | undefined): string | Section | null {
     if (section === undefined && this.#understood.names.includes(key)) return key
     const keys = section ?? SECTIONS
@@ -207,16 +207,17 @@ class Reader {
   }
 }
 
-/** The value as on the command line. */
+/** Converts a YAML scalar to command-line syntax. */
 function toFlagText({ value, source }: Scalar, kind: ValueKind): string {
   if (kind === 'switch') return normalizeBoolean(String(value))
   // As in etcd, a plain number is in nanoseconds.
   if (kind === 'duration') return typeof value === 'number' ? `${value}ns` : String(value)
-  // A text such as 007 is parsed as a number, which drops its zeros.
+  // Use the source text, because YAML parses a value such as 007 as a number and drops the leading
+  // zeros.
   return kind === 'text' && typeof value !== 'string' ? (source ?? String(value)) : String(value)
 }
 
-/** The booleans of YAML 1.1, which etcd's library accepts. */
+/** Accepts YAML 1.1 booleans, as etcd's parser does. */
 function normalizeBoolean(text: string): string {
   if (/^(?:y|yes|on)$/i.test(text)) return 'true'
   return /^(?:n|no|off)$/i.test(text) ? 'false' : text

@@ -1,9 +1,11 @@
-/** Flags of etcd's v3 discovery service: another cluster, at which the initial members register. */
+/**
+ * Flags for etcd's v3 discovery service, a separate cluster that the initial members register with.
+ */
 import { duration, type FlagsFor, list, onOff, text } from './kinds.ts'
 
 /** Paths are empty if not set. Times are in milliseconds. */
 export interface DiscoverySettings {
-  /** Empty: no discovery service. */
+  /** Empty if the discovery service is not used. */
   readonly 'discovery-token': string
   readonly 'discovery-endpoints': readonly string[]
   readonly 'discovery-dial-timeout': number

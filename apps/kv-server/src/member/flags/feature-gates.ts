@@ -1,4 +1,7 @@
-/** `--feature-gates`: all of etcd's are accepted, `InitialCorruptCheck` has an effect. */
+/**
+ * Parses `--feature-gates`. All etcd gates are accepted, but only `InitialCorruptCheck` has an
+ * effect.
+ */
 import { InvalidArgumentError } from 'commander'
 import { booleanIn, type Flag } from './kinds.ts'
 

@@ -1,8 +1,11 @@
-/** The texts of `--help`: the essential flags on one screen, and every flag with `--all`. */
+/**
+ * Formats `--help`, which fits the essential flags on one screen, and `--help --all`, which lists
+ * every flag.
+ */
 import type { Command } from 'commander'
 
 const WIDTH = 120
-/** Width of the column of flags. The few longer ones overflow it. */
+/** Width of the flag column. A few long flags overflow it. */
 const FLAG_WIDTH = 44
 
 /** The flags that are listed without `--all`, in this order. */
@@ -43,7 +46,7 @@ Flags are etcd's. Each has an environment variable: --data-dir is ETCD_DATA_DIR.
 const RULES = `Flags are etcd's, with one dash or two. Each has an environment variable: --data-dir is ETCD_DATA_DIR.
 A flag overrides its variable; with --config-file, a YAML file replaces both. Separate several URLs by commas.`
 
-/** The options of `command` must have their help groups. */
+/** Expects every option of `command` to be assigned to its help group already. */
 export function formatHelp(command: Command, { isWhole }: { readonly isWhole: boolean }): string {
   const essential = ESSENTIAL.flatMap((name) =>
     command.options.filter((each) => each.name() === name),

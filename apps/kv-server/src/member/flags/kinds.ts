@@ -1,15 +1,18 @@
-/** The types of flags: parsing, ranges and defaults. */
+/** Flag types, with their parsers, ranges and defaults. */
 import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../../base/text/duration.ts'
 
 export interface Flag<Value> {
-  /** Placeholder of the value in the help; empty for a boolean. */
+  /** The value placeholder in help output. Empty for boolean flags. */
   readonly value: string
-  /** As written on the command line. */
+  /** The default value, in command-line syntax. */
   readonly default: string
   /** Throws an InvalidArgumentError that states the valid values. */
   readonly parse: (text: string) => Value
-  /** The replacement for an invalid value with which etcd starts; null if etcd rejects it, too. */
+  /**
+   * Returns a fallback for an invalid value that etcd tolerates, or null if etcd also rejects the
+   * value.
+   */
   readonly substitute?: (text: string) => string | null
   readonly help: string
 }
@@ -25,7 +28,7 @@ export function list(value: string, help: string): Flag<readonly string[]> {
   return { value, default: '', parse: splitList, help }
 }
 
-/** Comma-separated values. Empty ones are dropped, so an empty text is an empty list. */
+/** Splits a comma-separated list and drops empty items. */
 export function splitList(given: string): readonly string[] {
   return given
     .split(',')
@@ -33,7 +36,9 @@ export function splitList(given: string): readonly string[] {
     .filter((item) => item !== '')
 }
 
-/** Go's syntax: `1000`, `0x3e8` and `1_000` are equal. Null if invalid. */
+/**
+ * Parses a Go integer literal such as `1000`, `0x3e8` or `1_000`. Returns null if it is invalid.
+ */
 function integerIn(given: string): number | null {
   const digits = given.replaceAll(/(?<=[\da-fx])_(?=[\da-f])/gi, '').replace(/^-?0(?=\d)/, '$&o')
   if (!/^-?(?:\d+|0x[\da-f]+|0o[0-7]+|0b[01]+)$/i.test(digits)) return null
@@ -44,7 +49,7 @@ interface Whole {
   readonly least: number
   /** Default: the largest safe integer. */
   readonly most?: number
-  /** Whether etcd rejects values out of range, too. Default: false, so a replacement is used. */
+  /** Set if etcd rejects out-of-range values. By default, they are replaced with a fallback. */
   readonly isStrict?: boolean
 }
 
@@ -89,7 +94,7 @@ export function quota(initial: number, help: string): Flag<number> {
 /** The longest delay of a Node timer: 2^31 ms. */
 const MAX_TIMER_HOURS = 596
 
-/** In milliseconds. */
+/** Defines a duration flag, parsed into milliseconds. */
 export function duration(
   initial: string,
   help: string,

@@ -1,20 +1,20 @@
-/** Flags of the logs. */
+/** Logging flags. */
 import { LOG_LEVELS, type LogLevel } from '../../base/log/levels.ts'
 import { duration, type Flag, type FlagsFor, list, oneOf, onOff, text } from './kinds.ts'
 
 export interface LogSettings {
   readonly 'log-level': LogLevel
-  /** Empty: not set. */
+  /** Empty if not set. */
   readonly 'log-format': 'json' | 'console' | ''
-  /** `default` and `stderr`, `stdout`, or paths of files. */
+  /** Each output is `default`, `stderr`, `stdout` or a file path. */
   readonly 'log-outputs': readonly string[]
   /** In milliseconds. */
   readonly 'warning-unary-request-duration': number
   readonly 'warning-apply-duration': number
-  /** `stdout`, or the path of a file. Empty: no audit log. */
+  /** `stdout` or a file path. An empty string disables the audit log. */
   readonly 'audit-log-path': string
   readonly 'log-redaction': boolean
-  /** Empty: a random secret. */
+  /** If empty, a random secret is generated. */
   readonly 'log-redaction-secret-file': string
 }
 
@@ -47,13 +47,16 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
   ),
 }
 
-/** Earlier versions ignored these flags, so no value keeps a member from starting. */
+/**
+ * Older releases ignored these flags, so an invalid value uses a fallback instead of failing
+ * startup.
+ */
 function threshold(initial: string, help: string): Flag<number> {
   const flag = duration(initial, help, { least: '1ms' })
   return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
 }
 
-/** As in etcd: case does not matter, and an empty value is the default. */
+/** As in etcd, the value is case-insensitive and an empty value selects the default. */
 function ignoringCase<Value extends string>(flag: Flag<Value>): Flag<Value> {
   return { ...flag, parse: (given) => flag.parse(given.toLowerCase() || flag.default) }
 }

@@ -1,4 +1,4 @@
-/** Deprecated names of etcd 3.5 and earlier, each with the present name. */
+/** Maps deprecated flag names from etcd 3.5 and earlier to their current names. */
 const EXPERIMENTAL = [
   'initial-corrupt-check',
   'corrupt-check-time',
@@ -30,7 +30,7 @@ const EXPERIMENTAL = [
   'enable-v2v3',
 ]
 
-/** etcd 3.6 removed the prefix of `--experimental-X`. */
+/** etcd 3.6 dropped the `experimental-` prefix from these flags. */
 export const OLD_NAMES: ReadonlyMap<string, string> = new Map([
   ...EXPERIMENTAL.map((name): [string, string] => [`experimental-${name}`, name]),
   ['log-output', 'log-outputs'],

@@ -29,7 +29,7 @@ export interface Settings
 
 export type FlagName = keyof Settings
 
-/** In the order of the documentation. */
+/** All flags, in documentation order. */
 export const FLAGS: { readonly [Name in FlagName]: Flag<Settings[Name]> } = {
   ...CLUSTER_FLAGS,
   ...SERVING_FLAGS,
@@ -63,7 +63,7 @@ const ALL_NAMES: readonly string[] = [
   ...OLD_NAMES.keys(),
 ]
 
-/** Environment variables of etcd without a flag. Ignored. */
+/** etcd environment variables that have no corresponding flag. They are ignored. */
 const OTHER_VARIABLES = ['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY']
 
 /** The result of parsing a command line. */
@@ -74,13 +74,16 @@ export type CommandLine =
 
 interface ParseOptions {
   readonly isTerminal?: boolean
-  /** The program's other commands, which an error about a stray word suggests. */
+  /** Command names to suggest for an unexpected argument. */
   readonly commands?: readonly string[]
 }
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-/** The texts of the flags that are set, and their sources: a flag, a variable, or a line of the file. */
+/**
+ * The raw value of each explicitly set flag and its source: a flag, environment variable or config
+ * file line.
+ */
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
 /** The environment variable of a flag: `ETCD_DATA_DIR` for `data-dir`. */
@@ -128,7 +131,7 @@ export function parseCommandLine(
   return { type: 'run', settings: settings as unknown as Settings, warnings }
 }
 
-/** The flags and variables that are set. */
+/** Collects settings from command-line flags and environment variables. */
 function givenOutside(
   options: Readonly<Record<string, string | boolean | undefined>>,
   env: Variables,
@@ -175,7 +178,7 @@ function findValueKind(option: string): ValueKind {
   return typeof parse(initial) === 'number' ? 'number' : 'text'
 }
 
-/** Stores a value by its present name. The present name overrides a deprecated one. */
+/** Stores a value under the flag's current name, which takes precedence over a deprecated alias. */
 function keep(
   given: Given,
   name: string,
@@ -210,7 +213,7 @@ function problemWith(by: string, why: string): UsageError {
   return new Problem(by + why)
 }
 
-/** A warning for each flag without an effect. Throws for those that must not be ignored. */
+/** Returns a warning for each ignored flag. Throws for unsupported flags. */
 function remarksOn(given: Given): string[] {
   const remarks: string[] = []
   for (const [name, { text, by }] of given) {
@@ -257,7 +260,7 @@ function buildCommand(): Command {
   return command
 }
 
-/** The value stays a text: {@link parseSetting} parses it. */
+/** The option keeps its raw string value, which {@link parseSetting} parses later. */
 function createOption(name: string): Option {
   const foreign = FOREIGN[name]
   if (foreign !== undefined)

@@ -1,4 +1,4 @@
-/** Flags of TLS: certificates, authentication of clients and of peers, protocol versions. */
+/** TLS flags: certificates, client and peer authentication, and protocol versions. */
 import { type FlagsFor, list, onOff, oneOf, text, whole } from './kinds.ts'
 
 /** Paths are empty if not set. */
@@ -23,9 +23,9 @@ export interface SecuritySettings {
   readonly 'peer-skip-client-san-verification': boolean
   readonly 'self-signed-cert-validity': number
   readonly 'cipher-suites': readonly string[]
-  /** Empty: TLS 1.2. */
+  /** Defaults to TLS 1.2 if empty. */
   readonly 'tls-min-version': TlsVersion | ''
-  /** Empty: TLS 1.3. */
+  /** Defaults to TLS 1.3 if empty. */
   readonly 'tls-max-version': TlsVersion | ''
 }
 

@@ -1,4 +1,7 @@
-/** Flags of the client API (URLs, limits, keepalive, authentication, HTTP), and the options that they set. */
+/**
+ * Client API flags (URLs, limits, keepalive, authentication, HTTP) and their mapping to server
+ * options.
+ */
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 import type { ClusterSettings } from './clustering.ts'
 import { duration, type FlagsFor, onOff, oneOf, splitList, text, whole } from './kinds.ts'
@@ -7,11 +10,11 @@ import type { StorageSettings } from './storage.ts'
 
 export interface ServingSettings {
   readonly 'listen-client-urls': string
-  /** Empty: `listen-client-urls` serve gRPC and HTTP. */
+  /** If empty, `listen-client-urls` serves both gRPC and HTTP. */
   readonly 'listen-client-http-urls': string
-  /** Empty: not set. */
+  /** Empty if not set. */
   readonly 'advertise-client-urls': string
-  /** Empty: none. */
+  /** Empty if not set. */
   readonly 'listen-metrics-urls': string
   readonly metrics: 'basic' | 'extensive'
   readonly 'max-request-bytes': number
@@ -102,16 +105,21 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   'host-whitelist': text('names', '*', 'allowed host names of HTTP requests without TLS'),
 }
 
-/** The options of `etcdServer` that follow from flags alone. A running member adds its parts and its IDs. */
+/**
+ * The `etcdServer` options that depend only on flags. Runtime dependencies and IDs are added at
+ * startup.
+ */
 export interface ApiOptions extends Partial<Omit<EtcdServerOptions, 'cluster'>> {
   readonly cluster: Omit<EtcdServerOptions['cluster'], 'id'>
 }
 
-/** Longer than any process runs. */
+/** An effectively infinite interval. */
 const NEVER_MS = Number.MAX_SAFE_INTEGER
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
 
-/** The result reaches `etcdServer` as a whole, so a new option needs a line here and nowhere else. */
+/**
+ * The result is spread into the `etcdServer` options, so a new option only needs to be added here.
+ */
 export function toApiOptions(
   settings: ServingSettings & ClusterSettings & SecuritySettings & StorageSettings,
 ): ApiOptions {

@@ -1,14 +1,14 @@
-/** Flags of the data directory: snapshots, quota and compaction. */
+/** Storage flags: data directory, snapshots, quota and compaction. */
 import { type FlagsFor, onOff, oneOf, quota, text, whole } from './kinds.ts'
 
 export interface StorageSettings {
-  /** Empty: `<name>.coracle`. */
+  /** Defaults to `<name>.coracle` if empty. */
   readonly 'data-dir': string
   readonly 'snapshot-count': number
   readonly 'snapshot-catchup-entries': number
   readonly 'quota-backend-bytes': number
   readonly 'auto-compaction-mode': 'periodic' | 'revision'
-  /** A duration, or a number of hours or revisions. Empty: not set. */
+  /** A duration, or a number of hours or revisions. Empty if not set. */
   readonly 'auto-compaction-retention': string
   readonly storage: 'file' | 'level'
   readonly 'unsafe-no-fsync': boolean

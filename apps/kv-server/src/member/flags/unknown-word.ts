@@ -5,7 +5,10 @@ import { didYouMean } from '../../base/arguments/suggestions.ts'
 /** The commands that only etcdctl has. */
 const OF_ETCDCTL = new Set(['check', 'downgrade', 'make-mirror'])
 
-/** The word that was meant as a command, if any. It explains the flags around it better than they do. */
+/**
+ * Returns the argument that was probably intended as a command. An unknown command makes a more
+ * useful error than its unknown flags.
+ */
 export function intendedCommand(args: readonly string[]): string | undefined {
   const { word } = splitCommand(args)
   return word === args[0] || OF_ETCDCTL.has(word) ? word : undefined
@@ -13,11 +16,11 @@ export function intendedCommand(args: readonly string[]): string | undefined {
 
 interface Vocabulary {
   readonly flags: readonly string[]
-  /** The words that are accepted as the first argument. */
+  /** Valid command names. */
   readonly commands: readonly string[]
 }
 
-/** The error for an unexpected argument, with what to type instead. */
+/** Builds the error message for an unexpected argument, including a suggested correction. */
 export function aboutWord(
   word: string,
   args: readonly string[],
@@ -25,7 +28,7 @@ export function aboutWord(
 ): string {
   if (word.trim() === '')
     return 'unexpected empty argument: the \\ that continues a command must end the line, without a space after it'
-  // Text copied from a web page may have typographic dashes, or none.
+  // Flags pasted from a web page may have typographic or missing dashes.
   const [, dashes = '', name = '', value = ''] =
     /^([-\u2010-\u2015]*)([^=]*)(.*)$/s.exec(word) ?? []
   if (dashes !== '' || value !== '' || flags.includes(name)) {

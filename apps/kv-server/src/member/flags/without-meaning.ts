@@ -1,6 +1,6 @@
 /**
- * Flags of etcd without an effect here: accepted, so that a command line of etcd starts a member
- * unchanged. Those in {@link REFUSED} are errors, because ignoring them would change the cluster.
+ * etcd flags that are accepted but ignored, so that existing etcd command lines work unchanged. The
+ * flags in {@link REFUSED} are rejected, because ignoring them would bootstrap a different cluster.
  */
 
 export interface Foreign {
@@ -10,7 +10,7 @@ export interface Foreign {
 }
 
 export interface Refused extends Foreign {
-  /** Values that disable the feature, besides the empty one. */
+  /** Non-empty values that disable the feature and are therefore accepted. */
   readonly harmless: readonly string[]
 }
 

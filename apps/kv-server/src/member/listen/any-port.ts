@@ -1,4 +1,4 @@
-/** Replaces port 0 in URLs by a free port, in the listen URLs and in the advertised ones. */
+/** Replaces port 0 with a free port in listen and advertised URLs. */
 import { isIP } from 'node:net'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { freePorts } from '../../base/ports.ts'
@@ -19,8 +19,8 @@ type Texts = Pick<
 const FORM = /^(https?:\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+)):0\/?$/
 
 /**
- * Returns the settings with free ports. They are chosen before the member listens, because the first log
- * entry has the peer URLs. If another process binds the port first, the start fails: the port is in use.
+ * Returns the settings with port 0 resolved. Ports are chosen before listening, because the first
+ * log entry contains the peer URLs. Startup fails if another process binds a chosen port first.
  */
 export async function withPorts<Given extends Texts>(settings: Given): Promise<Given> {
   const clients = await chosen(settings['listen-client-urls'], [])
@@ -41,11 +41,13 @@ export async function withPorts<Given extends Texts>(settings: Given): Promise<G
 
 interface Chosen {
   readonly text: string
-  /** One for each host with port 0, in the order of the URLs. */
+  /** One port for each host that specified port 0, in URL order. */
   readonly ports: readonly number[]
 }
 
-/** `http` and `https` URLs of the same host get the same port, which no `earlier` flag has. */
+/**
+ * Allocates one port per host, shared by its HTTP and HTTPS URLs. Avoids the ports in `earlier`.
+ */
 async function chosen(text: string, earlier: readonly Chosen[]): Promise<Chosen> {
   const hosts = [
     ...new Set(text.split(',').flatMap((url) => FORM.exec(url.trim())?.[2] ?? [])),
@@ -61,7 +63,7 @@ async function chosen(text: string, earlier: readonly Chosen[]): Promise<Chosen>
   return { text: urls.join(','), ports }
 }
 
-/** Replaces the n-th port 0 by the n-th chosen port. */
+/** Replaces the nth occurrence of port 0 with the nth allocated port. */
 function advertised(text: string, ports: readonly number[], prefix = ''): string {
   let next = 0
   return text
@@ -78,7 +80,7 @@ function advertised(text: string, ports: readonly number[], prefix = ''): string
     .join(',')
 }
 
-/** A free port that is not in `taken`: it may be chosen for another host or flag already. */
+/** Finds a free port, excluding the ports already allocated to other hosts or flags. */
 async function freePort(host: string, taken: readonly number[]): Promise<number> {
   const candidates = await freePorts(taken.length + 1, host).catch((error: unknown) => {
     throw new UsageError(`no free port on ${host}: ${String(error)}`)

@@ -23,15 +23,15 @@ export interface ClientApiParts extends Pick<
 > {
   readonly metrics: EtcdMetrics
   readonly log: Log
-  /** Certificates. Default: no TLS. */
+  /** The TLS configuration. Default: no TLS. */
   readonly security?: Security
-  /** Whether to accept a client connection. Default: all. */
+  /** Decides whether to accept a client connection. By default, all are accepted. */
   readonly admit?: (socket: Socket) => boolean
-  /** Defragments the storage. Default: does nothing. */
+  /** Defragments the storage. Default: no-op. */
   readonly defragment?: () => Promise<void>
 }
 
-/** A graceful shutdown waits this long for running requests. */
+/** The time allowed for in-flight requests to drain during a graceful shutdown. */
 const SHUTDOWN_MS = 5_000
 
 export async function serveClients(
@@ -57,7 +57,8 @@ export async function serveClients(
         ...toAskOptions(config, security),
         timeoutMs: requestTimeoutMs(config),
       }).catch((error: unknown) => {
-        // An open console keeps asking a silent member, and shows the failure itself.
+        // Do not log console requests: the console polls unresponsive members repeatedly and
+        // displays the failure itself.
         if (!call.path.startsWith('/coracle.Inspection/'))
           log.warn(
             { error: String(error), 'leader-id': call.leader.id },
@@ -92,7 +93,7 @@ export async function serveClients(
   return server
 }
 
-/** Options for requests to other members, with the present certificates. */
+/** Returns peer request options with the current certificates. */
 export function toAskOptions(
   { clusterId }: ServerConfig,
   security: Security | undefined,
@@ -100,7 +101,7 @@ export function toAskOptions(
   return { clusterId: clusterId.toString(16), tls: security?.askingPeers() ?? null }
 }
 
-/** As in etcd: 5 seconds for queues, computation and disk, and the time of two elections. */
+/** As in etcd: 5 seconds for queueing, computation and disk I/O, plus two election timeouts. */
 export function requestTimeoutMs({ electionMs }: ServerConfig): number {
   return 5_000 + 2 * electionMs
 }

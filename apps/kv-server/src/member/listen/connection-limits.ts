@@ -1,6 +1,6 @@
 /**
- * Connection limits, derived from the limit of open files (`ulimit -n`). Each connection is a file
- * descriptor. Without a limit, clients could exhaust them, and a member that cannot open files fails.
+ * Connection limits derived from the file descriptor limit (`ulimit -n`). They prevent clients from
+ * exhausting the descriptors that the member needs to open files.
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
@@ -9,15 +9,17 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 
 export interface ConnectionLimits {
-  /** Client connections, on all listen addresses together. */
+  /** Maximum client connections across all listen addresses. */
   readonly clients: number
-  /** Peer connections, on each listen address. */
+  /** Maximum peer connections per listen address. */
   readonly peersPerAddress: number
 }
 
-/** Reserved for storage, logs, snapshots, requests to peers and metrics. Same number as in etcd. */
+/**
+ * File descriptors reserved for storage, logs, snapshots, peer requests and metrics. Matches etcd.
+ */
 const RESERVED_FILES = 150
-/** The default limit of the transports. */
+/** Matches the transports' default connection limit. */
 const MAX_PEER_CONNECTIONS = 512
 
 export function connectionLimits(
@@ -36,13 +38,16 @@ export function connectionLimits(
   return { clients: available - peersPerAddress * listenPeers.length, peersPerAddress }
 }
 
-/** Node raises the soft limit to the hard limit at its start. Infinity if there is none. */
+/**
+ * Returns the file descriptor limit, or Infinity if unlimited. Node raises the soft limit to the
+ * hard limit at startup.
+ */
 function openFilesLimit(): number {
   const limit = limitOnLinux() ?? limitInReport()
   return limit === 'unlimited' ? Infinity : Number(limit)
 }
 
-/** Null on other systems, and if /proc is not readable. */
+/** Returns null if /proc is missing or unreadable. */
 function limitOnLinux(): string | null {
   try {
     return /^Max open files +(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null
@@ -51,7 +56,7 @@ function limitOnLinux(): string | null {
   }
 }
 
-/** Takes 20 ms, because the report describes the whole process. */
+/** A slow fallback: generating the full diagnostic report takes 20 ms. */
 function limitInReport(): number | 'unlimited' {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }
@@ -61,7 +66,7 @@ function limitInReport(): number | 'unlimited' {
 
 const LOG_INTERVAL_MS = 60_000
 
-/** Rejects connections beyond `limit`, and logs the number of rejected ones once a minute. */
+/** Rejects connections over `limit`, and logs the rejection count at most once a minute. */
 export function limitConnections(limit: number, log: Log): (socket: Socket) => boolean {
   let open = 0
   let rejected = 0

@@ -1,4 +1,7 @@
-/** The health check of a container knows neither the flags of its member nor a client certificate. */
+/**
+ * A Unix socket for container health checks, which have no access to the member's flags or a client
+ * certificate.
+ */
 import type { ServerConfig } from '../config/config.ts'
 
 /** Also serves metrics and health checks on the Unix socket `$CORACLE_HEALTH_SOCKET`, if that is set. */

@@ -12,9 +12,9 @@ import type { Security } from '../tls/security.ts'
 export interface TransportParts {
   readonly log: Log
   readonly security: Security
-  /** Limit of connections from members, for each listen address. */
+  /** Maximum peer connections per listen address. */
   readonly maxConnections: number
-  /** Receives the connections on which a member sends HTTP requests instead of Raft messages. */
+  /** Handles peer connections that carry HTTP instead of Raft messages. */
   readonly onHttp: (socket: Socket) => void
 }
 
@@ -24,7 +24,7 @@ export async function openTransport(
 ): Promise<TcpTransport | GrpcTransport> {
   const options = {
     id: config.member.nodeId,
-    // Members of another cluster may still dial this address if it was theirs before.
+    // Rejects stale connections from another cluster that previously used this address.
     cluster: formatClusterName(config),
     listen: config.listenPeers.map(({ isSecure, ...endpoint }) => ({
       ...endpoint,
@@ -47,7 +47,10 @@ function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): v
   else log.warn({ ...fields, ...listTlsFiles(event, tls) }, message)
 }
 
-/** A peer that rejects the certificate of this member only closes the connection: the log names the files. */
+/**
+ * Returns the certificate paths to log, because a peer that rejects the certificate closes the
+ * connection without giving a reason.
+ */
 function listTlsFiles(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
   if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))
     return {}

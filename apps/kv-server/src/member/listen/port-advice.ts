@@ -1,4 +1,4 @@
-/** Names the flag behind an address that this member could not listen on. */
+/** Maps a listen error to the flag that configured the address. */
 import { causes, isListenError, isPortTaken } from '../../base/log/explain.ts'
 import type { Endpoint } from '../config/urls.ts'
 
@@ -6,7 +6,10 @@ type Listening = Readonly<
   Record<'listenClients' | 'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Endpoint[]>
 >
 
-/** A suffix for errors about an address to listen on: the flags that change it. Empty for other errors. */
+/**
+ * Returns a message suffix that names the flags to change, or an empty string if this is not a
+ * listen error.
+ */
 export function howToChangePort(error: unknown, listening: Listening): string {
   const failed = causes(error).find((each) => isListenError(each))
   if (failed === undefined) return ''
@@ -23,7 +26,7 @@ export function howToChangePort(error: unknown, listening: Listening): string {
         [listening.listenClients, '--listen-client-urls'],
       ] as const
     ).find(([endpoints]) => isAmong(endpoints)) ?? []
-  // The lock of a directory is a socket, too.
+  // The error may come from the directory lock, which is also a socket.
   if (flags === undefined) return ''
   return isPortTaken(failed)
     ? `; is this member running already? change the port with ${flags}`

@@ -1,4 +1,6 @@
-/** Removes stale Unix sockets of a process that crashed, so that this member can listen on their paths. */
+/**
+ * Removes stale Unix sockets left by a crashed process, so that this member can bind their paths.
+ */
 import { lstat, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { OperatorError } from '../../base/operator-error.ts'
@@ -10,8 +12,8 @@ type Listening = Pick<
 >
 
 /**
- * Removes sockets that refuse connections. etcd removes any file at the path, which would cut off the clients
- * of another process, or delete a regular file.
+ * Removes only sockets that refuse connections. etcd removes any file at the path, which can delete
+ * a regular file or another process's live socket.
  */
 export async function clearSockets(config: Listening): Promise<void> {
   const { listenClients, listenHttp, listenMetrics, listenPeers } = config

@@ -1,4 +1,4 @@
-/** Who may read the whole state at the peer port, once users are enabled. */
+/** Access control for state downloads on the peer port when authentication is enabled. */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -13,11 +13,12 @@ const WARNING_INTERVAL_MS = 500
 export type Verdict = 'allowed' | 'denied' | 'busy'
 
 /**
- * Admits a caller with a peer certificate, or with the password of a user who has the role root. It does not
- * call Authenticate, which needs a quorum: that may be lost until the repair has ended.
+ * Accepts a peer certificate, or the password of a user with the root role. Passwords are verified
+ * locally, because Authenticate needs a quorum, which may be unavailable until the repair
+ * completes.
  */
 export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<Verdict> {
-  // bcrypt is slow by design, and shares the event loop.
+  // Verify one password at a time, because bcrypt is expensive and runs on the event loop.
   let isHashing = false
   return async ({ socket, headers }, auth) => {
     if (!auth.enabled || isMember(socket)) return 'allowed'
@@ -36,7 +37,10 @@ export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<
   }
 }
 
-/** Node also reports a resumed TLS 1.3 session without a certificate as authorized. */
+/**
+ * Checks for a certificate explicitly, because Node marks a resumed TLS 1.3 session as authorized
+ * even without one.
+ */
 function isMember(socket: Socket): boolean {
   return (
     socket instanceof TLSSocket &&
@@ -45,7 +49,10 @@ function isMember(socket: Socket): boolean {
   )
 }
 
-/** Warns once, as soon as users are enabled, if a peer URL accepts callers without a certificate. */
+/**
+ * Logs a one-time warning if authentication is enabled while a peer URL accepts connections without
+ * a certificate.
+ */
 export function warnOfOpenPort(
   { listenPeers, peerTls }: ServerConfig,
   stateMachine: Pick<KvStateMachine, 'auth'>,

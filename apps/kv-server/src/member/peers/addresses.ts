@@ -1,6 +1,6 @@
 /**
- * The address of a member in the membership: its peer URLs, separated by commas. Transports try them one
- * after the other.
+ * Joins peer URLs into the comma-separated address stored in the membership. Transports try the
+ * URLs in order.
  */
 import { bootstrapMembership, type Membership } from '@coracle/raft-core'
 import type { InitialMember } from '../config/initial-cluster.ts'

@@ -8,7 +8,7 @@ const ANSWER_TIMEOUT_MS = 5_000
 /** Hashing takes longer as the store grows, and a peer may be this many times slower than this member. */
 const MAX_SLOWDOWN = 4
 
-/** The hash of a member's keys, up to a common revision. */
+/** A member's key-value hash at the compared revision. */
 export interface Holding {
   readonly id: string
   readonly hash: number
@@ -18,19 +18,21 @@ export interface Comparison extends Omit<AskOptions, 'timeoutMs'> {
   readonly stateMachine: KvStateMachine
 }
 
-/** What the members hold at one revision. */
+/** The result of comparing member hashes at one revision. */
 export interface Findings {
   readonly revision: number
   readonly compactRevision: number
   /** This member comes first. */
   readonly holdings: readonly Holding[]
-  /** The peers that did not answer. */
+  /** Peers that did not respond. */
   readonly silent: readonly string[]
-  /** The peers that have not applied the revision yet, or are compacted at another one. */
+  /** Peers that have not applied the revision yet, or have a different compaction revision. */
   readonly incomparable: readonly string[]
 }
 
-/** Asks the peers for their hashes at this member's present revision. Null if it has no hash of its own. */
+/**
+ * Fetches the peers' hashes at this member's current revision. Returns null if local hashing fails.
+ */
 export async function compareWith(
   id: string,
   peers: readonly Peer[],
@@ -63,7 +65,10 @@ export async function compareWith(
   return { revision, compactRevision, holdings, silent, incomparable }
 }
 
-/** All that an operator needs to tell which member is wrong, and to repeat the check with `etcdctl endpoint hashkv`. */
+/**
+ * Formats the details needed to identify the corrupted member and reproduce the check with
+ * `etcdctl endpoint hashkv`.
+ */
 export function formatFindings(findings: Findings): string {
   const { revision, compactRevision, holdings, silent, incomparable } = findings
   const compacted = compactRevision > 0 ? ` (compacted at ${compactRevision})` : ''
@@ -75,8 +80,8 @@ export function formatFindings(findings: Findings): string {
 }
 
 /**
- * The members whose hash differs from that of the majority; without a majority, from the first one, which
- * is the leader that compares.
+ * Returns the members whose hash differs from the majority's. Without a majority, the first hash
+ * (the leader's) is the reference.
  */
 export function differing(holdings: readonly Holding[], members: number): readonly string[] {
   const counts = new Map<number, number>()

@@ -1,4 +1,6 @@
-/** Checks at the first start whether this member may bootstrap a new cluster, or join an existing one. */
+/**
+ * Checks on first start whether this member may bootstrap a new cluster or join an existing one.
+ */
 import { memberIdOf } from '@coracle/etcd-api'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
@@ -11,9 +13,9 @@ import type { ClusterView, RemoteMember } from './protocol.ts'
 const JOIN_TIMEOUT_MS = 10_000
 
 /**
- * Queries the other members of the flags. A member that bootstraps must be unknown to a running cluster:
- * without its data it has lost its votes. A member that joins gets the ID that it was added with. Rejects with
- * a {@link JoinError} with etcd's message.
+ * Queries the other initial members. A member that has already run in the cluster must not
+ * bootstrap again, because it lost its votes along with its data. A joining member adopts the ID
+ * assigned by `member add`. Rejects with a {@link JoinError} that uses etcd's wording.
  */
 export async function bootstrapOrJoin(
   config: ServerConfig,
@@ -44,7 +46,7 @@ async function join(config: ServerConfig, tls: AskOptions['tls']): Promise<Serve
   return toJoinedConfig(config, view, id)
 }
 
-/** The configuration of a member that was added to the cluster of `view` as `nodeId`. */
+/** Returns the configuration for joining the cluster in `view` as `nodeId`. */
 export function toJoinedConfig(
   config: ServerConfig,
   view: ClusterView,
@@ -60,7 +62,10 @@ export function toJoinedConfig(
   }
 }
 
-/** Finds this member in the cluster. The members of the flags must equal those of the cluster, by peer URLs. */
+/**
+ * Finds this member in the cluster view. The configured members must match the actual members by
+ * peer URL.
+ */
 function findItself(
   { name, member, initialMembers }: ServerConfig,
   view: ClusterView,

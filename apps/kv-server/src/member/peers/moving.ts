@@ -1,4 +1,4 @@
-/** Detects changed peer URLs at a restart, and waits until the membership has them. */
+/** Detects changed peer URLs on restart, and waits for the membership update. */
 import { setTimeout } from 'node:timers/promises'
 import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
@@ -9,8 +9,8 @@ import { joinPeerUrls } from './addresses.ts'
 const POLL_MS = 100
 
 /**
- * The new address of the member, or null if it is unchanged. An unchanged flag has no effect, because
- * `member update` may have changed the address since; neither has an omitted one.
+ * Returns the member's new address, or null if the flag is unchanged or omitted. This avoids
+ * reverting an address set with `member update`.
  */
 export function findNewAddress(
   { advertisePeerUrls }: Pick<ServerConfig, 'advertisePeerUrls'>,
@@ -22,8 +22,8 @@ export function findNewAddress(
 }
 
 /**
- * Resolves with true once a committed membership has the address; with false if the node stops first.
- * It polls, because `watch` reports a membership when it is appended, and not again when it commits.
+ * Resolves with true once the new address is committed, or false if the node stops first. Polling
+ * is needed because `watch` reports membership changes on append, not on commit.
  */
 export async function hasMoved(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,

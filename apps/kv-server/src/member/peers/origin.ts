@@ -1,6 +1,7 @@
 /**
- * The origin of a cluster is the snapshot that it was restored from. Raft takes equal positions for equal
- * states, and every restored log begins at the same position: members of different origins must not connect.
+ * A cluster's origin is the snapshot that it was restored from. Members with different origins must
+ * not connect: every restored log starts at the same index and term, so Raft would assume that
+ * their states are identical.
  */
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
@@ -18,12 +19,15 @@ export function formatOrigin(checksum: string, revision: number): string {
   return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
 }
 
-/** The predicate of a sentence about a member. */
+/** Describes an origin as a phrase that follows the member's name in error messages. */
 export function describeOrigin(origin: string | undefined): string {
   return origin === undefined ? 'has no record of a restore' : `was restored from ${origin}`
 }
 
-/** What transports compare in their handshake. The ID alone is etcd's, which does not depend on the data. */
+/**
+ * Returns the cluster name that transports verify in the handshake. It includes the origin, because
+ * etcd's cluster ID does not depend on the data.
+ */
 export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   const id = clusterId.toString(16)
   return origin === undefined ? id : `${id} (restored from ${origin})`
@@ -34,8 +38,8 @@ interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<AskOp
 }
 
 /**
- * Rejects with a {@link DirectoryError} if so many voters have another origin that this member can never
- * have a quorum. Resolves when there is a leader, or soon after `signal` aborts.
+ * Rejects with a {@link DirectoryError} if too many voters have a different origin for this member
+ * to reach a quorum. Resolves once there is a leader, or soon after `signal` aborts.
  */
 export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing): Promise<void> {
   for (;;) {
@@ -50,7 +54,7 @@ export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing
   }
 }
 
-/** A sentence about each voter that responds, and has another origin. */
+/** Describes each reachable voter that has a different origin. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
   { origin, tls }: Comparing,
@@ -62,7 +66,7 @@ async function otherOrigins(
     .map(async ({ address }) => {
       const view = await askCluster(splitPeerUrls(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
       if (view === null || view.origin === origin) return []
-      // An unrelated cluster may have got the address of a member.
+      // An unrelated cluster may have reused the peer's address.
       const isMeant = view.members.some(
         ({ peerUrls }) => joinPeerUrls(peerUrls) === itself?.address,
       )

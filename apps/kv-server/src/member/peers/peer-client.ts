@@ -26,8 +26,8 @@ import { IDLE_TIMEOUT_MS, receiveState } from './state-transfer.ts'
 const MAX_ANSWER_BYTES = 8 << 20
 
 /**
- * Concurrent requests. Others are queued until their timeout. Clients can cause any number of requests, and
- * each uses a file descriptor here and a connection of the other member. Connections are not reused.
+ * Limits concurrent requests, because clients can trigger any number and each uses its own
+ * connection and file descriptor. Excess requests are queued, subject to their timeout.
  */
 const LIMITS = { maxTotalSockets: 32 }
 const plainAgent = new HttpAgent(LIMITS)
@@ -44,7 +44,7 @@ export interface AskOptions {
   readonly timeoutMs: number
   /** Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number
-  /** TLS options for connections to https URLs. Null: no TLS. */
+  /** TLS options for HTTPS URLs, or null if TLS is not configured. */
   readonly tls: ConnectionOptions | null
 }
 
@@ -63,7 +63,7 @@ interface Answer {
   readonly body: Uint8Array
 }
 
-/** The cluster according to the first URL that responds. Null if none does. */
+/** Fetches the cluster view from the first URL that responds. Returns null if none does. */
 export async function askCluster(
   urls: readonly string[],
   options: Omit<AskOptions, 'clusterId'>,
@@ -74,7 +74,7 @@ export async function askCluster(
       const view = status === 200 ? parseClusterView(new TextDecoder().decode(body)) : null
       if (view !== null && view.members.length > 0) return view
     } catch {
-      // Try the next one.
+      // Try the next URL.
     }
   }
   return null
@@ -89,7 +89,7 @@ export async function forwardCall(
   options: AskOptions,
 ): Promise<ForwardedAnswer | null> {
   const bases = splitPeerUrls(leader.address)
-  // An unreachable URL must not use up the timeout of the others.
+  // Split the connect timeout, so that one unreachable URL cannot consume all of it.
   const connectTimeoutMs = options.timeoutMs / bases.length
   const question = { method: 'POST', path: FORWARD_PATH + path, body: request } as const
   for (const base of bases) {
@@ -112,7 +112,7 @@ function parseForwardedAnswer({ status, body }: Answer, base: string): Forwarded
   return refusal
 }
 
-/** The hash of a member at `revision`. Null if none of its URLs responds. */
+/** Fetches a member's hash at `revision`. Returns null if the member is unreachable. */
 export async function askHash(
   urls: readonly string[],
   revision: number,
@@ -124,13 +124,16 @@ export async function askHash(
       const answer = await ask({ method: 'POST', base, path: HASH_PATH, body, ...options })
       if (answer.status === 200) return parseHash(new TextDecoder().decode(answer.body))
     } catch {
-      // Try the next one.
+      // Try the next URL.
     }
   }
   return null
 }
 
-/** The newest state of a member, for a state machine with this `snapshotBase`. `timeoutMs` is for connecting. */
+/**
+ * Downloads a member's latest snapshot. `body` is the local state machine's `snapshotBase`.
+ * `timeoutMs` applies only to connecting.
+ */
 export async function askState(
   base: string,
   body: Uint8Array,
@@ -154,7 +157,9 @@ async function readAnswerBody(response: IncomingMessage, base: string): Promise<
   return body
 }
 
-/** Resolves when the response begins. The request ends by a signal, or by an idle timeout. */
+/**
+ * Resolves when the response headers arrive. `limit` is either an abort signal or an idle timeout.
+ */
 function send(
   { method, base, path, clusterId, credentials, body, tls, ...times }: Question,
   limit: { readonly signal: AbortSignal } | { readonly timeout: number },

@@ -1,21 +1,24 @@
-/** Answers HTTP/1.1 requests of other members, on connections that the transport accepted. */
+/** Serves HTTP/1.1 requests from peers on connections that the transport accepted. */
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { type PeerAnswers, type PeerRoutes, peerRoutes, refuse } from './routes.ts'
 
 export interface PeerServer extends Disposable {
-  /** Serves a connection. Nothing may have been read from it. */
+  /** Serves a connection. The caller must not have consumed any data from the socket. */
   accept(socket: Socket): void
-  /** Before this call, requests fail with status 503. */
+  /** Starts serving requests. Until then, requests fail with status 503. */
   serve(answers: PeerAnswers): void
-  /** Waits briefly for the responses under way. One may report the damage that stops this member. */
+  /**
+   * Waits briefly for in-flight responses, which may be reporting the corruption that caused the
+   * shutdown.
+   */
   drain(): Promise<void>
 }
 
 const DRAIN_MS = 2_000
 
-/** Timeouts for slow or idle connections, which count towards the limit of peer connections. */
+/** Timeouts that keep slow or idle connections from exhausting the peer connection limit. */
 const LIMITS = {
   headersTimeout: 5_000,
   requestTimeout: 30_000,
@@ -31,7 +34,8 @@ export function peerServer(limits: Partial<typeof LIMITS> = {}): PeerServer {
     const answered = routes(request, response).finally(() => answering.delete(answered))
     answering.add(answered)
   })
-  // Node starts to enforce the timeouts on this event, and this server never listens itself.
+  // Node enforces the timeouts only after this event. Emit it manually, because this server never
+  // calls `listen`.
   server.emit('listening')
   return {
     accept(socket) {

@@ -1,25 +1,25 @@
 /**
- * The HTTP protocol between members, on the peer port as in etcd: the member list, requests forwarded to the
- * leader, hashes for data corruption checks, and the state for a repair.
+ * The peer HTTP protocol, served on the peer port as in etcd. It covers the member list, request
+ * forwarding, corruption check hashes and state transfer for repairs.
  */
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 
-/** The cluster ID. In every response, and in every POST request. */
+/** Carries the cluster ID in every response and every POST request. */
 export const CLUSTER_HEADER = 'x-coracle-cluster-id'
 
 export const MEMBERS_PATH = '/members'
 export const VERSION_PATH = '/version'
-/** Followed by the gRPC path of the method. */
+/** The path prefix to which the gRPC method path is appended. */
 export const FORWARD_PATH = '/forward'
 export const HASH_PATH = '/hashkv'
 export const STATE_PATH = '/state'
 
-/** The response of {@link MEMBERS_PATH}: the cluster according to one member. */
+/** One member's view of the cluster, returned by {@link MEMBERS_PATH}. */
 export interface ClusterView {
   readonly format: 1
-  /** In hexadecimal, like all IDs here. */
+  /** All IDs in this protocol are hexadecimal. */
   readonly clusterId: string
-  /** Names the snapshot that the cluster was restored from, if any. */
+  /** Identifies the snapshot that the cluster was restored from, if any. */
   readonly origin?: string | undefined
   readonly members: readonly RemoteMember[]
   /** The IDs of removed members, which must not rejoin. */
@@ -34,7 +34,7 @@ export interface RemoteMember {
   readonly isLearner: boolean
 }
 
-/** The response of {@link HASH_PATH}: the result of `hashKv`, or the reason of its failure. */
+/** The {@link HASH_PATH} response: a `hashKv` result or a failure reason. */
 export type RemoteHash =
   | { readonly hash: number; readonly compactRevision: number; readonly revision: number }
   | { readonly refused: string }
@@ -44,7 +44,7 @@ export interface Credentials {
   readonly password: string
 }
 
-/** The header `authorization` (RFC 7617). */
+/** Formats a Basic `Authorization` header (RFC 7617). */
 export function formatCredentials({ user, password }: Credentials): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
 }
@@ -54,7 +54,7 @@ export function parseCredentials(header: string = ''): Credentials | null {
   return splitCredentials(Buffer.from(encoded, 'base64').toString())
 }
 
-/** Of `user:password`. Null without a colon. */
+/** Parses `user:password`. Returns null if there is no colon. */
 export function splitCredentials(text: string): Credentials | null {
   const at = text.indexOf(':')
   return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }

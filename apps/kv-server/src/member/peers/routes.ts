@@ -1,4 +1,4 @@
-/** The HTTP routes of the peer port. Each checks its caller before it reads a body. */
+/** HTTP routes for the peer port. Each route checks the caller before reading the body. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   describeMembers,
@@ -26,25 +26,31 @@ import {
 import { type PublishedSources, readPublished } from './published.ts'
 import { sendState } from './state-transfer.ts'
 
-/** The parts of a running member that answer requests. */
+/** The member components that the routes depend on. */
 export interface PeerAnswers extends PublishedSources {
   /** In hexadecimal. */
   readonly clusterId: string
   readonly origin?: string | undefined
   readonly node: Pick<RaftNode, 'status' | 'snapshot'>
   readonly stateMachine: KvStateMachine
-  /** The same state machine, if it is on disk. */
+  /** The on-disk interface of `stateMachine`, if it is durable. */
   readonly durable?: KvOnDisk | undefined
   readonly answerForwarded: (path: string, request: Uint8Array) => Promise<ForwardedAnswer>
 }
 
-/** Resolves when the response has ended. Failures become responses. */
+/**
+ * Handles a request, and sends an error response on failure. Resolves when the response is
+ * complete.
+ */
 export type PeerRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/** The largest request is a change of members with its URLs. */
+/** Sized for the largest request, a membership change with its URLs. */
 const MAX_BODY_BYTES = 64 * 1024
 
-/** Each reads the whole store. There is room for all members that compare theirs at a common start. */
+/**
+ * Limits concurrent hash requests, which each scan the entire store. High enough for all members to
+ * run their startup check simultaneously.
+ */
 const MAX_HASHES = 8
 
 const REFUSALS = {
@@ -84,7 +90,7 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
     const { url = '' } = request
     const body = await readBody(request, MAX_BODY_BYTES)
     if (body === null) response.setHeader('connection', 'close')
-    // As a refusal, so that the client learns that nothing has happened.
+    // Report an oversized request as a gRPC error, which indicates that it was not applied.
     const outcome =
       body === null
         ? { code: requestTooLarge.code, message: requestTooLarge.message }
@@ -119,7 +125,10 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
     )
 }
 
-/** The snapshot is a new one: it has to reach the start of the other member's log. */
+/**
+ * Takes and sends a fresh snapshot, because an older one might end before the requester's log
+ * starts.
+ */
 async function answerState(
   { node, durable }: PeerAnswers,
   base: Uint8Array,
@@ -153,7 +162,7 @@ async function toClusterView(answers: PeerAnswers): Promise<ClusterView> {
   }
 }
 
-/** Gives up when the member that asked has gone. */
+/** Hashing is cancelled if the requester disconnects. */
 async function computeHash(
   stateMachine: KvStateMachine,
   body: Uint8Array,
@@ -178,7 +187,7 @@ function sendJson(response: ServerResponse, value: object, status = 200): void {
   response.end(`${JSON.stringify(value)}\n`)
 }
 
-/** Closes the connection, since the rest of the request may be unread. */
+/** Sends an error and closes the connection, because the request body may not be fully read. */
 export function refuse(response: ServerResponse, status: number, text: string): void {
   if (response.headersSent) {
     response.destroy()

@@ -1,4 +1,6 @@
-/** The state of a member as an HTTP response: its position in a header, its checksum in a trailer. */
+/**
+ * Streams a snapshot over HTTP, with the log position in a header and the checksum in a trailer.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { StorageError, type StoredSnapshot } from '@coracle/raft-core'
@@ -13,10 +15,10 @@ import {
 const META = 'x-coracle-snapshot'
 const BYTES = 'x-coracle-snapshot-bytes'
 const CHECKSUM = 'x-coracle-snapshot-crc32'
-/** Instead of the checksum: why the sender cannot read its own state. */
+/** The trailer that replaces the checksum if the sender hits a storage error. */
 const DAMAGE = 'x-coracle-snapshot-damage'
 
-/** A transfer keeps files from being removed, so it ends if its connection is idle for this long. */
+/** Idle transfers are aborted, because a transfer pins the files that it reads. */
 export const IDLE_TIMEOUT_MS = 60_000
 
 export async function sendState(
@@ -39,7 +41,7 @@ export async function sendState(
   await pipeline(sealed(), response)
 }
 
-/** The chunks fail at their end if they are not those that were sent. */
+/** The returned chunk stream throws after the last chunk if the checksum does not match. */
 export function receiveState(response: IncomingMessage, source: string): StoredSnapshot {
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {

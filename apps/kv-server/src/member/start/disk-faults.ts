@@ -1,18 +1,18 @@
-/** What a member does about a fault of its disk: it logs every one, and stops after a fatal one. */
+/** Logs every disk fault, and shuts the member down after a fatal fault. */
 import type { DiskFault } from '@coracle/kv-state-machine'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { howToRepair } from './replacement.ts'
 
-/** A graceful shutdown may hang on a disk that fails. */
+/** The deadline for a forced exit, because a graceful shutdown can hang on a failing disk. */
 const SHUTDOWN_MS = 5_000
 
 export interface DiskFaults {
   readonly onFault: (fault: DiskFault) => void
-  /** Aborts with `stop`, or at the first fatal fault. */
+  /** Aborts on a shutdown request or the first fatal fault. */
   readonly stop: AbortSignal
-  /** The last line of the log if a fault has stopped the member; otherwise null. */
+  /** Returns the fatal log message if a fault stopped the member, otherwise null. */
   failure(): string | null
 }
 
@@ -31,9 +31,9 @@ export function diskFaults(
     onFault({ kind, file, error, isFatal }) {
       const stack = kind === 'defect' ? { stack: error.stack } : {}
       log.error({ kind, file, error: explain(error), ...stack }, 'disk fault')
-      // A write that waits for space fails when the member is told to stop.
+      // Faults during shutdown are expected, because writes blocked on a full disk are cancelled.
       if (!isFatal || stopping.signal.aborted) return
-      // Fail-stop: clients go to other members, instead of getting errors for some keys here.
+      // Stop the member, so that clients fail over instead of getting errors for some keys.
       const message =
         explain(error) + (kind === 'corruption' ? howToRepair(config) : HOW_TO_RESTART)
       failure = message

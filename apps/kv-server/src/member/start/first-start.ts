@@ -1,4 +1,4 @@
-/** The first start in a data directory: bootstraps or joins a cluster, and creates Raft's log. */
+/** Initializes a data directory: bootstraps or joins a cluster, and creates the Raft log. */
 import { isDeepStrictEqual } from 'node:util'
 import type { SnapshotMeta, Storage, Stored } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
@@ -37,7 +37,8 @@ export async function startFirst(
     settleBeginning(as, { dns: systemDns(), ...options })
   const settled =
     restored === null ? await settle(flags) : await settleRestored(flags, restored, settle)
-  // Also after a restore: a member that is known to a running cluster has lost its votes and acknowledgements.
+  // The bootstrap check also applies after a restore, which discards the member's votes and
+  // acknowledged entries.
   const config =
     flags.autoJoin && restored === null
       ? await autoJoin(settled, options)
@@ -46,7 +47,8 @@ export async function startFirst(
   const stored = await storage.load()
   checkOwner(config, stored)
   if (restored !== null) await setMembership(storage, stored.snapshot, config.initialMembers)
-  // The restored membership has the peer URLs of `snapshot restore`, which may differ from the flags.
+  // The restored membership uses the peer URLs passed to `snapshot restore`, which may differ from
+  // the flags.
   const hasMembership = (restored?.beginning ?? null) !== null
   const advertisePeerUrls = hasMembership ? config.member.peerUrls : config.advertisePeerUrls
   const identity = await recordIdentity({ ...config, advertisePeerUrls })
@@ -64,8 +66,9 @@ function checkOwner(config: ServerConfig, { owner }: Stored): void {
 }
 
 /**
- * A restored snapshot always bootstraps a new cluster. The initial members are those of `snapshot restore`,
- * or else those of the flags; then the IDs depend on the snapshot, and so differ from those of the old cluster.
+ * A restored snapshot always bootstraps a new cluster. The initial members come from
+ * `snapshot restore` if specified there, and otherwise from the flags. In the latter case, the IDs
+ * are derived from the snapshot so that they differ from the old cluster's.
  */
 async function settleRestored(
   flags: ServerConfig,
@@ -100,7 +103,7 @@ async function settleRestored(
   }
 }
 
-/** Writes the membership into the restored snapshot if it has a different one. */
+/** Rewrites the restored snapshot if its membership differs from `members`. */
 async function setMembership(
   storage: Storage,
   meta: SnapshotMeta | null,

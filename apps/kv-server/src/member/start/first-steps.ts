@@ -1,4 +1,4 @@
-/** The commands that are printed on a terminal once the member is ready. */
+/** Quick-start hints, printed to the terminal once the member is ready. */
 import { invocation } from '../../base/terminal/invocation.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
@@ -19,7 +19,10 @@ Ctrl-C stops it, and its data stays in ${config.dataDir}.
 `
 }
 
-/** The flags: a local endpoint; with TLS only, the URL that the certificate is valid for. */
+/**
+ * Returns client connection flags. Prefers a local plaintext endpoint, and otherwise uses the
+ * advertised URL, which matches the certificate.
+ */
 function howToReach(serving: Serving): readonly string[] {
   const { listenClients, advertiseClientUrls, clientTls } = serving
   const open = listenClients.find(({ isSecure }) => !isSecure)

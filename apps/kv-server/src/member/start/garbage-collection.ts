@@ -1,20 +1,23 @@
-/** V8 expects a program to allocate objects. A member allocates mostly buffers, and has a small heap. */
+/** Tunes V8's garbage collector for a workload with a small heap and many buffer allocations. */
 import * as nodeModule from 'node:module'
 
-/** Objects and buffers between two full collections, at least. More saves little time, and costs its size in memory. */
+/**
+ * Minimum memory growth (objects and buffers) between major GCs. A larger value uses more memory
+ * for little gain.
+ */
 const MIN_GROWTH_BYTES = 64 << 20
 const ADJUSTMENT_INTERVAL_MS = 5_000
 
 /**
- * Leaves short-lived buffers to minor collections while `serve` runs. Call it when the program is loaded,
- * because V8 rejects code that was cached under other flags.
+ * Runs `serve` with the GC tuned to reclaim short-lived buffers in minor collections. Call it after
+ * all modules are loaded, because changing V8 flags invalidates the compile cache.
  */
 export async function tuningGarbageCollection(serve: () => Promise<void>): Promise<void> {
   const { flushCompileCache } = nodeModule as { readonly flushCompileCache?: () => void }
   const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
   flushCompileCache?.()
-  // Node 24 starts a full collection after 64 MB of buffers, and a minor one only after 128 MB
-  // (nodejs/node#61967). This lowers the second limit to 16 MB.
+  // Node 24 triggers a major GC after 64 MB of buffer allocations, but a minor GC only after 128 MB
+  // (nodejs/node#61967). Lower the minor GC threshold to 16 MB.
   if (process.versions.node.startsWith('24.'))
     setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
   const adjust = (): void => {
@@ -28,8 +31,8 @@ export async function tuningGarbageCollection(serve: () => Promise<void>): Promi
 }
 
 /**
- * V8 counts new buffers as growth of the old generation, which it limits to a share of its size: with a heap
- * of 16 MB, a few large values would start a full collection. 0 leaves the share to V8.
+ * V8 counts new buffers as old-generation growth, which is capped at a percentage of the heap size.
+ * With a 16 MB heap, a few large values would trigger a major GC. Returns 0 to use V8's default.
  */
 function growthPercent(heapBytes: number): number {
   return heapBytes < MIN_GROWTH_BYTES ? Math.round((100 * MIN_GROWTH_BYTES) / heapBytes) : 0

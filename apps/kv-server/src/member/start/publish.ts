@@ -10,7 +10,10 @@ export function toMemberAttributes({
   return { id: member.nodeId, name: member.name, clientUrls: advertiseClientUrls }
 }
 
-/** Throws if the node would refuse the attributes for their size: {@link publishMember} would retry for ever. */
+/**
+ * Throws if the attributes exceed the request size limit, which would make {@link publishMember}
+ * retry indefinitely.
+ */
 export function checkPublishable(config: ServerConfig): void {
   const { length } = encodeCommand({ type: 'publish-member', request: toMemberAttributes(config) })
   if (length > config.maxRequestBytes)
@@ -20,9 +23,8 @@ export function checkPublishable(config: ServerConfig): void {
 }
 
 /**
- * Proposes the attributes, and retries until the proposal is applied; it is idempotent. Resolves with true
- * once there is a leader and this member has applied its log up to here; with false if the signal aborts
- * or the node stops first.
+ * Proposes the attributes, retrying as needed because the command is idempotent. Resolves with true
+ * once the proposal is applied locally, or false if the signal aborts or the node stops first.
  */
 export async function publishMember(
   node: RaftNode,

@@ -1,10 +1,10 @@
-/** Logs the events of Raft that matter to an operator. */
+/** Logs the Raft events that are relevant to operators. */
 import type { Trace } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 
 /**
- * Most events occur with every message, so ignored ones must be cheap. `node-failed` is not logged here:
- * `runMember` logs the error that stops the node.
+ * Runs for every message, so ignoring an event must be cheap. `node-failed` is skipped, because
+ * `runMember` logs that error.
  */
 export function logEvents(log: Log): Trace {
   let leader: string | null = null
@@ -63,7 +63,7 @@ export function logEvents(log: Log): Trace {
 
 type RoleChanged = Extract<Parameters<Trace>[0], { type: 'role-changed' }>
 
-/** Returns the present leader. */
+/** Logs a role change and returns the current leader. */
 function logRole(log: Log, event: RoleChanged, before: string | null): string | null {
   const { role, term, leader } = event
   log.debug({ role, term, leader }, 'role changed')

@@ -1,4 +1,7 @@
-/** Instructions for replacing a member that lost its log, and with it votes and acknowledgements. */
+/**
+ * Recovery instructions for a member that lost its log, including its votes and acknowledged
+ * entries.
+ */
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 import { causes } from '../../base/log/explain.ts'
 import { quoted } from '../../base/text/quoted.ts'
@@ -7,7 +10,10 @@ import { readIdentity } from '../data-dir/identity.ts'
 
 type Lost = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
 
-/** A suffix for errors after which the member must be repaired or replaced. Empty for other errors. */
+/**
+ * Returns repair or replacement instructions to append to an error, or an empty string if neither
+ * is needed.
+ */
 export async function howToReplace(member: Lost, error: unknown): Promise<string> {
   if (causes(error).some(isStateMissing)) return howToRepair(member)
   const advice = causes(error)
@@ -32,7 +38,7 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
   return `${advice}: ${steps.join(' ')}${alone}`
 }
 
-/** A suffix for errors about the keys on disk, which other members have, too. */
+/** Returns instructions for repairing the key-value store from a peer, to append to an error. */
 export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
   return (
     `; copy the state of another member with \`coracle repair --data-dir ${quoted(dataDir)} --from PEER_URL\`. ` +
@@ -51,12 +57,14 @@ function isStateMissing(error: Error): boolean {
   return error instanceof RaftError && error.code === 'STATE_MISSING'
 }
 
-/** Null if the member need not be replaced. Errors about corruption contain the advice already. */
+/**
+ * Returns null if the member does not need replacing. Corruption errors already include the advice.
+ */
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
     return '; put its own log back, or replace this member of the cluster by a new one'
-  // The log contradicts what this member acknowledged: it may be an older copy of the data.
+  // The log contradicts this member's earlier acknowledgements, so it may be a stale copy.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null
 }

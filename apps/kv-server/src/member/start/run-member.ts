@@ -49,12 +49,13 @@ export interface RunOptions {
   readonly warnings: readonly string[]
 }
 
-/** Resolves with the exit code. A failure is the last line of the log. */
+/** Resolves with the exit code. On failure, the last log line gives the reason. */
 export async function runMember(
   config: ServerConfig,
   { log, tell, warnings }: RunOptions,
 ): Promise<number> {
-  // Before the first log line, because a process that reads it may send a signal immediately.
+  // Install signal handlers before logging, because a supervisor may send a signal as soon as it
+  // sees output.
   const faults = diskFaults(config, log, stopSignal(log))
   const { stop } = faults
   const stopped = (): number => {
@@ -78,8 +79,8 @@ export async function runMember(
   } catch (error) {
     if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
     if (error instanceof RemovedError) {
-      // As in etcd, exit code 0: a service manager must not restart a removed member. For systemd, an exit
-      // before the end of the start is a failure, whatever its code.
+      // As in etcd, exit with code 0 so that a removed member is not restarted. Report readiness
+      // first, because systemd treats any earlier exit as a failure.
       manager.ready()
       log.warn(error.message)
       log.warn({ 'data-dir': config.dataDir }, 'data-dir used by this member must be removed')
@@ -134,7 +135,7 @@ async function runUntil(
   const limits = connectionLimits(config)
   const space = loggedDiskSpace(config.dataDir, log, stop)
   const state = openState(config, { waitForSpace: space, onFault })
-  // The log's own writes stop the node if they fail. These are of its work in the background.
+  // Handles errors from the log's background tasks. Foreground write errors already stop the node.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
     state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
   const storage = await openStorage(config, { waitForSpace: space, onError })
@@ -202,7 +203,7 @@ async function announceReady(
   tell(firstSteps(config))
 }
 
-/** Records the new peer URLs in the data directory once the membership has them. */
+/** Persists the new peer URLs once the membership update commits. */
 async function recordNewAddress(
   { node }: Server,
   address: string,
@@ -215,8 +216,8 @@ async function recordNewAddress(
 }
 
 /**
- * Rewrites the membership to this member alone: the last resort after a permanent quorum loss. Entries
- * that only other members had are lost. The IDs of the other members are never reused.
+ * Forces a single-member cluster, as a last resort after permanent quorum loss. Entries that were
+ * not replicated to this member are lost. The removed members' IDs are never reused.
  */
 async function forceNewCluster({ member, ...config }: ServerConfig, log: Log): Promise<void> {
   await using storage = await openStorage(config)
@@ -260,7 +261,10 @@ interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachi
   readonly log: Log
 }
 
-/** Resolves when `stop` aborts. Rejects if the node fails, is removed or is refused first. */
+/**
+ * Resolves when `stop` aborts. Rejects if the node fails, is removed, or does not pass the origin
+ * or bootstrap check.
+ */
 async function untilStopped(
   stop: AbortSignal,
   { node, bootstrapFailure }: Server,

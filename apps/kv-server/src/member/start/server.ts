@@ -1,4 +1,4 @@
-/** Composes a member of a storage, a transport, a state machine, a Raft node and the client API. */
+/** Assembles a member from its storage, transport, state machine, Raft node and client API. */
 import { etcdMetrics, type RunningEtcdServer } from '@coracle/etcd-api'
 import {
   isFromEtcd,
@@ -38,24 +38,24 @@ import { logEvents } from './raft-events.ts'
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage
   readonly transport: Transport
-  /** The caller disposes it after the server. Default: in memory. */
+  /** The caller must dispose the state machine after the server. Default: an in-memory store. */
   readonly stateMachine?: DurableKvStateMachine
-  /** Answers HTTP requests of other members. Default: none. */
+  /** The optional server for HTTP requests from peers. */
   readonly peers?: PeerServer
   /** The new peer URLs of this member, if they have changed since its last start. */
   readonly address?: string | null
-  /** Aborts the start, which may have to read a large snapshot. */
+  /** Cancels startup, which can be slow with a large snapshot. */
   readonly signal?: AbortSignal
 }
 
 /**
- * A running member. Disposal is a graceful shutdown: it transfers leadership, waits for running requests and
- * stops the node. It does not dispose the parts.
+ * A running member. Disposing it transfers leadership, drains in-flight requests and stops the
+ * node. The caller must dispose the injected dependencies.
  */
 export interface Server extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
   /**
-   * Resolves with true once there is a leader and the cluster has this member's name and client URLs; with
+   * Resolves with true once this member's name and client URLs are published to the cluster, or
    * false if the server is disposed or the node stops first.
    */
   readonly ready: Promise<boolean>
@@ -63,7 +63,7 @@ export interface Server extends AsyncDisposable {
   readonly bootstrapFailure: Promise<Error | null>
 }
 
-/** Resolves when clients and peers can connect, before there is a leader. */
+/** Resolves once clients and peers can connect, without waiting for a leader. */
 export async function startServer(config: ServerConfig, parts: ServerParts): Promise<Server> {
   const { log, storage, transport, peers, address = null, signal } = parts
   checkPublishable(config)
@@ -93,7 +93,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       logEvent(event)
     },
     copyCommands: false,
-    // The server does that itself, while it still serves clients.
+    // The server transfers leadership itself, before it stops serving clients.
     handOver: false,
     ...nodeOptions(config),
   })
@@ -139,7 +139,7 @@ function formatPriority({ leaderPriority }: ServerConfig): string {
   ])
 }
 
-/** The minimum election timeout after a start. */
+/** The minimum election timeout at startup. */
 const FIRST_ELECTION_TICKS = 3
 
 function nodeOptions(config: ServerConfig) {
@@ -149,13 +149,14 @@ function nodeOptions(config: ServerConfig) {
     tickMs: heartbeatMs,
     heartbeatTicks: 1,
     electionTicks,
-    // A running leader sends a heartbeat within the remaining ticks.
+    // The remaining ticks are enough to receive a heartbeat from an existing leader.
     initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
     requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
     maxCommandBytes: config.maxRequestBytes,
-    // A follower acknowledges only complete messages, and 1 MiB takes 84 ms at 100 Mbit/s.
+    // Keep messages small: followers acknowledge only complete messages, and 1 MiB takes 84 ms at
+    // 100 Mbit/s.
     maxMessageBytes: 256 << 10,
-    // Followers that lag more get their entries from the page cache.
+    // Entries for followers that lag beyond this window are read from the page cache.
     maxWindowBytes: 2 << 20,
     leaderPriority: config.leaderPriority,
     preVote,
@@ -164,14 +165,17 @@ function nodeOptions(config: ServerConfig) {
   }
 }
 
-/** Files are removed by a snapshot, which needs a new entry: without a quorum, by a later one. */
+/**
+ * Defragments the store, then takes a snapshot to delete the obsolete files. The snapshot requires
+ * a new log entry, so deletion is deferred if there is no quorum.
+ */
 export async function defragmentState(
   state: Pick<KvOnDisk, 'defragment'>,
   node: RaftNode,
   config: ServerConfig,
 ): Promise<void> {
   await state.defragment()
-  // On a busy link, a healthy cluster takes longer than an election timeout to commit.
+  // On a congested link, even a healthy cluster can take longer than an election timeout to commit.
   const hasLeader = node.status().leader !== null
   const signal = AbortSignal.timeout(hasLeader ? requestTimeoutMs(config) : config.electionMs)
   await publishMember(node, toMemberAttributes(config), { signal })
@@ -202,7 +206,10 @@ class Member implements Server {
   readonly node: RaftNode<KvResult>
   readonly ready: Promise<boolean>
   readonly bootstrapFailure: Promise<Error | null>
-  /** It has applied a proposal of its own, and so all that was committed before its start. */
+  /**
+   * True once the member has applied its own proposal, and therefore every entry committed before
+   * startup.
+   */
   isReady = false
   readonly #api: RunningEtcdServer
   readonly #stateMachine: KvStateMachine
@@ -269,7 +276,10 @@ class Member implements Server {
     return true
   }
 
-  /** A member that joins knows only now whether its cluster came from etcd. */
+  /**
+   * Called after catch-up, because only then can a joining member determine whether the cluster was
+   * migrated from etcd.
+   */
   #logCompaction(policy: ServerConfig['autoCompaction']): void {
     if (policy === null) this.#log.info({}, 'auto-compaction disabled')
     else if (
@@ -288,7 +298,8 @@ class Member implements Server {
   async #dispose(): Promise<void> {
     this.#disposed.abort()
     await this.#transferLeadership()
-    // Leadership must not return while requests drain. A node that has stopped refuses, and cannot lead.
+    // Avoid regaining leadership while requests drain. The call fails on a stopped node, which
+    // cannot lead anyway.
     await this.node.reconfigure({ leaderPriority: 0 }).catch(() => {})
     await this.#api[Symbol.asyncDispose]()
     await this.node[Symbol.asyncDispose]()

@@ -3,13 +3,16 @@ import { getSystemErrorName } from 'node:util'
 import { capDelay } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 
-/** Sends a message. False if the receive buffer is full: retry. Throws if the socket is unusable. */
+/**
+ * Sends a notification. Returns false if the receive buffer is full and the caller should retry.
+ * Throws if the socket is unusable.
+ */
 type Send = (state: string) => boolean
 
 const RETRY_MS = 100
 
 export interface ServiceManager {
-  /** The start is over. */
+  /** Reports that startup is complete. */
   ready(): void
   stopping(): void
 }
@@ -33,20 +36,20 @@ export async function openServiceManager(log: Log): Promise<ServiceManager> {
       warn(error)
     }
   }
-  // Until the process exits, so that a slow shutdown does not trigger the watchdog.
+  // Keep pinging until the process exits, so that a slow shutdown does not trigger the watchdog.
   const watchdogMs = parseWatchdogTimeout(env)
   if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), capDelay(watchdogMs / 2)).unref()
   return { ready: () => tell('READY=1'), stopping: () => tell('STOPPING=1') }
 }
 
-/** The timeout of the watchdog. Null if it is disabled. */
+/** Returns the watchdog timeout in milliseconds, or null if the watchdog is disabled. */
 function parseWatchdogTimeout({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv): number | null {
   const isMeant = WATCHDOG_PID === undefined || Number(WATCHDOG_PID) === process.pid
   const ms = Number(WATCHDOG_USEC) / 1_000
   return isMeant && ms > 0 ? ms : null
 }
 
-/** Constants of Linux, the only platform with systemd. */
+/** Linux-specific values, since systemd runs only on Linux. */
 const AF_UNIX = 1
 const SOCK_DGRAM = 2
 const SOCK_CLOEXEC = 0o2000000
@@ -55,9 +58,9 @@ const MSG_NOSIGNAL = 0x4000
 const EAGAIN = 11
 
 /**
- * Calls libc, because Node does not support Unix datagram sockets. A child process cannot send the messages:
- * systemd accepts them from the main process only, by its credentials. The socket stays open, so that the
- * watchdog still works if the process runs out of file descriptors.
+ * Calls libc, because Node does not support Unix datagram sockets and systemd rejects notifications
+ * from child processes. The socket stays open, so that the watchdog still works if the process runs
+ * out of file descriptors.
  */
 async function openSocket(address: string): Promise<Send> {
   if (process.platform !== 'linux' || !/^[/@]./.test(address))
@@ -71,7 +74,7 @@ async function openSocket(address: string): Promise<Send> {
   const failure = (): Error => new Error(getSystemErrorName(-koffi.errno()))
   const fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) as number
   if (fd < 0) throw failure()
-  // An abstract socket address is written with @ and starts with a zero byte.
+  // A leading @ denotes an abstract socket, whose address starts with a NUL byte.
   const path = Buffer.from(address.replace(/^@/, '\0'))
   const to = Buffer.concat([new Uint8Array(Uint16Array.of(AF_UNIX).buffer), path])
   return (state) => {

@@ -1,4 +1,4 @@
-/** The key-value store of a member, in the data directory beside Raft's log. */
+/** Opens the member's on-disk key-value store. */
 import {
   durableKvStateMachine,
   type DurableKvStateMachine,
@@ -14,7 +14,7 @@ export interface MemberState extends AsyncDisposable {
   readonly stateMachine: DurableKvStateMachine
 }
 
-/** The directory is created at the first use. */
+/** The directory is created on first use. */
 export function openState(
   config: Pick<ServerConfig, 'dataDir' | 'fsync'>,
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},

@@ -1,4 +1,4 @@
-/** The storage of Raft's log and snapshots in the data directory. */
+/** Opens the Raft log and snapshot storage in the data directory. */
 import type { Storage } from '@coracle/raft-core'
 import { fileStorage, type FileStorageOptions, isFileStorage } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
@@ -10,8 +10,8 @@ export interface MemberStorage extends Storage {
 }
 
 /**
- * `config.storage` applies to new directories; existing ones keep their storage. Loading rejects if the
- * storage does not exist, unless `createIfMissing` is set.
+ * `config.storage` selects the engine for new directories only. Loading rejects if the storage does
+ * not exist, unless `createIfMissing` is set.
  */
 export async function openStorage(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
@@ -24,7 +24,7 @@ export async function openStorage(
   const options = { location, fsync: config.fsync, createIfMissing }
   const kind = (await existingKind(location)) ?? config.storage
   if (kind === 'file') return fileStorage({ ...options, ...ofFiles })
-  // Most members do not need LevelDB.
+  // Loaded lazily, because most members do not use LevelDB.
   const { levelStorage } = await import('@coracle/storage-level')
   return levelStorage(options)
 }

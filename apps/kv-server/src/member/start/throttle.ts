@@ -1,14 +1,14 @@
-/** Shares the time of a member between its clients and bulk work, such as a snapshot transfer. */
+/** Throttles background work, such as snapshot transfers, according to client load. */
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 
-/** Bulk work rests after the event loop has been active for this long, */
+/** Background work pauses after this much active event-loop time. */
 const SLICE_MS = 4
-/** for this long under full load, and in proportion to the load below it. */
+/** The pause length at full client load. It scales down linearly with the load. */
 const MAX_REST_MS = 32
-/** Clients that wait for a disk or the network cannot keep the loop busy all the time. */
+/** The event-loop utilization treated as full load. I/O-bound requests never saturate the loop. */
 const FULL_LOAD = 0.4
-/** The weight of one rest in the moving average of the clients' load. */
+/** The smoothing factor for the moving average of client load. */
 const WEIGHT = 1 / 4
 
 export interface LoopClock {
@@ -19,7 +19,10 @@ export interface LoopClock {
 
 const SYSTEM: LoopClock = { times: () => performance.eventLoopUtilization(), sleep: setTimeout }
 
-/** All bulk work rests together, so what the event loop does meanwhile is the load of clients. */
+/**
+ * All background tasks pause together, so event-loop utilization during a pause measures client
+ * load.
+ */
 export function createThrottle({ times, sleep }: LoopClock = SYSTEM): () =>
   | Promise<void>
   | undefined {

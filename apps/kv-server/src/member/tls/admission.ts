@@ -1,4 +1,4 @@
-/** Authorization by certificate: allowed names, and the match of the SAN with the source address. */
+/** Certificate authorization: name allowlists, and SAN verification against the source address. */
 import type { X509Certificate } from 'node:crypto'
 import { lookup, reverse } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -7,9 +7,9 @@ import type { TlsConfig } from '../config/tls.ts'
 
 /** DNS lookups. */
 export interface Resolver {
-  /** The addresses of a name. */
+  /** Performs a forward lookup. */
   readonly lookUpAddresses: (name: string) => Promise<readonly string[]>
-  /** The names of an address. */
+  /** Performs a reverse lookup. */
   readonly lookUpNames: (address: string) => Promise<readonly string[]>
 }
 
@@ -19,7 +19,10 @@ export const systemResolver: Resolver = {
   lookUpNames: (address) => reverse(address),
 }
 
-/** The reason to reject a certificate by the allowed common names and host names. Null if it is allowed. */
+/**
+ * Checks a certificate against the common name and host name allowlists. Returns the rejection
+ * reason, or null.
+ */
 export function objectionTo(
   certificate: X509Certificate,
   {
@@ -38,8 +41,8 @@ export function objectionTo(
 }
 
 /**
- * The reason to reject a certificate from this source address, or null: if it has a SAN, one entry must match.
- * Host names are resolved; wildcards are compared with the reverse lookup of the address.
+ * Checks that the source address matches one of the certificate's SANs, if it has any. Host names
+ * use a forward lookup and wildcards a reverse lookup. Returns the rejection reason, or null.
  */
 export async function objectionToAddress(
   certificate: X509Certificate,

@@ -17,9 +17,9 @@ import { ensureSelfSigned } from './self-signed.ts'
 import { nameCertificate, remarksOn } from './verdicts.ts'
 
 export interface Material {
-  /** For incoming connections. */
+  /** TLS options for incoming connections. */
   readonly listening: SecureContextOptions
-  /** For outgoing connections. */
+  /** TLS options for outgoing connections. */
   readonly calling: SecureContextOptions
   /** Revoked certificates. */
   readonly revoked: Revoked
@@ -29,9 +29,9 @@ export interface Material {
 
 export interface Certificates extends Disposable {
   readonly config: TlsConfig
-  /** The most recent valid files. */
+  /** The last successfully loaded TLS material. */
   readonly material: Material
-  /** Calls the listener after each reload. Its errors are logged. */
+  /** Calls the listener after each reload. Listener errors are logged. */
   onRenewed(listener: (material: Material) => void): void
 }
 
@@ -42,9 +42,9 @@ export interface CertificatesOptions {
 }
 
 /**
- * Loads the files, generates self-signed certificates if configured, and polls for changes. If changed files
- * are invalid, logs a warning and keeps the previous ones. Rejects with a {@link CertificateError} if the files
- * are invalid at the start.
+ * Loads the TLS files, generates self-signed certificates if configured, and polls for changes. A
+ * failed reload logs a warning and keeps the previous certificates. Rejects with a
+ * {@link CertificateError} if the initial load fails.
  */
 export async function openCertificates(
   config: TlsConfig,
@@ -146,7 +146,7 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   return { listening, calling, revoked, remarks }
 }
 
-/** Without a separate client certificate, a member uses the same one for outgoing connections. */
+/** Without a separate client certificate, the peer certificate needs both usages. */
 const BOTH = ['serverAuth', 'clientAuth'] as const
 const NO_LIST = { revoked: new Set<string>(), nextUpdate: null }
 

@@ -1,4 +1,4 @@
-/** TLS options for client connections and for peer connections, and the checks of their certificates. */
+/** TLS options and certificate verification for client and peer connections. */
 import { X509Certificate } from 'node:crypto'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
@@ -17,7 +17,7 @@ export class ObjectionError extends Error {
 
 type ClientSecurity = Required<Pick<EtcdServerOptions, 'tls' | 'checkClient'>>
 
-/** For connections of clients. */
+/** Returns the TLS options for client connections. */
 export function clientSecurity(certificates: Certificates): ClientSecurity {
   const { requiresCertificate } = certificates.config
   return {
@@ -33,7 +33,7 @@ export function clientSecurity(certificates: Certificates): ClientSecurity {
   }
 }
 
-/** For connections between members, in both directions. */
+/** Returns the TLS options for incoming and outgoing peer connections. */
 export function peerSecurity(
   certificates: Certificates,
   resolver: Resolver = systemResolver,
@@ -43,7 +43,8 @@ export function peerSecurity(
   return {
     ...listening,
     requestCert: config.requiresCertificate,
-    // If Node rejects a certificate, its subject is lost. `checkCaller` rejects it instead, and names it.
+    // `checkCaller` rejects invalid certificates instead, because Node's own error omits the
+    // subject.
     rejectUnauthorized: false,
     // As in etcd, self-signed certificates are for encryption only, not for authentication.
     whenCalling: { ...calling, rejectUnauthorized: config.selfSigned === null },

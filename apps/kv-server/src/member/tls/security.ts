@@ -10,11 +10,14 @@ import { clientSecurity, ObjectionError, peerSecurity } from './connections.ts'
 import { isProbe, whyFailed } from './verdicts.ts'
 
 export interface Security extends Disposable {
-  /** For the client API. */
+  /** TLS options for the client API. */
   readonly forClients: Pick<EtcdServerOptions, 'tls' | 'checkClient' | 'onRefused'>
-  /** For the transport between members. */
+  /** TLS options for the peer transport. */
   readonly forPeers: Pick<TcpTransportOptions, 'tls' | 'mixed'>
-  /** TLS options for requests to peers, with the present certificates. Null: no TLS. */
+  /**
+   * Returns TLS options for peer requests using the current certificates, or null if peer TLS is
+   * disabled.
+   */
   askingPeers(): ConnectionOptions | null
   /** Applies reloaded certificates to the client API. */
   renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void
@@ -58,7 +61,7 @@ class MemberSecurity implements Security {
     this.forPeers =
       peers === null
         ? {}
-        : // Each listen address selects TLS itself.
+        : // TLS is enabled per listen address.
           { tls: peerSecurity(peers), mixed: { listen: 'plain' } }
   }
 

@@ -11,7 +11,10 @@ export interface SelfSigned {
   readonly years: number
 }
 
-/** Generates both files if they do not exist or the certificate has expired. Resolves with whether it did. */
+/**
+ * Generates a certificate and key if either is missing or the certificate has expired. Resolves
+ * with true if they were generated.
+ */
 export async function ensureSelfSigned(wanted: SelfSigned, now: Date): Promise<boolean> {
   if (await isGood(wanted, now)) return false
   const notAfter = new Date(now)

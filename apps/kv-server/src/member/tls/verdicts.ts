@@ -12,7 +12,9 @@ export function nameCertificate({ subject, serialNumber, issuer }: X509Certifica
 
 type Files = Pick<TlsConfig, 'certFile' | 'trustedCaFile'>
 
-/** Explains an error code of OpenSSL. `certificate` is undefined if Node does not provide it. */
+/**
+ * Explains an OpenSSL verification error. `certificate` is undefined if Node does not provide it.
+ */
 export function verdictOn(
   certificate: X509Certificate | undefined,
   code: string,
@@ -42,7 +44,7 @@ function whatIsWrong(
   if (/SELF_SIGNED/.test(code)) return `was not signed by a CA in ${authorities}`
   if (/SIGNATURE_FAILURE/.test(code))
     return `was not signed by a CA in ${authorities}, or has no authority key identifier to choose among CAs of one name`
-  // Node's code for the verdicts of OpenSSL that it has no name for.
+  // Node uses this code for OpenSSL verification errors that it does not map.
   if (code === 'UNSPECIFIED')
     return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'
   return `was rejected: ${code}`
@@ -50,7 +52,7 @@ function whatIsWrong(
 
 const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
-/** Warnings about a certificate of this member that clients or peers will reject. */
+/** Returns warnings if clients or peers will reject this member's certificate. */
 export function remarksOn(
   certificate: X509Certificate,
   {
@@ -80,7 +82,7 @@ function formatTime(text: string): string {
   return new Date(text).toISOString()
 }
 
-/** Explains a failed handshake. `shown` is the certificate of the other side, if known. */
+/** Explains a failed handshake. `shown` is the remote certificate, if known. */
 export function whyFailed(
   error: Error,
   socket: Socket,
@@ -102,14 +104,14 @@ export function whyFailed(
 
 /** Whether the remote side closed the connection before it was sent a certificate. */
 export function isProbe(error: Error, socket: Socket): boolean {
-  // A TLS socket counts only plain text, and Node has no public name for the socket below it.
+  // A TLS socket counts only plaintext bytes, and Node has no public API for the underlying socket.
   const below = Reflect.get(socket, '_parent') as Socket | null | undefined
   return 'code' in error && error.code === 'ECONNRESET' && below?.bytesWritten === 0
 }
 
 export const NO_CERTIFICATE = "client didn't provide a certificate"
 
-/** OpenSSL's reason, without the position in its source code. */
+/** Returns OpenSSL's reason string without the source location. */
 function describeOpenSslError(error: Error): string {
   return 'reason' in error ? String(error.reason) : error.message
 }

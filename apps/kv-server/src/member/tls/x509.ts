@@ -36,11 +36,11 @@ export interface CertificateRequest {
   readonly hosts?: readonly string[]
   readonly notBefore: Date
   readonly notAfter: Date
-  /** Signs the certificate. Default: self-signed. */
+  /** The signing CA. Default: self-signed. */
   readonly issuer?: Issued
-  /** Whether the certificate may sign others. Default: false. */
+  /** Whether to issue a CA certificate. Default: false. */
   readonly isAuthority?: boolean
-  /** In place of those that follow from `hosts` and `isAuthority`. */
+  /** Overrides the extensions derived from `hosts` and `isAuthority`. */
   readonly extensions?: readonly Extension[]
 }
 
@@ -89,7 +89,7 @@ export function issueCertificate(request: CertificateRequest): Issued {
   }
 }
 
-/** The signature of a structure, as the structure around it holds it. */
+/** Signs the DER encoding of an ASN.1 structure. */
 export function signStructure(body: object, key: KeyObject): ArrayBuffer {
   return toArrayBuffer(sign('sha256', new Uint8Array(AsnConvert.serialize(body)), key))
 }
@@ -141,7 +141,8 @@ function generalName(host: string): GeneralName {
     case 0:
       return new GeneralName({ dNSName: host })
     case 6:
-      // The library misreads `::ffff:1.2.3.4`; the URL parser writes every address in groups.
+      // The library misparses `::ffff:1.2.3.4`, so use the URL parser to normalize the address to
+      // hex groups.
       return new GeneralName({ iPAddress: new URL(`http://[${host}]`).hostname.slice(1, -1) })
     default:
       return new GeneralName({ iPAddress: host })
