@@ -24,16 +24,16 @@ const JSON_LIMITS = { maxDepth: 4, maxValues: 32 }
 export function checkOrigin({ method, headers }: Request): void {
   const { origin, host, 'sec-fetch-site': site, 'content-type': type } = headers
   if (method !== 'POST' || type !== JSON_TYPE)
-    throw new ConsoleError('refused', `The console takes only POST requests of ${JSON_TYPE}.`)
+    throw new ConsoleError('refused', `The console accepts only POST requests with ${JSON_TYPE}.`)
   if (site === 'same-origin') return
   if (site !== undefined)
-    throw new ConsoleError('refused', 'The browser says that a page of another origin has asked.')
+    throw new ConsoleError('refused', 'Requests from another origin are not allowed.')
   if (origin === undefined || PAGE_HEADER in headers) return
   if (origin.replace(/^https?:\/\//, '') === host) return
   throw new ConsoleError(
     'refused',
     `A request from ${origin} to the host ${host} needs the header ${PAGE_HEADER}. ` +
-      'Reload the page; if this stays, a proxy removes that header.',
+      'Reload the page. If the error persists, check whether a proxy removes that header.',
   )
 }
 

@@ -31,13 +31,13 @@ export class Backups {
     const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
     const pieces = snapshot[Symbol.asyncIterator]()
     const first = await pieces.next()
-    if (first.done) throw new ConsoleError('unavailable', 'The member has sent no snapshot.')
+    if (first.done) throw new ConsoleError('unavailable', 'The member returned no snapshot.')
     const url = `backup/${randomUUID()}`
     if (this.#links.size >= MAX_LINKS) {
       stop.abort()
       throw new ConsoleError(
         'conflict',
-        'Other backups wait for their download. Try again in a moment.',
+        'Too many backups are waiting to be downloaded. Try again shortly.',
       )
     }
     const expiry = setTimeout(() => {

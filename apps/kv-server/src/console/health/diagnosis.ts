@@ -121,7 +121,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
   if (spare < 0) {
     yield critical(
       [...silent.map(silence), 'The cluster has no leader, and accepts no writes.'].join(' '),
-      'An election takes seconds. If this lasts, check that the members reach each other at their peer URLs.',
+      'Elections normally take a few seconds. If this persists, check connectivity between the peer URLs.',
     )
     return
   }
@@ -130,12 +130,12 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
   for (const member of silent)
     yield warning(
       `${silence(member)} ${member.isLearner ? 'It is a learner, so the quorum is not affected.' : outlook}`,
-      `Start it, or check its network. If it is gone for good, run \`coracle member remove ${member.id}\` before you add another.`,
+      `Start the member or check its network. If it is permanently lost, run \`coracle member remove ${member.id}\` before adding a replacement.`,
     )
   for (const member of members.filter((each) => each.status?.leaderId === null))
     yield warning(
       `${formatMember(member)} is running, but has no contact with the leader. ${outlook}`,
-      'Check the network and the certificates between their peer URLs.',
+      'Check peer connectivity and peer certificates.',
     )
 }
 
@@ -146,7 +146,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
     `The cluster has a quorum, but ${silent.map(formatMember).join(', ')} cannot be reached from here. Some of them may be down.`,
-    'Give `--endpoints` an address of every member that this machine can reach.',
+    'Pass a reachable address for every member to `--endpoints`.',
   )
 }
 
@@ -156,22 +156,22 @@ function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): 
   const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
-    'Start the missing members. If they run, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
+    'Start the missing members. If they are running, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is more recent than a backup: see "Lost quorum" in the manual.',
   )
 }
 
 function silence(member: MemberFacts): string {
   const { name, id, silentMs = 0 } = member
   if (name === '') return `Member ${id} was added, and has not started.`
-  if (silentMs < 1_000) return `${name} does not answer.`
-  return `${name} has not answered for ${formatDuration(silentMs)}.`
+  if (silentMs < 1_000) return `${name} is not responding.`
+  return `${name} has not responded for ${formatDuration(silentMs)}.`
 }
 
 function* migration(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(isFreeze))
     yield critical(
-      '`coracle migrate` has stopped the writes of this cluster (alarm CORRUPT). Its data is sound, but may be stale.',
-      'Repeat that command to see where the move stands. If you disarm the alarm after the switch, both clusters accept writes.',
+      '`coracle migrate` has blocked writes to this cluster (alarm CORRUPT). The data is intact, but may be stale.',
+      'Rerun that command to see the migration status. If you disarm the alarm after the cutover, both clusters accept writes.',
     )
   const errors = new Set(facts.members.flatMap(({ status }) => status?.errors ?? []))
   for (const error of errors)
@@ -197,7 +197,7 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
   if (names('NOSPACE') !== '')
     yield critical(
       `${names('NOSPACE')} ran out of space (alarm NOSPACE). The cluster accepts only reads and deletes.`,
-      'See what fills it with `coracle du`. Delete keys, compact and defragment, then disarm the alarm.',
+      'Check usage with `coracle du`. Delete keys, compact and defragment, then disarm the alarm.',
     )
 }
 
@@ -213,7 +213,7 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
     `${formatMember(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
     sizeInUseBytes < quotaUsedBytes / 2
       ? `Run \`coracle defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
-      : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
+      : 'Check usage with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
   )
 }
 
@@ -224,7 +224,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
     if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
       yield warning(
         `${formatMember(member)} is ${formatCount(lag)} entries behind the leader.`,
-        'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',
+        'A restarted member catches up automatically. If the lag grows, check its disk, CPU and network.',
       )
     else if (member.status.errors.some((error) => error.startsWith('catching up:')))
       yield warning(`${formatMember(member)} is catching up after its start.`, 'Wait for it.')
@@ -241,8 +241,8 @@ function* disks({ members }: ClusterFacts): Iterable<Finding> {
       yield critical(`${formatMember(member)} reports: ${error}.`, 'See its log.')
     if (fsyncMs > SLOW_FSYNC_MS)
       yield warning(
-        `The disk of ${formatMember(member)} is slow: one write in a hundred takes up to ${formatDuration(fsyncMs)}.`,
-        'Give the data directory an SSD that no other busy process uses.',
+        `${formatMember(member)} has a slow disk: p99 write latency is up to ${formatDuration(fsyncMs)}.`,
+        'Move the data directory to a dedicated SSD.',
       )
   }
 }
@@ -274,20 +274,21 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
   const { to, revision, ageMs, runners, problem, warnings = [], gapAgeMs, closed } = backup
   for (const database of closed)
     yield critical(
-      `A put-back has closed the database ${database}, whose calls wait.`,
-      'If `coracle backup put-back` is no longer running, repeat it.',
+      `An in-place restore has closed the database ${database}, so its requests are blocked.`,
+      'If `coracle backup put-back` is no longer running, run it again.',
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
   // A restored cluster has no archive until its agents are started, and inherits the age of its backup.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
-  if (problem !== null) yield stalled(`${age} Its runner reports: ${problem}.`, 'See its log.')
+  if (problem !== null)
+    yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')
   else if (runners === 0)
     yield stalled(
-      `${age} No runner is working.`,
-      `Start \`coracle backup run\`. If the backup has ended for good, run \`coracle del ${BACKUP_KEYS.status}\`.`,
+      `${age} No backup agent is running.`,
+      `Start \`coracle backup run\`. If backups are no longer needed, run \`coracle del ${BACKUP_KEYS.status}\`.`,
     )
-  else if (ageMs > BACKUP_AGE_MS) yield warning(age, 'See the log of its runner.')
+  else if (ageMs > BACKUP_AGE_MS) yield warning(age, "See the backup agent's log.")
   for (const text of warnings)
     yield warning(`The backup needs attention: ${text}.`, "See the agents' logs.")
   if (gapAgeMs !== null && gapAgeMs < RECENT_GAP_MS)

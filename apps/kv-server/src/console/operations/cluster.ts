@@ -18,7 +18,8 @@ export function clusterOperations(
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
   const withSilences = silenceTracker()
   const surveyOfEtcd = ({ options }: Caller) => {
-    if (clients === undefined) throw new ConsoleError('unsupported', 'the members cannot be asked')
+    if (clients === undefined)
+      throw new ConsoleError('unsupported', 'cannot query individual members')
     return survey(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
   }
   return {
@@ -52,7 +53,7 @@ export function clusterOperations(
       const facts = await surveyOfEtcd(caller)
       const endpoint = facts.members.find((member) => member === findLeader(facts))?.endpoint
       if (endpoint === undefined)
-        throw new ConsoleError('conflict', 'No leader answers. Nothing was changed.')
+        throw new ConsoleError('conflict', 'The leader is unreachable. Nothing was changed.')
       await clients?.at(endpoint).moveLeader(target, options)
       return null
     },

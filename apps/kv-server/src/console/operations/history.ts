@@ -78,7 +78,7 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         const { reason, message } = toFailure(error)
         throw new ConsoleError(
           reason,
-          `${message}. ${formatCount(restored)} keys were put back; another attempt continues with the rest.`,
+          `${message}. ${formatCount(restored)} keys were restored; retry to restore the rest.`,
         )
       }
     },

@@ -33,7 +33,7 @@ export const KEY_OPERATIONS: Handlers<
     return guarded(caller, {
       guard: { key, modRevision },
       write: { put: key, value: Buffer.from(value, 'base64'), keepLease: exists },
-      conflict: exists ? CHANGED : 'The key exists already.',
+      conflict: exists ? CHANGED : 'The key already exists.',
     })
   },
   delete({ key: text, modRevision }, caller) {
@@ -56,8 +56,7 @@ export const KEY_OPERATIONS: Handlers<
     return guarded(caller, {
       guard: { key: keys, is: '<', modRevision: revision + 1 },
       write: { delete: keys },
-      conflict:
-        'A key with this prefix was written after the list was made: cancel, and look at a new one.',
+      conflict: 'A key with this prefix was written after the preview. Cancel and try again.',
     })
   },
 }

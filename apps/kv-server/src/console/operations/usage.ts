@@ -29,7 +29,7 @@ export async function usage(
   const prefix = parseKey(request.prefix)
   const told = await toldSizes(prefix, limit, caller).catch(nullIfUnsupported)
   if (told === null && !request.mayReadValues)
-    throw new ConsoleError('unsupported', 'this server does not tell sizes')
+    throw new ConsoleError('unsupported', 'this server does not report sizes')
   const { total, children } = told ?? (await countedSizes(prefix, limit, caller))
   const rest = children.reduce((left: Size, child) => sum(left, child, -1), total)
   return {

@@ -27,7 +27,7 @@ const MAX_RETRY_MS = 1_000
 /** The timeout for flushing on shutdown. */
 const CLOSE_MS = 5_000
 const NEWLINE = 0x0a
-const NO_ROOM = new Error('the queue of the audit log is full')
+const NO_ROOM = new Error('the audit log queue is full')
 
 export interface AuditLinesOptions {
   /** The name of this member. */
@@ -89,7 +89,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   write(record: CallRecord): void {
     this.#unwritten += 1
     if (this.#lost > 0 || this.pendingBytes >= MAX_PENDING_BYTES) {
-      if (this.#lost === 0) this.#log.error({}, 'the audit log is too far behind, and loses lines')
+      if (this.#lost === 0) this.#log.error({}, 'the audit log queue is full; dropping records')
       this.#lost += 1
       throw NO_ROOM
     }
@@ -102,7 +102,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     await Promise.race([this.#writing, this.#untilGivingUp()])
     this.#isClosed = true
     if (this.#unwritten > 0)
-      this.#log.error({ lost: this.#unwritten }, 'stopping with lines that the audit log lacks')
+      this.#log.error({ lost: this.#unwritten }, 'shutting down with unwritten audit records')
     // Close only after a successful flush, because a hung write would block the close.
     else await this.#destination[Symbol.asyncDispose]()
   }
@@ -163,13 +163,16 @@ export class AuditLines implements AuditLog, AsyncDisposable {
       } catch (error) {
         const isBusy = (error as NodeJS.ErrnoException).code === 'EAGAIN'
         if (!isBusy && !hasFailed)
-          this.#log.error({ error: explain(error) }, 'cannot write the audit log; its lines wait')
+          this.#log.error(
+            { error: explain(error) },
+            'cannot write the audit log; buffering records',
+          )
         hasFailed ||= !isBusy
         await this.#clock.sleep(retryMs)
         retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)
       }
     }
-    if (hasFailed) this.#log.info({}, 'the audit log is written again')
+    if (hasFailed) this.#log.info({}, 'audit log writes resumed')
     return true
   }
 }

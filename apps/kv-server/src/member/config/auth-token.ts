@@ -73,7 +73,7 @@ export async function loadAuthToken(token: AuthToken): Promise<EtcdAuthOptions['
   try {
     checkJwtKeys(options)
   } catch (cause) {
-    throw new Error('--auth-token has a wrong key', { cause })
+    throw new Error('--auth-token has an invalid key', { cause })
   }
   return options
 }

@@ -47,7 +47,7 @@ export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean
   if (isPresent)
     log.warn(
       { path: join(dataDir, ETCD_MEMBER) },
-      'data of etcd is not served: if etcd has written there since `coracle migrate`, those writes are missing',
+      'the etcd data in this directory is not served: any writes to etcd since `coracle migrate` are missing',
     )
   // A full disk must not prevent startup.
   await recordEtcdData(dataDir).catch((error: unknown) =>

@@ -169,7 +169,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
 
 const HOW_TO_MAKE_WRITABLE: Readonly<Record<string, string>> = {
   EROFS: 'is on a read-only file system; under systemd, add it to ReadWritePaths= of the unit',
-  EACCES: 'is not writable by this user; give it to the user of the member with `chown -R`',
+  EACCES: 'is not writable by this user; change its owner with `chown -R`',
 }
 
 async function checkWritable(dataDir: string): Promise<void> {

@@ -30,13 +30,9 @@ export interface ClusterSettings {
 const LOCAL_PEER = 'http://localhost:2380'
 
 export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
-  name: text('name', 'default', 'name of this member, as in --initial-cluster'),
+  name: text('name', 'default', 'member name, as listed in --initial-cluster'),
   'listen-peer-urls': text('urls', LOCAL_PEER, 'URLs to listen on for peer traffic'),
-  'initial-advertise-peer-urls': text(
-    'urls',
-    LOCAL_PEER,
-    'peer URLs of this member, for the others',
-  ),
+  'initial-advertise-peer-urls': text('urls', LOCAL_PEER, 'peer URLs to advertise to the cluster'),
   'initial-cluster': text('name=url,...', '', 'initial members (default: this member)'),
   'initial-cluster-state': oneOf(
     ['new', 'existing'],
@@ -45,45 +41,48 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
   ),
   'auto-join': onOff(
     false,
-    'without data, join the cluster of the initial members; bootstrap only if all are empty',
+    'join the existing cluster if the data directory is empty; bootstrap only if no initial member has data',
   ),
   'initial-cluster-token': text(
     'token',
     'etcd-cluster',
-    'makes cluster and member IDs unique if URLs are reused',
+    'token that keeps cluster and member IDs unique when URLs are reused',
   ),
-  'discovery-srv': text('domain', '', 'DNS domain whose SRV records name the initial members'),
-  'discovery-srv-name': text('SUFFIX', '', 'suffix of the SRV service: _etcd-server-SUFFIX._tcp'),
+  'discovery-srv': text('domain', '', "DNS domain to query for the initial members' SRV records"),
+  'discovery-srv-name': text('SUFFIX', '', 'SRV service name suffix: _etcd-server-SUFFIX._tcp'),
   'force-new-cluster': onOff(
     false,
-    'restart as a one-member cluster from this data; acknowledged writes may be lost',
+    'force a single-member cluster from the local data; acknowledged writes may be lost',
   ),
   'strict-reconfig-check': onOff(true, 'reject membership changes that would cause quorum loss'),
   'max-learners': whole('members', 1, { least: 0 }, 'maximum number of learners in the cluster'),
   'initial-corrupt-check': onOff(false, 'check for data corruption before serving clients'),
-  'corrupt-check-time': duration('0s', 'interval of data corruption checks (0: disabled)'),
+  'corrupt-check-time': duration('0s', 'interval between data corruption checks (0: disabled)'),
   'heartbeat-interval': whole(
     'ms',
     100,
     { least: 1, most: 10_000, isStrict: true },
-    'interval of the heartbeats of a leader',
+    'interval between leader heartbeats',
   ),
   'election-timeout': whole(
     'ms',
     1_000,
     { least: 5, most: 50_000, isStrict: true },
-    'a follower without heartbeats for this time starts an election',
+    'time without a heartbeat before a follower starts an election',
   ),
   'leader-priority': whole(
     'number',
     1,
     { least: 0, most: 255, isStrict: true },
-    'leadership moves to the voter with the highest; with 0 a member does not stay leader',
+    'the voter with the highest priority is the preferred leader (0: always transfer leadership away)',
   ),
-  'pre-vote': onOff(true, 'pre-vote: a member that rejoins does not depose the leader'),
+  'pre-vote': onOff(
+    true,
+    'enable Raft pre-vote, so that a rejoining member does not disrupt the leader',
+  ),
   'initial-election-tick-advance': onOff(
     true,
-    'hold the first election sooner after a start (requires --pre-vote)',
+    'shorten the first election timeout after startup (requires --pre-vote)',
   ),
-  'peer-transport': oneOf(['tcp', 'grpc'], 'tcp', 'protocol between members; must be equal on all'),
+  'peer-transport': oneOf(['tcp', 'grpc'], 'tcp', 'peer protocol; must be the same on all members'),
 }

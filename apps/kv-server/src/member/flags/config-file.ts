@@ -167,7 +167,7 @@ class Reader {
         )
         return []
       }
-      if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last one counts`)
+      if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last value is used`)
       seen.add(found)
       if (isEmpty(value)) return []
       if (typeof meaning === 'string')

@@ -22,20 +22,23 @@ export interface DiscoverySettings {
 }
 
 export const DISCOVERY_FLAGS: FlagsFor<DiscoverySettings> = {
-  'discovery-token': text('token', '', 'token of the new cluster at the discovery service'),
-  'discovery-endpoints': list('urls', 'endpoints of the discovery service'),
-  'discovery-dial-timeout': duration('2s', 'connect timeout of the discovery service'),
-  'discovery-request-timeout': duration('5s', 'request timeout of the discovery service'),
-  'discovery-keepalive-time': duration('2s', 'keepalive interval (at least 10s is used)'),
+  'discovery-token': text('token', '', 'discovery token that identifies the new cluster'),
+  'discovery-endpoints': list('urls', 'discovery service endpoints'),
+  'discovery-dial-timeout': duration('2s', 'timeout for connecting to the discovery service'),
+  'discovery-request-timeout': duration('5s', 'timeout for discovery requests'),
+  'discovery-keepalive-time': duration(
+    '2s',
+    'keepalive interval; values below 10s are raised to 10s',
+  ),
   'discovery-keepalive-timeout': duration('6s', 'keepalive timeout'),
   'discovery-insecure-transport': onOff(true, 'disable TLS for endpoints without a scheme'),
   'discovery-insecure-skip-tls-verify': onOff(
     false,
-    'skip certificate verification: for tests only',
+    'skip certificate verification (for testing only)',
   ),
   'discovery-cert': text('path', '', 'client certificate for the discovery service'),
-  'discovery-key': text('path', '', 'private key of the client certificate'),
-  'discovery-cacert': text('path', '', 'CA certificates that verify the discovery service'),
-  'discovery-user': text('name', '', 'user name at the discovery service'),
-  'discovery-password': text('password', '', 'password of that user'),
+  'discovery-key': text('path', '', 'private key for --discovery-cert'),
+  'discovery-cacert': text('path', '', 'CA bundle for verifying the discovery service'),
+  'discovery-user': text('name', '', 'user name for the discovery service'),
+  'discovery-password': text('password', '', 'password for --discovery-user'),
 }

@@ -19,7 +19,7 @@ export interface LogSettings {
 }
 
 export const LOG_FLAGS: FlagsFor<LogSettings> = {
-  'log-level': ignoringCase(oneOf(LOG_LEVELS, 'info', 'lowest level that is logged', 'level')),
+  'log-level': ignoringCase(oneOf(LOG_LEVELS, 'info', 'minimum log level', 'level')),
   'log-format': ignoringCase(
     oneOf(
       ['json', 'console', ''],
@@ -29,21 +29,27 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
     ),
   ),
   'log-outputs': {
-    ...list('outputs', 'stderr (the default), stdout, or paths of files'),
+    ...list('outputs', 'log destinations: stderr (the default), stdout or file paths'),
     default: 'default',
   },
-  'warning-unary-request-duration': threshold('300ms', 'requests that take longer are logged'),
-  'warning-apply-duration': threshold('100ms', 'work of the store that takes longer is logged'),
+  'warning-unary-request-duration': threshold(
+    '300ms',
+    'log a warning for requests slower than this',
+  ),
+  'warning-apply-duration': threshold(
+    '100ms',
+    'log a warning for store operations slower than this',
+  ),
   'audit-log-path': text(
     'path',
     '',
-    'file, or stdout, for a JSON line per write, login and refusal',
+    'audit log file, or stdout; records writes, logins and denied requests as JSON lines',
   ),
-  'log-redaction': onOff(true, 'hash the row and index keys of tables in the logs'),
+  'log-redaction': onOff(true, 'replace table row and index keys with hashes in logs'),
   'log-redaction-secret-file': text(
     'path',
     '',
-    'secret for those hashes (default: random per start)',
+    'file containing the secret for --log-redaction (default: generated at startup)',
   ),
 }
 

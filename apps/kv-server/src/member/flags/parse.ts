@@ -244,14 +244,17 @@ function buildCommand(): Command {
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {} })
     .exitOverride()
-    .option(`--${CONFIG_FILE} <path>`, 'YAML configuration file, replaces flags and variables')
+    .option(
+      `--${CONFIG_FILE} <path>`,
+      'YAML configuration file; replaces flags and environment variables',
+    )
     .option('--version', 'print the version')
     .option('-h, --help', 'print this help')
     .option('--all', '--help --all lists all flags')
   for (const [group, flags] of Object.entries(GROUPS))
     for (const name of Object.keys(flags)) command.addOption(createOption(name).helpGroup(group))
   for (const name of Object.keys(FOREIGN))
-    command.addOption(createOption(name).helpGroup('Flags of etcd without an effect:'))
+    command.addOption(createOption(name).helpGroup('Ignored etcd flags:'))
   for (const [old, name] of OLD_NAMES) {
     const { flags } = createOption(name)
     const option = new Option(flags.replace(name, old), `now --${name}`)

@@ -43,12 +43,16 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   'listen-client-http-urls': text(
     'urls',
     '',
-    'URLs for HTTP only; --listen-client-urls then serve gRPC only',
+    'URLs to listen on for HTTP; if set, --listen-client-urls serves only gRPC',
   ),
-  'advertise-client-urls': text('urls', '', 'client URLs of this member, for clients'),
+  'advertise-client-urls': text('urls', '', 'URLs to advertise to clients'),
   'listen-metrics-urls': text('urls', '', 'additional URLs for /metrics and health checks'),
   metrics: {
-    ...oneOf(['basic', 'extensive'], 'basic', 'extensive adds gRPC latency histograms'),
+    ...oneOf(
+      ['basic', 'extensive'],
+      'basic',
+      'metrics detail level; extensive adds gRPC latency histograms',
+    ),
     substitute: () => 'basic',
   },
   'max-request-bytes': whole(
@@ -66,7 +70,7 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   ),
   'grpc-keepalive-min-time': duration(
     '5s',
-    'clients that ping more often get GOAWAY (0: disabled)',
+    'minimum interval between client pings, enforced with GOAWAY (0: disabled)',
   ),
   'grpc-keepalive-interval': duration(
     '2h',
@@ -74,11 +78,11 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   ),
   'grpc-keepalive-timeout': duration(
     '20s',
-    'connections close if a ping is not answered for this time',
+    'time to wait for a ping response before closing the connection',
   ),
   'watch-progress-notify-interval': duration(
     '10m',
-    'interval of progress notifications to idle watchers',
+    'interval between progress notifications to idle watchers',
     { least: '100ms' },
   ),
   'auth-token': text('tokens', 'simple', 'token provider: simple, or jwt,sign-method=...'),
@@ -86,23 +90,26 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
     's',
     300,
     { least: 1, most: 1 << 30 },
-    'expiry of an unused simple token',
+    'idle time after which a simple token expires',
   ),
   'bcrypt-cost': whole(
     'cost',
     10,
     { least: 4, most: 31 },
-    'cost of password hashes; each step doubles the time',
+    'bcrypt cost factor; each increment doubles the hashing time',
   ),
   'enable-grpc-gateway': onOff(true, 'serve the JSON gateway'),
-  'enable-console': onOff(true, 'keep statistics, and serve /console beside the JSON gateway'),
+  'enable-console': onOff(
+    true,
+    'collect request statistics, and serve /console if the JSON gateway is enabled',
+  ),
   cors: text('origins', '*', 'allowed CORS origins, or self; others are rejected'),
   'browser-hosts': text(
     'names',
     '*',
     'host names that browsers may use, besides localhost and IP addresses',
   ),
-  'host-whitelist': text('names', '*', 'allowed host names of HTTP requests without TLS'),
+  'host-whitelist': text('names', '*', 'host names allowed in plaintext HTTP requests'),
 }
 
 /**

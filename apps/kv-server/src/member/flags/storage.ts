@@ -15,18 +15,18 @@ export interface StorageSettings {
 }
 
 export const STORAGE_FLAGS: FlagsFor<StorageSettings> = {
-  'data-dir': text('path', '', 'path of the data directory (default: <name>.coracle)'),
+  'data-dir': text('path', '', 'path to the data directory (default: <name>.coracle)'),
   'snapshot-count': whole(
     'entries',
     0,
     { least: 0 },
-    'applied entries that trigger a snapshot (0: when the log is twice as large as the last snapshot)',
+    'number of applied entries that triggers a snapshot (0: when the log is twice the size of the last snapshot)',
   ),
   'snapshot-catchup-entries': whole(
     'entries',
     5_000,
     { least: 0 },
-    'log entries kept after a snapshot, for slow followers',
+    'number of log entries to retain after a snapshot for slow followers',
   ),
   'quota-backend-bytes': quota(
     0,
@@ -35,17 +35,17 @@ export const STORAGE_FLAGS: FlagsFor<StorageSettings> = {
   'auto-compaction-mode': oneOf(
     ['periodic', 'revision'],
     'periodic',
-    'unit of the retention: time or revisions',
+    'whether history is retained by time or by revision count',
   ),
   'auto-compaction-retention': text(
     'retention',
     '',
-    'auto-compaction retention: 90m, hours, or revisions (default: 1h, but all after a move from etcd; 0: all)',
+    'history to retain: a duration, or a number of hours or revisions; 0 disables auto-compaction (default: 1h, but all after a move from etcd; 0: all)',
   ),
   storage: oneOf(
     ['file', 'level'],
     'file',
-    'storage of a new data directory: log files, or LevelDB; existing ones keep theirs',
+    'storage engine for a new data directory: log files or LevelDB',
   ),
   'unsafe-no-fsync': onOff(false, 'disable fsync; a power loss may lose data'),
 }

@@ -41,6 +41,7 @@ export function aboutWord(
     return `${word} is a command of etcdctl: etcdctl --endpoints=localhost:2379 ${word} ...`
   if (!isFirst) return `unexpected argument ${word}: quote values with spaces`
   const meant = didYouMean(word, commands, (command) => `coracle ${command}`)
-  const hint = ': `coracle [flags]` starts a member, `coracle cluster` three; see coracle --help'
+  const hint =
+    ': `coracle [flags]` starts a member, and `coracle cluster` starts a local cluster; see coracle --help'
   return `unknown command ${word}${meant || hint}`
 }

@@ -16,7 +16,7 @@ export interface Refused extends Foreign {
 
 const LEVELDB = 'there is no bbolt backend; the storage batches writes automatically'
 const ONE_DIRECTORY = 'log and snapshots are in the data directory and are truncated automatically'
-const COMPACTION = 'compaction runs in the background, at its own pace'
+const COMPACTION = 'compaction runs in the background and is paced automatically'
 const ALWAYS_COMPARED = 'use --corrupt-check-time to detect data corruption'
 const LEASES = 'every member tracks remaining TTLs, so leases survive a leader change'
 const PEER_IO = 'peer connections have built-in keepalive'
@@ -60,7 +60,7 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   'socket-reuse-port': alone('a member never shares its ports with another process'),
   'client-cert-file': value(GATEWAY_INSIDE),
   'client-key-file': value(GATEWAY_INSIDE),
-  'enable-pprof': alone('use the profiler of Node'),
+  'enable-pprof': alone('use the Node.js profiler'),
   'enable-distributed-tracing': alone(NO_TRACING),
   'distributed-tracing-address': value(NO_TRACING),
   'distributed-tracing-service-name': value(NO_TRACING),
@@ -72,7 +72,7 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   'enable-lease-checkpoint-persist': alone(LEASES),
   'txn-mode-write-with-shared-buffer': alone(LEVELDB),
   'stop-grpc-service-on-defrag': alone('defragmentation does not block requests'),
-  logger: value('there is one logger'),
+  logger: value('the logger implementation is not configurable'),
   'log-package-levels': value('use --log-level'),
   debug: alone('use --log-level=debug'),
   'disable-log-sampling': alone('log lines are not sampled'),
@@ -91,7 +91,7 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   config: value('use --config-file'),
   'peer-heartbeat-interval': value('use --heartbeat-interval'),
   'peer-election-timeout': value('use --election-timeout'),
-  ...Object.fromEntries(OBSOLETE.map((name) => [name, alone('etcd ignores it, too')])),
+  ...Object.fromEntries(OBSOLETE.map((name) => [name, alone('obsolete; also ignored by etcd')])),
 }
 
 /** Ignoring these would bootstrap a different cluster than intended. */

@@ -75,7 +75,7 @@ export function formatFindings(findings: Findings): string {
   return [
     `at revision ${revision}${compacted}, ${holdings.map(({ id, hash }) => `${id} has hash ${hash}`).join(', ')}`,
     ...(silent.length > 0 ? [`no answer from ${silent.join(', ')}`] : []),
-    ...(incomparable.length > 0 ? [`no hash of that history at ${incomparable.join(', ')}`] : []),
+    ...(incomparable.length > 0 ? [`no comparable hash from ${incomparable.join(', ')}`] : []),
   ].join('; ')
 }
 

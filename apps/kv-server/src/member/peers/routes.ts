@@ -56,7 +56,7 @@ const MAX_HASHES = 8
 const REFUSALS = {
   denied: {
     status: 401,
-    text: 'authentication is enabled: the state needs the right password of root, as in --user root:PASSWORD',
+    text: 'authentication is enabled: downloading the state requires valid credentials; pass --user root:PASSWORD',
   },
   busy: { status: 429, text: 'another password is being checked: try again' },
 }
@@ -68,7 +68,8 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
   const serveHash: PeerRoutes = async (request, response) => {
     const body = await readBody(request, MAX_BODY_BYTES)
     if (body === null) return refuse(response, 413, 'the request is too large')
-    if (hashes >= MAX_HASHES) return refuse(response, 429, 'other hashes are under way: try again')
+    if (hashes >= MAX_HASHES)
+      return refuse(response, 429, 'too many concurrent hash requests: try again')
     hashes += 1
     try {
       sendJson(response, await computeHash(answers.stateMachine, body, response))

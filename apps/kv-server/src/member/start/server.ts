@@ -291,7 +291,7 @@ class Member implements Server {
     else
       this.#log.warn(
         {},
-        'auto-compaction disabled: this cluster was moved from etcd, and keeps all history as etcd does. Set --auto-compaction-retention to a time such as 1h, or to 0 to go on keeping it',
+        'auto-compaction disabled: this cluster was migrated from etcd, and keeps all history as etcd does. Set --auto-compaction-retention to a duration such as 1h, or to 0 to keep all history',
       )
   }
 

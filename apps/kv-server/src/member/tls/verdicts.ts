@@ -37,7 +37,7 @@ function whatIsWrong(
   if (code === 'CERT_NOT_YET_VALID') return 'is not valid yet, or a clock is wrong'
   if (code === 'INVALID_PURPOSE')
     return 'is not valid for this purpose (extended key usage), or its key usage or an issuer forbids it'
-  if (code === 'INVALID_CA') return 'was signed by a certificate that is no CA'
+  if (code === 'INVALID_CA') return 'was signed by a certificate that is not a CA'
   if (code === 'PATH_LENGTH_EXCEEDED') return 'has more intermediate CAs than one of them allows'
   if (/ISSUER|LEAF_SIGNATURE/.test(code))
     return `was not signed by a CA in ${authorities}, or came without its intermediate certificates`

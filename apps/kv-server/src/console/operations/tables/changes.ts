@@ -37,14 +37,14 @@ export function tableChanges(
       const changed = await change(database, caller, (etcd, prefix) =>
         changeJobs(etcd, prefix, queue, [job]),
       ).catch(explain)
-      return checkChanged(changed, 'The job has been retried or discarded meanwhile.')
+      return checkChanged(changed, 'The job was already retried or discarded.')
     },
     async cancelJob({ database, queue, id, dueAt, group }, caller) {
       const job = { verb: 'cancel', id, dueAt, ...(group !== undefined && { group }) } as const
       const changed = await change(database, caller, (etcd, prefix) =>
         changeJobs(etcd, prefix, queue, [job]),
       ).catch(explain)
-      return checkChanged(changed, 'The job has been started or discarded meanwhile.')
+      return checkChanged(changed, 'The job was already started or discarded.')
     },
     async changeDeadJobs({ database, queue, verb, revision, after }, caller) {
       const query = { queue, revision, after: parseCursor(after) }
