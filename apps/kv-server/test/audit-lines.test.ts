@@ -67,9 +67,9 @@ test('lines wait for a full disk, and those beyond 16 MiB are counted in their p
   expect(summarize(disk.text)).toEqual([...Array<string>(16).fill('Txn'), 3, 'Compact'])
   expect(disk.text).toMatch(/^{"ts":"1970-01-01T00:00:00.000Z","member":"a","method":"Txn",/)
   expect(disk.messages).toEqual([
-    'the audit log is too far behind, and loses lines {}',
-    'cannot write the audit log; its lines wait {"error":"ENOSPC"}',
-    'the audit log is written again {}',
+    'the audit log queue is full; dropping records {}',
+    'cannot write the audit log; buffering records {"error":"ENOSPC"}',
+    'audit log writes resumed {}',
   ])
 })
 
@@ -86,7 +86,7 @@ test('a shutdown gives up on a disk that stays full, and says how many lines are
   const { disk, audit } = onDisk(0)
   for (const method of ['Put', 'Txn']) audit.write(call(method))
   await audit[Symbol.asyncDispose]()
-  expect(disk.messages.at(-1)).toBe('stopping with lines that the audit log lacks {"lost":2}')
+  expect(disk.messages.at(-1)).toBe('shutting down with unwritten audit records {"lost":2}')
 })
 
 test('a file is private, and is followed through a rename and a truncation', async () => {

@@ -67,7 +67,9 @@ test('an accident is undone, also after a kill, and the state before it is resto
   await etcd.delete({ prefix: 'a/' })
   runner.child.kill('SIGTERM')
   expect((await runner.ended).code).toBe(0)
-  expect((await runInProcess(['status', ...as(root)])).stdout).toContain('No runner is working')
+  expect((await runInProcess(['status', ...as(root)])).stdout).toContain(
+    'No backup agent is running',
+  )
 
   const putBack = [`--revision=${revision}`, '--prefix=a/']
   const preview = await backup('put-back', ...putBack, '--limit=1', ...as(root))

@@ -44,7 +44,7 @@ describe('an unknown command: the error says what to type', () => {
   test.each([
     [
       ['start'],
-      'unknown command start: `coracle [flags]` starts a member, `coracle cluster` three; see coracle --help',
+      'unknown command start: `coracle [flags]` starts a member, and `coracle cluster` starts a local cluster; see coracle --help',
     ],
     [['clutser'], 'unknown command clutser: did you mean coracle cluster?'],
     [['check'], 'check is a command of etcdctl: etcdctl --endpoints=localhost:2379 check ...'],

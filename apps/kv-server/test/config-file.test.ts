@@ -160,7 +160,7 @@ discovery-config:
       ':3: unknown key peer-client-cert-auth is ignored: did you mean client-cert-auth?',
     ],
     ['name: a\nsocket-options:\n  reuse-port: false', ':3: socket-reuse-port has no effect'],
-    ['name: b\nname: a', ':2: duplicate key name: the last one counts'],
+    ['name: b\nname: a', ':2: duplicate key name: the last value is used'],
     ['name: a\n---\nname: b', ':2: only the first document is used'],
   ])('as in etcd, ignored parts are warnings: %j', (text, why) => {
     const { config, warnings } = read(text)

@@ -40,7 +40,7 @@ test.each<[string, string, ClusterFacts]>([
   ['ok', 'needs three voting members', cluster({})],
   [
     'warning',
-    'm3 has not answered for 12 s. The cluster works, and would not survive another loss.',
+    'm3 has not responded for 12 s. The cluster works, and would not survive another loss.',
     cluster({}, {}, null),
   ],
   ['warning', 'would survive one more loss', cluster({}, {}, {}, {}, null)],
@@ -57,7 +57,7 @@ test.each<[string, string, ClusterFacts]>([
   ['critical', 'data of m3 differs', { ...well, alarms: [{ memberId: '3', type: 'CORRUPT' }] }],
   [
     'critical',
-    'has stopped the writes',
+    'has blocked writes',
     { ...well, alarms: [{ memberId: 'c0ac123456780003', type: 'CORRUPT' }] },
   ],
   ['warning', 'an unfinished migration', cluster(moving, moving, moving)],
@@ -69,7 +69,7 @@ test.each<[string, string, ClusterFacts]>([
     cluster({ quotaUsedBytes: 850 }, { quotaUsedBytes: 900 }),
   ],
   ['warning', 'm2 is 19,000 entries behind', cluster({}, { appliedIndex: 1_000 }, {})],
-  ['warning', 'disk of m1 is slow', cluster({ fsyncMs: 256 })],
+  ['warning', 'm1 has a slow disk', cluster({ fsyncMs: 256 })],
   [
     'warning',
     '5 times in 15 min',
@@ -110,12 +110,12 @@ test.for([
 test.for([
   [{}, /^The cluster is healthy/],
   [{ ageMs: 600_000 }, /^The backup is 10 min old\.$/],
-  [{ runners: 0 }, /No runner is working/],
-  [{ problem: 'saving changes failed' }, /Its runner reports: saving changes failed/],
+  [{ runners: 0 }, /No backup agent is running/],
+  [{ problem: 'saving changes failed' }, /The backup agent reports: saving changes failed/],
   [{ gapAgeMs: 5_000 }, /^The backup had a gap 5 s ago/],
   [{ revision: 0, problem: 'no bucket' }, /^There is no backup yet/],
   [{ warnings: ['removing old files failed'] }, /removing old files failed/],
-  [{ closed: ['shop/'] }, /^A put-back has closed the database shop\//],
+  [{ closed: ['shop/'] }, /^An in-place restore has closed the database shop\//],
 ] as const)('a backup with %j gives %s', ([facts, text]) => {
   const well = {
     to: 'a',

@@ -29,6 +29,6 @@ test('a report names the revision, every hash, and the peers that gave none', as
     tls: null,
   })
   expect(formatFindings(findings!)).toMatch(
-    /^at revision 1, a has hash \d+, b has hash 7; no answer from c; no hash of that history at d$/,
+    /^at revision 1, a has hash \d+, b has hash 7; no answer from c; no comparable hash from d$/,
   )
 })

@@ -355,7 +355,7 @@ test('when the leader is killed, its page says so, another page says what it mea
   await sees(
     ofSurvivor,
     new RegExp(
-      `${leader.plan.name} has not answered for \\d+ s. The cluster works, and would not survive another loss.`,
+      `${leader.plan.name} has not responded for \\d+ s. The cluster works, and would not survive another loss.`,
     ),
   )
   await leader.restart()

@@ -356,7 +356,7 @@ test('coracle status tells members that it cannot reach from members that are do
 
 test('a member is silent since the leader last heard of it, not since somebody first looked', async () => {
   await cluster.members[2]!.kill()
-  const sentence = /infra3 has not answered for \d+ s. The cluster works/
+  const sentence = /infra3 has not responded for \d+ s. The cluster works/
   await using local = await startLocalConsole([`--endpoints=${cluster.members[0]!.address}`])
   await expect.poll(() => status(cluster.members[0]!)).toMatch(sentence)
   expect((await ask('cluster', {}, local.url)).findings[0]?.text).toMatch(sentence)

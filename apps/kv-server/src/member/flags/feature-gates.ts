@@ -33,7 +33,7 @@ export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {
     value: 'Name=true,...',
     default: '',
     parse: (text) => new Map(text === '' ? [] : text.split(',').map(parseGate)),
-    help: `${CORRUPT_CHECK}=true is --initial-corrupt-check`,
+    help: `etcd feature gates; ${CORRUPT_CHECK}=true is equivalent to --initial-corrupt-check`,
   },
 }
 

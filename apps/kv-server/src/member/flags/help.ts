@@ -25,26 +25,26 @@ const ESSENTIAL = [
   'version',
 ]
 
-const USAGE = `[flags]                one member of a distributed key-value store
-       coracle cluster [flags]        a local cluster of three members, for development
-       coracle get|put|del|txn|watch  reads and writes keys, with the flags of etcdctl; also lease, lock, elect
-       coracle status|member|endpoint looks after a cluster; also move-leader, compaction, defrag, alarm
-       coracle auth|user|role         decides who may read and write
-       coracle console|du             shows a cluster in the browser, or what fills its database
-       coracle backup|snapshot        backs up continuously or into one file, and restores
-       coracle migrate [flags]        moves data and clients from etcd, or back
-       coracle repair [flags]         replaces a corrupted state by that of another member`
+const USAGE = `[flags]                start a member of the distributed key-value store
+       coracle cluster [flags]        start a local three-member cluster for development
+       coracle get|put|del|txn|watch  read and write keys using etcdctl syntax; also lease, lock, elect
+       coracle status|member|endpoint manage a cluster; also move-leader, compaction, defrag, alarm
+       coracle auth|user|role         manage authentication and access control
+       coracle console|du             open the web console, or show storage usage by prefix
+       coracle backup|snapshot        create and restore continuous backups or snapshot files
+       coracle migrate [flags]        migrate data and clients from or to etcd
+       coracle repair [flags]         repair a corrupted store by copying from another member`
 
-const EXAMPLES = `Quick start (put and get in another terminal):
+const EXAMPLES = `Quick start (run put and get in another terminal):
 
   coracle
   coracle put greeting hello
   coracle get greeting
 
-Flags are etcd's. Each has an environment variable: --data-dir is ETCD_DATA_DIR. The flag overrides it.`
+Flags are etcd-compatible. Each overrides its environment variable, such as ETCD_DATA_DIR for --data-dir.`
 
-const RULES = `Flags are etcd's, with one dash or two. Each has an environment variable: --data-dir is ETCD_DATA_DIR.
-A flag overrides its variable; with --config-file, a YAML file replaces both. Separate several URLs by commas.`
+const RULES = `Flags are etcd-compatible and take one or two dashes. Each overrides its environment variable, such as ETCD_DATA_DIR
+for --data-dir. With --config-file, flags and variables are ignored. Separate multiple URLs with commas.`
 
 /** Expects every option of `command` to be assigned to its help group already. */
 export function formatHelp(command: Command, { isWhole }: { readonly isWhole: boolean }): string {

@@ -257,7 +257,7 @@ function buildCommand(): Command {
     command.addOption(createOption(name).helpGroup('Ignored etcd flags:'))
   for (const [old, name] of OLD_NAMES) {
     const { flags } = createOption(name)
-    const option = new Option(flags.replace(name, old), `now --${name}`)
+    const option = new Option(flags.replace(name, old), `alias for --${name}`)
     command.addOption(option.helpGroup('Deprecated names:'))
   }
   return command
