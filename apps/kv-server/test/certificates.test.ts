@@ -3,11 +3,11 @@ import { certify } from '@coracle/tooling-test-support/certificates'
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine, type Settings } from '../src/member/flags/parse.ts'
 import type { Log } from '../src/base/log/log.ts'
-import { objectionTo, objectionToAddress } from '../src/member/tls/admission.ts'
+import { checkAllowedNames, checkSourceAddress } from '../src/member/tls/admission.ts'
 import { openCertificates } from '../src/member/tls/certificates.ts'
 import { openSslName } from '../src/member/config/ciphers.ts'
 import { resolveClientTls, resolvePeerTls } from '../src/member/config/tls.ts'
-import { remarksOn, verdictOn } from '../src/member/tls/verdicts.ts'
+import { remarksOn, explainVerifyError } from '../src/member/tls/diagnostics.ts'
 import { issueCertificate } from '../src/member/tls/x509.ts'
 import { Authority } from './authority.ts'
 
@@ -68,22 +68,24 @@ describe('host names and addresses', () => {
 
   test('one of the allowed common names is enough', () => {
     const certificate = issue([], 'a')
-    expect(objectionTo(certificate, any)).toBeNull()
-    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b', 'a'] })).toBeNull()
-    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
+    expect(checkAllowedNames(certificate, any)).toBeNull()
+    expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b', 'a'] })).toBeNull()
+    expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
   })
 
   test('of several common names the last counts, as it is written', () => {
     const certificate = new X509Certificate(certify(['a', 'b, c'], '127.0.0.1').cert)
-    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
-    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()
+    expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
+    expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()
   })
 
   test('one of the allowed hosts is enough; a common name does not count as one', () => {
     const certificate = issue(['a.example', '10.0.0.1'], 'b.example')
     for (const host of ['a.example', '10.0.0.1'])
-      expect(objectionTo(certificate, { ...any, allowedHostnames: ['x', host] })).toBeNull()
-    expect(objectionTo(certificate, { ...any, allowedHostnames: ['b.example'] })).not.toBeNull()
+      expect(checkAllowedNames(certificate, { ...any, allowedHostnames: ['x', host] })).toBeNull()
+    expect(
+      checkAllowedNames(certificate, { ...any, allowedHostnames: ['b.example'] }),
+    ).not.toBeNull()
   })
 
   test('a certificate for hosts must come from one of them', async () => {
@@ -92,7 +94,7 @@ describe('host names and addresses', () => {
       lookUpNames: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
     }
     const objection = (hosts: readonly string[], from: string): Promise<string | null> =>
-      objectionToAddress(issue(hosts), from, resolver)
+      checkSourceAddress(issue(hosts), from, resolver)
     expect(await objection([], '10.0.0.1')).toBeNull()
     expect(await objection(['10.0.0.1'], '10.0.0.1')).toBeNull()
     expect(await objection(['10.0.0.1'], '::ffff:10.0.0.1')).toBeNull()
@@ -116,9 +118,9 @@ describe('the reason why a certificate is rejected', () => {
     ['CERT_CHAIN_TOO_LONG', /was rejected: CERT_CHAIN_TOO_LONG$/],
   ])('is explained, with the subject of the certificate: %s', (code, words) => {
     const files = { trustedCaFile: '/ca.pem' }
-    expect(verdictOn(issue([]), code, files)).toMatch(whose)
-    expect(verdictOn(issue([]), code, files)).toMatch(words)
-    expect(verdictOn(undefined, code, files)).toMatch(words)
+    expect(explainVerifyError(issue([]), code, files)).toMatch(whose)
+    expect(explainVerifyError(issue([]), code, files)).toMatch(words)
+    expect(explainVerifyError(undefined, code, files)).toMatch(words)
   })
 
   test('of this member is a warning at its start', async () => {

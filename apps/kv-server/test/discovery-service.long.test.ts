@@ -8,7 +8,7 @@ import { Etcd3, Range } from 'etcd3'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import type { Dns } from '../src/member/discovery/dns.ts'
-import { settleBeginning } from '../src/member/discovery/settle.ts'
+import { discoverInitialCluster } from '../src/member/discovery/discover.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
 import { startServer } from '../src/member/start/server.ts'
@@ -70,7 +70,7 @@ class Founder {
       }),
     )
     const { signal } = this.#controller
-    this.settled = settleBeginning(configOf(args), { dns: NO_DNS, log, signal })
+    this.settled = discoverInitialCluster(configOf(args), { dns: NO_DNS, log, signal })
     // Avoids an unhandled rejection before the test awaits the outcome.
     this.settled.catch(() => {})
     onTestFinished(() => this.stop())

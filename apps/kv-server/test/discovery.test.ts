@@ -10,7 +10,7 @@ import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { type Dns, type Service, systemDns } from '../src/member/discovery/dns.ts'
-import { settleBeginning } from '../src/member/discovery/settle.ts'
+import { discoverInitialCluster } from '../src/member/discovery/discover.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
 import { startServer } from '../src/member/start/server.ts'
@@ -61,7 +61,7 @@ const OF_EXAMPLE = ['--name=infra0', '--discovery-srv=example.com']
 const AT_I0 = '--initial-advertise-peer-urls=http://i0.example.com:2380'
 
 function settle(args: readonly string[], zone: Zone): Promise<ServerConfig> {
-  return settleBeginning(configOf(...OF_EXAMPLE, ...args), { dns: dnsOf(zone), log, signal })
+  return discoverInitialCluster(configOf(...OF_EXAMPLE, ...args), { dns: dnsOf(zone), log, signal })
 }
 
 function urlsIn({ initialMembers }: ServerConfig): readonly string[] {
@@ -183,7 +183,7 @@ describe('--initial-cluster and --initial-advertise-peer-urls', () => {
   const NAMED = ['--name=a', '--initial-cluster=a=http://a.example:2380,b=http://b.example:2380']
   const BY_ADDRESS = '--initial-advertise-peer-urls=http://10.0.0.1:2380'
   const settleNamed = (zone: Zone): Promise<ServerConfig> =>
-    settleBeginning(configOf(...NAMED, BY_ADDRESS), { dns: dnsOf(zone), log, signal })
+    discoverInitialCluster(configOf(...NAMED, BY_ADDRESS), { dns: dnsOf(zone), log, signal })
 
   test('may have a host name in one flag and its address in the other', async () => {
     const { member } = await settleNamed({ addresses: { 'a.example': '10.0.0.1' } })
@@ -220,7 +220,7 @@ describe('a name server', () => {
           `--listen-peer-urls=http://127.0.0.1:${port}`,
           `--listen-client-urls=http://127.0.0.1:${clientPorts[i]}`,
         )
-        const config = await settleBeginning(asked, { dns, log, signal })
+        const config = await discoverInitialCluster(asked, { dns, log, signal })
         const transport = tcpTransport({
           id: config.member.nodeId,
           cluster: config.clusterId.toString(16),

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { OLD_NAMES } from '../src/member/flags/old-names.ts'
 import { FLAGS } from '../src/member/flags/parse.ts'
-import { REFUSED, WITHOUT_MEANING } from '../src/member/flags/without-meaning.ts'
+import { UNSUPPORTED_FLAGS, IGNORED_FLAGS } from '../src/member/flags/ignored.ts'
 
 const PAGE = fileURLToPath(new URL('../../docs/reference/flags.md', import.meta.url))
 
@@ -114,7 +114,7 @@ These flags are accepted for etcd compatibility. Setting one logs a warning at s
 
 ${table(
   ['flag', 'reason'],
-  Object.entries(WITHOUT_MEANING).map(([name, { why }]) => [code(name), why]),
+  Object.entries(IGNORED_FLAGS).map(([name, { why }]) => [code(name), why]),
 )}
 
 \`--feature-gates\` accepts all etcd feature gates, but only \`InitialCorruptCheck\` has an effect.
@@ -125,7 +125,7 @@ These flags are rejected, because ignoring them would bootstrap a different clus
 
 ${table(
   ['flag', 'reason'],
-  Object.entries(REFUSED).map(([name, { why }]) => [code(name), why]),
+  Object.entries(UNSUPPORTED_FLAGS).map(([name, { why }]) => [code(name), why]),
 )}
 
 \`--proxy=off\` and empty values are accepted.

@@ -1,6 +1,6 @@
 import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
-import { hasMoved } from '../src/member/peers/moving.ts'
+import { hasMoved } from '../src/member/peers/address-change.ts'
 
 test.each([
   ['commits later', 5, new Promise<null>(() => {}), true],

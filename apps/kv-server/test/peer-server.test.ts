@@ -5,7 +5,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { type PeerServer, peerServer } from '../src/member/peers/peer-server.ts'
 import { CLUSTER_HEADER, STATE_PATH } from '../src/member/peers/protocol.ts'
-import type { PeerAnswers } from '../src/member/peers/routes.ts'
+import type { PeerRouteContext } from '../src/member/peers/routes.ts'
 
 async function listen(peers: PeerServer): Promise<number> {
   const server = createServer((socket) => peers.accept(socket)).listen(0, '127.0.0.1')
@@ -38,7 +38,7 @@ test('few hashes are computed at a time, and none for a member that has gone', a
     new Promise(() => running.push(call))
   const stateMachine = { cooperative: () => ({ hashKv }) }
   const peers = peerServer()
-  peers.serve({ clusterId: 'c', stateMachine } as unknown as PeerAnswers)
+  peers.serve({ clusterId: 'c', stateMachine } as unknown as PeerRouteContext)
   const url = `http://127.0.0.1:${await listen(peers)}/hashkv`
   const gone = new AbortController()
   const options = { method: 'POST', headers: { [CLUSTER_HEADER]: 'c' }, body: '1' }
@@ -51,7 +51,7 @@ test('few hashes are computed at a time, and none for a member that has gone', a
 
 test('the peer port rejects browsers, and does not reveal the cluster ID to them', async () => {
   const peers = peerServer()
-  peers.serve({ clusterId: 'c' } as PeerAnswers)
+  peers.serve({ clusterId: 'c' } as PeerRouteContext)
   const response = await fetch(`http://127.0.0.1:${await listen(peers)}${STATE_PATH}`, {
     method: 'POST',
     headers: { [CLUSTER_HEADER]: 'c', origin: 'http://page.example' },

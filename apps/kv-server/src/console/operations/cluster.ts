@@ -16,7 +16,7 @@ const MAX_GAP_MS = 15_000
 export function clusterOperations(
   clients: ClusterClients | undefined,
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
-  const withSilences = silenceTracker()
+  const withDowntime = downtimeTracker()
   const surveyOfEtcd = ({ options }: Caller) => {
     if (clients === undefined)
       throw new ConsoleError('unsupported', 'cannot query individual members')
@@ -29,7 +29,7 @@ export function clusterOperations(
       const backup = await fetchBackup(caller.etcd, caller.options)
       // Do not report members as unresponsive just because the request was aborted.
       caller.options.signal?.throwIfAborted()
-      const members = withSilences(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
+      const members = withDowntime(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
       const facts = { ...surveyed, members, backup }
       return {
         id: facts.clusterId,
@@ -68,7 +68,7 @@ export function clusterOperations(
  * Tracks how long each member has been unresponsive. etcd does not report this, and a new leader
  * has no history.
  */
-function silenceTracker() {
+function downtimeTracker() {
   let silentSince = new Map<string, number>()
   let surveyedAt = 0
   return <Member extends MemberFacts>(members: readonly Member[]): Member[] => {

@@ -19,7 +19,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
         { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
       )
       .then(toReport, (error: unknown) =>
-        toFailure(error).reason === 'unsupported' ? ofEarlierRelease(ID, toReport(own)) : null,
+        toFailure(error).reason === 'unsupported' ? placeholderReport(ID, toReport(own)) : null,
       )
   const reports = await Promise.all(own.members.map(ask))
   const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
@@ -42,7 +42,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
  * Builds a placeholder report for a reachable member that runs an older release during a rolling
  * upgrade.
  */
-function ofEarlierRelease(id: Member['ID'], own: Report): Report {
+function placeholderReport(id: Member['ID'], own: Report): Report {
   const { leaderId, term, revision } = own.status
   const status = {
     leaderId,

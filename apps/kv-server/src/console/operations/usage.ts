@@ -27,10 +27,10 @@ export async function usage(
   limit = 50,
 ): Promise<Usage> {
   const prefix = parseKey(request.prefix)
-  const told = await toldSizes(prefix, limit, caller).catch(nullIfUnsupported)
-  if (told === null && !request.mayReadValues)
+  const reported = await fetchReportedSizes(prefix, limit, caller).catch(nullIfUnsupported)
+  if (reported === null && !request.mayReadValues)
     throw new ConsoleError('unsupported', 'this server does not report sizes')
-  const { total, children } = told ?? (await countedSizes(prefix, limit, caller))
+  const { total, children } = reported ?? (await countedSizes(prefix, limit, caller))
   const rest = children.reduce((left: Size, child) => sum(left, child, -1), total)
   return {
     prefix: formatKey(prefix),
@@ -41,7 +41,7 @@ export async function usage(
       isPrefix: findChild(prefix, child.key).isPrefix,
     })),
     rest: rest.liveBytes + rest.historyBytes > 0 ? rest : null,
-    hasHistory: told !== null,
+    hasHistory: reported !== null,
   }
 }
 
@@ -53,7 +53,7 @@ function sum(a: Size, b: Size, sign = 1): Size {
   }
 }
 
-async function toldSizes(
+async function fetchReportedSizes(
   prefix: Uint8Array,
   limit: number,
   { etcd, options }: Caller,

@@ -27,7 +27,7 @@ const MAX_RETRY_MS = 1_000
 /** The timeout for flushing on shutdown. */
 const CLOSE_MS = 5_000
 const NEWLINE = 0x0a
-const NO_ROOM = new Error('the audit log queue is full')
+const QUEUE_FULL = new Error('the audit log queue is full')
 
 export interface AuditLinesOptions {
   /** The name of this member. */
@@ -91,7 +91,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     if (this.#lost > 0 || this.pendingBytes >= MAX_PENDING_BYTES) {
       if (this.#lost === 0) this.#log.error({}, 'the audit log queue is full; dropping records')
       this.#lost += 1
-      throw NO_ROOM
+      throw QUEUE_FULL
     }
     this.#enqueue(record)
     this.#writing ??= this.#writeAll()

@@ -11,15 +11,19 @@ import {
   checkOneSource,
   type DiscoveryService,
   resolveDiscoveryService,
-  idleDiscovery,
+  discoveryWarnings,
   type SrvDomain,
   parseSrvDomain,
 } from './discovery.ts'
-import { type Beginning, beginningIfAny, resolveBeginning } from './initial-cluster.ts'
-import { idleSecurity, type Security, resolveSecurity } from './security.ts'
+import {
+  type InitialCluster,
+  tryResolveInitialCluster,
+  resolveInitialCluster,
+} from './initial-cluster.ts'
+import { securityWarnings, type Security, resolveSecurity } from './security.ts'
 import { advertisedClientUrls, type Endpoint, listenEndpoints, urls } from './urls.ts'
 
-export interface ServerConfig extends Beginning, Security {
+export interface ServerConfig extends InitialCluster, Security {
   readonly name: string
   readonly dataDir: string
   readonly listenClients: readonly Endpoint[]
@@ -129,7 +133,7 @@ export function resolveConfig(
     listenMetrics,
     listenPeers,
     ...resolveSecurity(settings, listening),
-    ...(isInitialized ? beginningIfAny(initial) : resolveBeginning(initial)),
+    ...(isInitialized ? tryResolveInitialCluster(initial) : resolveInitialCluster(initial)),
     advertisePeerUrls: urls(settings, 'initial-advertise-peer-urls'),
     clusterToken: settings['initial-cluster-token'],
     srvDomain,
@@ -165,8 +169,8 @@ export function resolveConfig(
     storage: settings.storage,
     fsync: !settings['unsafe-no-fsync'],
     remarks: [
-      ...idleSecurity(settings, listening),
-      ...idleDiscovery(settings, { isInitialized }),
+      ...securityWarnings(settings, listening),
+      ...discoveryWarnings(settings, { isInitialized }),
       ...idleTokenOptions(settings['auth-token']),
     ],
   }

@@ -124,7 +124,7 @@ const OF_SERVICE = [
 ] as const
 
 /** Returns warnings for ignored discovery flags. */
-export function idleDiscovery(
+export function discoveryWarnings(
   settings: Settings,
   { isInitialized }: { readonly isInitialized: boolean },
 ): readonly string[] {

@@ -14,14 +14,14 @@ export interface InitialMember {
   readonly peerUrls: readonly string[]
 }
 
-export interface Beginning {
+export interface InitialCluster {
   /** The local member's entry in `initialMembers`. */
   readonly member: InitialMember
   readonly initialMembers: readonly InitialMember[]
   readonly clusterId: EtcdId
 }
 
-export function resolveBeginning(settings: BeginningSettings): Beginning {
+export function resolveInitialCluster(settings: InitialClusterSettings): InitialCluster {
   const initialMembers = parseInitialMembers(settings)
   return {
     member: ownMember(settings, initialMembers),
@@ -34,9 +34,9 @@ export function resolveBeginning(settings: BeginningSettings): Beginning {
  * Lenient variant for an initialized data directory. Ignores conflicting flags, because addresses
  * may have changed since bootstrap.
  */
-export function beginningIfAny(settings: Settings): Beginning {
+export function tryResolveInitialCluster(settings: Settings): InitialCluster {
   try {
-    return resolveBeginning(settings)
+    return resolveInitialCluster(settings)
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     const peerUrls = urls(settings, 'initial-advertise-peer-urls')
@@ -46,12 +46,12 @@ export function beginningIfAny(settings: Settings): Beginning {
 }
 
 /** The flags that define the initial members. */
-export type BeginningSettings = Pick<
+export type InitialClusterSettings = Pick<
   Settings,
   'name' | 'initial-cluster' | 'initial-cluster-token' | 'initial-advertise-peer-urls'
 >
 
-function parseInitialMembers(settings: BeginningSettings): readonly InitialMember[] {
+function parseInitialMembers(settings: InitialClusterSettings): readonly InitialMember[] {
   const { name, 'initial-cluster': text, 'initial-cluster-token': token } = settings
   const own = settings['initial-advertise-peer-urls'].split(',').map((url) => `${name}=${url}`)
   const urlsByName = new Map<string, string[]>()
@@ -71,7 +71,10 @@ function parseInitialMembers(settings: BeginningSettings): readonly InitialMembe
   })
 }
 
-function ownMember(settings: BeginningSettings, members: readonly InitialMember[]): InitialMember {
+function ownMember(
+  settings: InitialClusterSettings,
+  members: readonly InitialMember[],
+): InitialMember {
   const own = members.find(({ name }) => name === settings.name)
   if (own === undefined)
     throw new UsageError(

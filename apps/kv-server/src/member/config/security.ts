@@ -1,7 +1,7 @@
 /** Derives the client and peer TLS configuration from flags and URLs. */
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
-import { resolveClientTls, idleTls, resolvePeerTls, type TlsConfig } from './tls.ts'
+import { resolveClientTls, tlsWarnings, resolvePeerTls, type TlsConfig } from './tls.ts'
 import {
   advertisedClientUrls,
   type Endpoint,
@@ -53,8 +53,8 @@ export function resolveSecurity(settings: Settings, listening: Listening): Secur
 }
 
 /** Returns warnings for ignored TLS flags. */
-export function idleSecurity(settings: Settings, listening: Listening): readonly string[] {
-  return idleTls(settings, wantedBy(listening))
+export function securityWarnings(settings: Settings, listening: Listening): readonly string[] {
+  return tlsWarnings(settings, wantedBy(listening))
 }
 
 /**
@@ -68,7 +68,7 @@ function nameSecureUrls(settings: Settings): string {
   return isSecure('listen-client-http-urls') ? '--listen-client-http-urls' : '--listen-metrics-urls'
 }
 
-function wantedBy({ clients, peers }: Listening): Parameters<typeof idleTls>[1] {
+function wantedBy({ clients, peers }: Listening): Parameters<typeof tlsWarnings>[1] {
   const isOne = ({ isSecure }: Endpoint): boolean => isSecure
   return { clients: clients.some(isOne), members: peers.some(isOne) }
 }

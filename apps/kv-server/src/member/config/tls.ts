@@ -122,7 +122,7 @@ export function resolvePeerTls(settings: SecuritySettings, context: TlsContext):
  * Returns warnings for weak cipher suites, and for TLS flags that are ignored because no listen URL
  * uses HTTPS.
  */
-export function idleTls(
+export function tlsWarnings(
   settings: SecuritySettings,
   isWanted: { readonly clients: boolean; readonly members: boolean },
 ): readonly string[] {

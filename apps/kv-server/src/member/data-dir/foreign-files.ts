@@ -25,7 +25,7 @@ const SMALL_FILE_BYTES = 64 << 10
  * Returns the reason that these unknown files make the directory unusable, or null if they are all
  * small regular files.
  */
-export async function reasonAgainst(
+export async function findDirectoryConflict(
   dataDir: string,
   names: readonly string[],
 ): Promise<string | null> {

@@ -14,7 +14,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import { durableDirectory, toTemporaryPath, replaceFile } from './durable.ts'
 import { hasNewEtcdData } from './etcd-data.ts'
-import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
+import { ETCD_MEMBER, findDirectoryConflict } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
@@ -150,7 +150,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
     const others = names.includes(RESTORED_FILE)
       ? foreign.filter((name) => name !== ETCD_MEMBER)
       : foreign
-    const reason = isInUse ? null : await reasonAgainst(dataDir, others)
+    const reason = isInUse ? null : await findDirectoryConflict(dataDir, others)
     if (reason !== null) throw new DirectoryError(`data directory ${dataDir} ${reason}`)
     if (await hasNewEtcdData(dataDir, log))
       throw new DirectoryError(

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BeginningSettings } from '../config/initial-cluster.ts'
+import type { InitialClusterSettings } from '../config/initial-cluster.ts'
 import { replaceFile } from './durable.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
@@ -25,7 +25,7 @@ export interface Restored {
   /**
    * The initial cluster passed to `snapshot restore`. If null, the member's startup flags are used.
    */
-  readonly beginning: BeginningSettings | null
+  readonly beginning: InitialClusterSettings | null
 }
 
 /** Null if the directory was not restored from a snapshot, or a member has started in it. */

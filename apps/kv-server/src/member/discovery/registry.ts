@@ -18,7 +18,7 @@ const MAX_PAUSE_MS = 2_000
  * Registers this member and waits for the others. Resolves with one `name=url[,name=url]` entry per
  * member, in registration order. Rejects with an {@link OperatorError} or the signal's reason.
  */
-export async function foundersByRegistry(
+export async function discoverByRegistry(
   service: DiscoveryService,
   itself: InitialMember,
   { log, signal }: EndpointsOptions,

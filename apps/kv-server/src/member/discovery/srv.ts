@@ -3,7 +3,7 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { SrvDomain } from '../config/discovery.ts'
 import { areSameAddress, type Dns, type Service } from './dns.ts'
 
-export interface Founder {
+export interface DiscoveredMember {
   readonly name: string
   readonly peerUrls: readonly string[]
 }
@@ -14,13 +14,13 @@ export interface Founder {
  * names peers by response order and skips unresolvable records, which can make two members
  * bootstrap different clusters.
  */
-export async function foundersBySrv(
+export async function discoverBySrv(
   asked: SrvDomain,
-  itself: Founder,
+  itself: DiscoveredMember,
   dns: Dns,
-): Promise<readonly Founder[]> {
+): Promise<readonly DiscoveredMember[]> {
   const [wanted = ''] = itself.peerUrls.map(parseScheme)
-  const urls = withoutTwins(
+  const urls = deduplicateTargets(
     [
       ...(await lookUpUrls('https', serviceAt('etcd-server-ssl', asked), dns)),
       ...(await lookUpUrls('http', serviceAt('etcd-server', asked), dns)),
@@ -66,7 +66,7 @@ function urlAt(scheme: string, { host, port }: Service): string {
 }
 
 /** Deduplicates targets that have both HTTP and HTTPS records, preferring this member's scheme. */
-function withoutTwins(urls: readonly string[], wanted: string): readonly string[] {
+function deduplicateTargets(urls: readonly string[], wanted: string): readonly string[] {
   const chosen = new Map<string, string>()
   for (const url of urls)
     if (!chosen.has(stripScheme(url)) || parseScheme(url) === wanted)

@@ -1,5 +1,5 @@
 /** Clustering flags: membership, elections and consistency checks. */
-import { duration, type FlagsFor, onOff, oneOf, text, whole } from './kinds.ts'
+import { duration, type FlagsFor, onOff, oneOf, text, integer } from './kinds.ts'
 
 export interface ClusterSettings {
   readonly name: string
@@ -55,22 +55,22 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
     'force a single-member cluster from the local data; acknowledged writes may be lost',
   ),
   'strict-reconfig-check': onOff(true, 'reject membership changes that would cause quorum loss'),
-  'max-learners': whole('members', 1, { least: 0 }, 'maximum number of learners in the cluster'),
+  'max-learners': integer('members', 1, { least: 0 }, 'maximum number of learners in the cluster'),
   'initial-corrupt-check': onOff(false, 'check for data corruption before serving clients'),
   'corrupt-check-time': duration('0s', 'interval between data corruption checks (0: disabled)'),
-  'heartbeat-interval': whole(
+  'heartbeat-interval': integer(
     'ms',
     100,
     { least: 1, most: 10_000, isStrict: true },
     'interval between leader heartbeats',
   ),
-  'election-timeout': whole(
+  'election-timeout': integer(
     'ms',
     1_000,
     { least: 5, most: 50_000, isStrict: true },
     'time without a heartbeat before a follower starts an election',
   ),
-  'leader-priority': whole(
+  'leader-priority': integer(
     'number',
     1,
     { least: 0, most: 255, isStrict: true },

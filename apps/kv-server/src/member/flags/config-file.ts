@@ -25,7 +25,7 @@ export interface FileEntry {
 
 export type ValueKind = 'duration' | 'number' | 'switch' | 'text'
 
-export interface Understood {
+export interface FlagSchema {
   readonly names: readonly string[]
   /** Candidates for "did you mean". */
   readonly suggested: readonly string[]
@@ -99,7 +99,7 @@ const MAX_BYTES = 1 << 20
  * As in etcd, unknown and duplicate keys only produce warnings. Other problems throw a
  * {@link ConfigFileError} with the file name and line number.
  */
-export function readConfigFile(path: string, understood: Understood): ConfigFile {
+export function readConfigFile(path: string, understood: FlagSchema): ConfigFile {
   const lines = new LineCounter()
   const [document, ...more] = parseAllDocuments(read(path), {
     lineCounter: lines,
@@ -144,9 +144,9 @@ class Reader {
   readonly warnings: string[] = []
   readonly #path: string
   readonly #lineAt: (offset: number) => number
-  readonly #understood: Understood
+  readonly #understood: FlagSchema
 
-  constructor(path: string, lineAt: (offset: number) => number, understood: Understood) {
+  constructor(path: string, lineAt: (offset: number) => number, understood: FlagSchema) {
     this.#path = path
     this.#lineAt = lineAt
     this.#understood = understood

@@ -38,7 +38,7 @@ export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {
 }
 
 /** The gates that were set but have no effect here. */
-export function idleGates(gates: FeatureGates): readonly string[] {
+export function ignoredGates(gates: FeatureGates): readonly string[] {
   return [...gates.keys()].filter((name) => name !== CORRUPT_CHECK)
 }
 

@@ -45,7 +45,7 @@ function integerIn(given: string): number | null {
   return digits.startsWith('-') ? -Number(digits.slice(1)) : Number(digits)
 }
 
-interface Whole {
+interface IntegerRange {
   readonly least: number
   /** Default: the largest safe integer. */
   readonly most?: number
@@ -53,10 +53,10 @@ interface Whole {
   readonly isStrict?: boolean
 }
 
-export function whole(
+export function integer(
   value: string,
   initial: number,
-  { least, most = Number.MAX_SAFE_INTEGER, isStrict = false }: Whole,
+  { least, most = Number.MAX_SAFE_INTEGER, isStrict = false }: IntegerRange,
   help: string,
 ): Flag<number> {
   const range =

@@ -5,7 +5,7 @@ import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
 import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
-import { FEATURE_FLAGS, type FeatureSettings, idleGates } from './feature-gates.ts'
+import { FEATURE_FLAGS, type FeatureSettings, ignoredGates } from './feature-gates.ts'
 import { formatHelp } from './help.ts'
 import type { Flag } from './kinds.ts'
 import { LOG_FLAGS, type LogSettings } from './logging.ts'
@@ -13,8 +13,8 @@ import { OLD_NAMES } from './old-names.ts'
 import { SECURITY_FLAGS, type SecuritySettings } from './security.ts'
 import { SERVING_FLAGS, type ServingSettings } from './serving.ts'
 import { STORAGE_FLAGS, type StorageSettings } from './storage.ts'
-import { aboutWord, intendedCommand } from './unknown-word.ts'
-import { type Foreign, REFUSED, WITHOUT_MEANING } from './without-meaning.ts'
+import { explainArgument, intendedCommand } from './unexpected-argument.ts'
+import { type IgnoredFlag, UNSUPPORTED_FLAGS, IGNORED_FLAGS } from './ignored.ts'
 
 /** The parsed value of every flag. */
 export interface Settings
@@ -52,14 +52,17 @@ const GROUPS: Readonly<Record<string, object>> = {
 
 const CONFIG_FILE = 'config-file'
 const NAMES = Object.keys(FLAGS) as FlagName[]
-const FOREIGN: Readonly<Record<string, Foreign>> = { ...WITHOUT_MEANING, ...REFUSED }
+const COMPATIBILITY_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
+  ...IGNORED_FLAGS,
+  ...UNSUPPORTED_FLAGS,
+}
 /** Candidates for "did you mean". */
 const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
 /** Every accepted name. */
 const ALL_NAMES: readonly string[] = [
   CONFIG_FILE,
   ...NAMES,
-  ...Object.keys(FOREIGN),
+  ...Object.keys(COMPATIBILITY_FLAGS),
   ...OLD_NAMES.keys(),
 ]
 
@@ -107,7 +110,7 @@ export function parseCommandLine(
   } catch (error) {
     const intended = intendedCommand(args)
     if (intended === undefined) throw toUsageError(error, { flags: SUGGESTED })
-    throw new UsageError(aboutWord(intended, args, { flags: SUGGESTED, commands }))
+    throw new UsageError(explainArgument(intended, args, { flags: SUGGESTED, commands }))
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
@@ -117,16 +120,16 @@ export function parseCommandLine(
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
   if (word !== undefined)
-    throw new UsageError(aboutWord(word, args, { flags: SUGGESTED, commands }))
+    throw new UsageError(explainArgument(word, args, { flags: SUGGESTED, commands }))
   const warnings: string[] = []
   const outside = givenOutside(options, env, warnings)
   const path = outside.get(CONFIG_FILE)?.text
   const given = path === undefined ? outside : givenInFile(path, outside, warnings)
-  warnings.push(...remarksOn(given))
+  warnings.push(...checkIgnoredFlags(given))
   const settings: Record<string, unknown> = {}
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
   const { 'feature-gates': gates } = settings as unknown as Settings
-  warnings.push(...idleGates(gates).map((gate) => `feature gate ${gate} has no effect`))
+  warnings.push(...ignoredGates(gates).map((gate) => `feature gate ${gate} has no effect`))
   warnings.push(...unknownVariables(env))
   return { type: 'run', settings: settings as unknown as Settings, warnings }
 }
@@ -214,14 +217,14 @@ function problemWith(by: string, why: string): UsageError {
 }
 
 /** Returns a warning for each ignored flag. Throws for unsupported flags. */
-function remarksOn(given: Given): string[] {
+function checkIgnoredFlags(given: Given): string[] {
   const remarks: string[] = []
   for (const [name, { text, by }] of given) {
-    const refused = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
+    const refused = Object.hasOwn(UNSUPPORTED_FLAGS, name) ? UNSUPPORTED_FLAGS[name] : undefined
     const isHarmless = text === '' || text === 'false' || refused?.harmless.includes(text) === true
     if (refused !== undefined && !isHarmless)
       throw problemWith(by, ` is not supported: ${refused.why}`)
-    const foreign = Object.hasOwn(WITHOUT_MEANING, name) ? WITHOUT_MEANING[name] : undefined
+    const foreign = Object.hasOwn(IGNORED_FLAGS, name) ? IGNORED_FLAGS[name] : undefined
     if (foreign !== undefined) remarks.push(`${by} has no effect: ${foreign.why}`)
   }
   return remarks
@@ -253,7 +256,7 @@ function buildCommand(): Command {
     .option('--all', '--help --all lists all flags')
   for (const [group, flags] of Object.entries(GROUPS))
     for (const name of Object.keys(flags)) command.addOption(createOption(name).helpGroup(group))
-  for (const name of Object.keys(FOREIGN))
+  for (const name of Object.keys(COMPATIBILITY_FLAGS))
     command.addOption(createOption(name).helpGroup('Ignored etcd flags:'))
   for (const [old, name] of OLD_NAMES) {
     const { flags } = createOption(name)
@@ -265,7 +268,7 @@ function buildCommand(): Command {
 
 /** The option keeps its raw string value, which {@link parseSetting} parses later. */
 function createOption(name: string): Option {
-  const foreign = FOREIGN[name]
+  const foreign = COMPATIBILITY_FLAGS[name]
   if (foreign !== undefined)
     return new Option(`--${name} ${foreign.isSwitch ? '[true|false]' : '<value>'}`, foreign.why)
   const { value, default: initial, help } = FLAGS[name as FlagName]

@@ -1,5 +1,5 @@
 /** TLS flags: certificates, client and peer authentication, and protocol versions. */
-import { type FlagsFor, list, onOff, oneOf, text, whole } from './kinds.ts'
+import { type FlagsFor, list, onOff, oneOf, text, integer } from './kinds.ts'
 
 /** Paths are empty if not set. */
 export interface SecuritySettings {
@@ -59,7 +59,7 @@ export const SECURITY_FLAGS: FlagsFor<SecuritySettings> = {
   'peer-cert-allowed-hostname': list('names', 'SAN host names allowed in peer certificates'),
   'peer-auto-tls': onOff(false, 'use a generated self-signed certificate for peer traffic'),
   'peer-skip-client-san-verification': onOff(false, 'accept peers whose address is not in the SAN'),
-  'self-signed-cert-validity': whole(
+  'self-signed-cert-validity': integer(
     'years',
     1,
     { least: 1, most: 100 },

@@ -4,7 +4,7 @@
  */
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 import type { ClusterSettings } from './clustering.ts'
-import { duration, type FlagsFor, onOff, oneOf, splitList, text, whole } from './kinds.ts'
+import { duration, type FlagsFor, onOff, oneOf, splitList, text, integer } from './kinds.ts'
 import type { SecuritySettings } from './security.ts'
 import type { StorageSettings } from './storage.ts'
 
@@ -55,14 +55,14 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
     ),
     substitute: () => 'basic',
   },
-  'max-request-bytes': whole(
+  'max-request-bytes': integer(
     'bytes',
     1_572_864,
     { least: 1, most: 1 << 30 },
     'maximum size of a client request',
   ),
-  'max-txn-ops': whole('ops', 128, { least: 1 }, 'maximum number of operations in a transaction'),
-  'max-concurrent-streams': whole(
+  'max-txn-ops': integer('ops', 128, { least: 1 }, 'maximum number of operations in a transaction'),
+  'max-concurrent-streams': integer(
     'streams',
     0xffff_ffff,
     { least: 1, most: 0xffff_ffff },
@@ -86,13 +86,13 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
     { least: '100ms' },
   ),
   'auth-token': text('tokens', 'simple', 'token provider: simple, or jwt,sign-method=...'),
-  'auth-token-ttl': whole(
+  'auth-token-ttl': integer(
     's',
     300,
     { least: 1, most: 1 << 30 },
     'idle time after which a simple token expires',
   ),
-  'bcrypt-cost': whole(
+  'bcrypt-cost': integer(
     'cost',
     10,
     { least: 4, most: 31 },

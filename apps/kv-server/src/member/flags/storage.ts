@@ -1,5 +1,5 @@
 /** Storage flags: data directory, snapshots, quota and compaction. */
-import { type FlagsFor, onOff, oneOf, quota, text, whole } from './kinds.ts'
+import { type FlagsFor, onOff, oneOf, quota, text, integer } from './kinds.ts'
 
 export interface StorageSettings {
   /** Defaults to `<name>.coracle` if empty. */
@@ -16,13 +16,13 @@ export interface StorageSettings {
 
 export const STORAGE_FLAGS: FlagsFor<StorageSettings> = {
   'data-dir': text('path', '', 'path to the data directory (default: <name>.coracle)'),
-  'snapshot-count': whole(
+  'snapshot-count': integer(
     'entries',
     0,
     { least: 0 },
     'number of applied entries that triggers a snapshot (0: when the log is twice the size of the last snapshot)',
   ),
-  'snapshot-catchup-entries': whole(
+  'snapshot-catchup-entries': integer(
     'entries',
     5_000,
     { least: 0 },

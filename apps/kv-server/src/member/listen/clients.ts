@@ -8,7 +8,7 @@ import {
 } from '@coracle/etcd-api'
 import manifest from '../../../package.json' with { type: 'json' }
 import type { Log } from '../../base/log/log.ts'
-import { memberConsole } from '../../console/of-member.ts'
+import { memberConsole } from '../../console/member-console.ts'
 import { loadAuthToken } from '../config/auth-token.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { loadRedactionSecret } from '../config/redaction-secret.ts'

@@ -10,14 +10,14 @@ import { parseCredentials } from './protocol.ts'
 
 const WARNING_INTERVAL_MS = 500
 
-export type Verdict = 'allowed' | 'denied' | 'busy'
+export type AccessDecision = 'allowed' | 'denied' | 'busy'
 
 /**
  * Accepts a peer certificate, or the password of a user with the root role. Passwords are verified
  * locally, because Authenticate needs a quorum, which may be unavailable until the repair
  * completes.
  */
-export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<Verdict> {
+export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<AccessDecision> {
   // Verify one password at a time, because bcrypt is expensive and runs on the event loop.
   let isHashing = false
   return async ({ socket, headers }, auth) => {

@@ -9,7 +9,7 @@ const ANSWER_TIMEOUT_MS = 5_000
 const MAX_SLOWDOWN = 4
 
 /** A member's key-value hash at the compared revision. */
-export interface Holding {
+export interface MemberHash {
   readonly id: string
   readonly hash: number
 }
@@ -23,7 +23,7 @@ export interface Findings {
   readonly revision: number
   readonly compactRevision: number
   /** This member comes first. */
-  readonly holdings: readonly Holding[]
+  readonly holdings: readonly MemberHash[]
   /** Peers that did not respond. */
   readonly silent: readonly string[]
   /** Peers that have not applied the revision yet, or have a different compaction revision. */
@@ -83,7 +83,7 @@ export function formatFindings(findings: Findings): string {
  * Returns the members whose hash differs from the majority's. Without a majority, the first hash
  * (the leader's) is the reference.
  */
-export function differing(holdings: readonly Holding[], members: number): readonly string[] {
+export function differing(holdings: readonly MemberHash[], members: number): readonly string[] {
   const counts = new Map<number, number>()
   for (const { hash } of holdings) counts.set(hash, (counts.get(hash) ?? 0) + 1)
   const majority = [...counts].find(([, count]) => count > members / 2)?.[0]

@@ -48,7 +48,7 @@ export interface AskOptions {
   readonly tls: ConnectionOptions | null
 }
 
-interface Question extends Omit<AskOptions, 'clusterId'> {
+interface PeerRequest extends Omit<AskOptions, 'clusterId'> {
   readonly method: 'GET' | 'POST'
   /** A peer URL. */
   readonly base: string
@@ -137,7 +137,7 @@ export async function askHash(
 export async function askState(
   base: string,
   body: Uint8Array,
-  options: AskOptions & Pick<Question, 'credentials'>,
+  options: AskOptions & Pick<PeerRequest, 'credentials'>,
 ): Promise<StoredSnapshot> {
   const question = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
   const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
@@ -146,7 +146,7 @@ export async function askState(
   throw new Error(`${base} answered with status ${response.statusCode}: ${why.slice(0, 200)}`)
 }
 
-async function ask(question: Question): Promise<Answer> {
+async function ask(question: PeerRequest): Promise<Answer> {
   const response = await send(question, { signal: AbortSignal.timeout(question.timeoutMs) })
   return { status: response.statusCode ?? 0, body: await readAnswerBody(response, question.base) }
 }
@@ -161,7 +161,7 @@ async function readAnswerBody(response: IncomingMessage, base: string): Promise<
  * Resolves when the response headers arrive. `limit` is either an abort signal or an idle timeout.
  */
 function send(
-  { method, base, path, clusterId, credentials, body, tls, ...times }: Question,
+  { method, base, path, clusterId, credentials, body, tls, ...times }: PeerRequest,
   limit: { readonly signal: AbortSignal } | { readonly timeout: number },
 ): Promise<IncomingMessage> {
   const address = parseAddress(base)

@@ -2,13 +2,13 @@
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
-import { type PeerAnswers, type PeerRoutes, peerRoutes, refuse } from './routes.ts'
+import { type PeerRouteContext, type PeerRoutes, peerRoutes, refuse } from './routes.ts'
 
 export interface PeerServer extends Disposable {
   /** Serves a connection. The caller must not have consumed any data from the socket. */
   accept(socket: Socket): void
   /** Starts serving requests. Until then, requests fail with status 503. */
-  serve(answers: PeerAnswers): void
+  serve(answers: PeerRouteContext): void
   /**
    * Waits briefly for in-flight responses, which may be reporting the corruption that caused the
    * shutdown.

@@ -27,7 +27,7 @@ import { type PublishedSources, readPublished } from './published.ts'
 import { sendState } from './state-transfer.ts'
 
 /** The member components that the routes depend on. */
-export interface PeerAnswers extends PublishedSources {
+export interface PeerRouteContext extends PublishedSources {
   /** In hexadecimal. */
   readonly clusterId: string
   readonly origin?: string | undefined
@@ -61,7 +61,7 @@ const REFUSALS = {
   busy: { status: 429, text: 'another password is being checked: try again' },
 }
 
-export function peerRoutes(answers: PeerAnswers): PeerRoutes {
+export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
   const guard = stateGuard()
   let hashes = 0
 
@@ -131,7 +131,7 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
  * starts.
  */
 async function answerState(
-  { node, durable }: PeerAnswers,
+  { node, durable }: PeerRouteContext,
   base: Uint8Array,
   response: ServerResponse,
 ): Promise<void> {
@@ -141,7 +141,7 @@ async function answerState(
   else await sendState(response, snapshot)
 }
 
-async function toClusterView(answers: PeerAnswers): Promise<ClusterView> {
+async function toClusterView(answers: PeerRouteContext): Promise<ClusterView> {
   const { clusterId, origin, node } = answers
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SnapshotMeta, Storage, Stored } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
-import { resolveBeginning, type InitialMember } from '../config/initial-cluster.ts'
+import { resolveInitialCluster, type InitialMember } from '../config/initial-cluster.ts'
 import {
   DirectoryError,
   type Identity,
@@ -12,14 +12,14 @@ import {
 } from '../data-dir/identity.ts'
 import { forgetRestored, readRestored, type Restored } from '../data-dir/restored.ts'
 import { systemDns } from '../discovery/dns.ts'
-import { settleBeginning, type SettleOptions } from '../discovery/settle.ts'
+import { discoverInitialCluster, type DiscoveryOptions } from '../discovery/discover.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
 import { autoJoin } from '../peers/auto-join.ts'
 import { bootstrapOrJoin } from '../peers/joining.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
 import { openStorage } from './storage.ts'
 
-export type FirstStartOptions = Omit<SettleOptions, 'dns'> & Pick<AskOptions, 'tls'>
+export type FirstStartOptions = Omit<DiscoveryOptions, 'dns'> & Pick<AskOptions, 'tls'>
 
 export interface FirstStart {
   readonly config: ServerConfig
@@ -34,9 +34,9 @@ export async function startFirst(
   const { dataDir } = flags
   const restored = await reportFailure(dataDir, () => readRestored(dataDir))
   const settle = (as: ServerConfig): Promise<ServerConfig> =>
-    settleBeginning(as, { dns: systemDns(), ...options })
+    discoverInitialCluster(as, { dns: systemDns(), ...options })
   const settled =
-    restored === null ? await settle(flags) : await settleRestored(flags, restored, settle)
+    restored === null ? await settle(flags) : await resolveRestoredConfig(flags, restored, settle)
   // The bootstrap check also applies after a restore, which discards the member's votes and
   // acknowledged entries.
   const config =
@@ -70,7 +70,7 @@ function checkOwner(config: ServerConfig, { owner }: Stored): void {
  * `snapshot restore` if specified there, and otherwise from the flags. In the latter case, the IDs
  * are derived from the snapshot so that they differ from the old cluster's.
  */
-async function settleRestored(
+async function resolveRestoredConfig(
   flags: ServerConfig,
   { isWhole, state, origin, beginning }: Restored,
   settle: (flags: ServerConfig) => Promise<ServerConfig>,
@@ -82,7 +82,7 @@ async function settleRestored(
     throw refuse('contains an incomplete snapshot: run `coracle snapshot restore` again')
   const founding = { ...flags, origin, isNewCluster: true }
   if (beginning !== null) {
-    const { member, initialMembers, clusterId } = resolveBeginning(beginning)
+    const { member, initialMembers, clusterId } = resolveInitialCluster(beginning)
     if (member.name !== name && initialMembers.some((each) => each.name === name))
       throw refuse(`was restored for member ${member.name}, but this member is named ${name}`)
     const itself = { ...member, name }
@@ -94,7 +94,7 @@ async function settleRestored(
   const items = members.flatMap((each) => each.peerUrls.map((url) => `${each.name}=${url}`))
   return {
     ...founding,
-    ...resolveBeginning({
+    ...resolveInitialCluster({
       name,
       'initial-cluster': items.join(','),
       'initial-cluster-token': `${clusterToken}/${state}`,

@@ -8,13 +8,13 @@ import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { readIdentity } from '../data-dir/identity.ts'
 
-type Lost = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
+type FailedMember = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
 
 /**
  * Returns repair or replacement instructions to append to an error, or an empty string if neither
  * is needed.
  */
-export async function howToReplace(member: Lost, error: unknown): Promise<string> {
+export async function howToReplace(member: FailedMember, error: unknown): Promise<string> {
   if (causes(error).some(isStateMissing)) return howToRepair(member)
   const advice = causes(error)
     .map(adviceAfter)
@@ -39,14 +39,14 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
 }
 
 /** Returns instructions for repairing the key-value store from a peer, to append to an error. */
-export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
+export function howToRepair({ dataDir }: Pick<FailedMember, 'dataDir'>): string {
   return (
     `; copy the state of another member with \`coracle repair --data-dir ${quoted(dataDir)} --from PEER_URL\`. ` +
     howToRestore({ dataDir })
   )
 }
 
-function howToRestore({ dataDir }: Pick<Lost, 'dataDir'>): string {
+function howToRestore({ dataDir }: Pick<FailedMember, 'dataDir'>): string {
   return (
     'If there is no other member, restore a snapshot with `coracle snapshot restore`, or what is intact of ' +
     `this directory with \`coracle snapshot restore ${quoted(dataDir)} --data-dir NEW_DIR\``

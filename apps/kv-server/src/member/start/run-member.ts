@@ -23,7 +23,7 @@ import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
 import { RejoinError } from '../peers/bootstrap-gate.ts'
-import { hasMoved, findNewAddress } from '../peers/moving.ts'
+import { hasMoved, findNewAddress } from '../peers/address-change.ts'
 import { checkOrigin } from '../peers/origin.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
@@ -113,14 +113,14 @@ function stopSignal(log: Log): AbortSignal {
   return controller.signal
 }
 
-interface Audience extends Pick<RunOptions, 'log' | 'tell'> {
+interface Reporters extends Pick<RunOptions, 'log' | 'tell'> {
   readonly manager: ServiceManager
 }
 
 async function runUntil(
   { stop, onFault }: DiskFaults,
   flags: ServerConfig,
-  { log, tell, manager }: Audience,
+  { log, tell, manager }: Reporters,
 ): Promise<void> {
   await using audit = await openAuditLog(flags, log)
   const claimed = await claimDirectory(flags, log)
@@ -196,7 +196,7 @@ async function runUntil(
 async function announceReady(
   { ready }: Server,
   config: ServerConfig,
-  { tell, manager }: Omit<Audience, 'log'>,
+  { tell, manager }: Omit<Reporters, 'log'>,
 ): Promise<void> {
   if (!(await ready)) return
   manager.ready()

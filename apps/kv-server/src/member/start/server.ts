@@ -31,7 +31,7 @@ import { BootstrapGate } from '../peers/bootstrap-gate.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
-import { remindOfMigration } from './move-reminder.ts'
+import { remindOfMigration } from './migration-reminder.ts'
 import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
 import { logEvents } from './raft-events.ts'
 

@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises'
 /** Background work pauses after this much active event-loop time. */
 const SLICE_MS = 4
 /** The pause length at full client load. It scales down linearly with the load. */
-const MAX_REST_MS = 32
+const MAX_PAUSE_MS = 32
 /** The event-loop utilization treated as full load. I/O-bound requests never saturate the loop. */
 const FULL_LOAD = 0.4
 /** The smoothing factor for the moving average of client load. */
@@ -31,7 +31,7 @@ export function createThrottle({ times, sleep }: LoopClock = SYSTEM): () =>
   let resting: Promise<void> | undefined
   const rest = async (): Promise<void> => {
     const before = times()
-    await sleep(Math.max(1, Math.round(Math.min(1, load / FULL_LOAD) * MAX_REST_MS)))
+    await sleep(Math.max(1, Math.round(Math.min(1, load / FULL_LOAD) * MAX_PAUSE_MS)))
     const after = times()
     const active = after.active - before.active
     load += WEIGHT * (active / Math.max(1, active + after.idle - before.idle) - load)

@@ -23,7 +23,7 @@ export const systemResolver: Resolver = {
  * Checks a certificate against the common name and host name allowlists. Returns the rejection
  * reason, or null.
  */
-export function objectionTo(
+export function checkAllowedNames(
   certificate: X509Certificate,
   {
     allowedCommonNames,
@@ -44,7 +44,7 @@ export function objectionTo(
  * Checks that the source address matches one of the certificate's SANs, if it has any. Host names
  * use a forward lookup and wildcards a reverse lookup. Returns the rejection reason, or null.
  */
-export async function objectionToAddress(
+export async function checkSourceAddress(
   certificate: X509Certificate,
   address: string,
   resolver: Resolver,

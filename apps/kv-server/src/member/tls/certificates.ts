@@ -14,7 +14,7 @@ import type { Revoked } from '../../base/certificates/revoked.ts'
 import type { Log } from '../../base/log/log.ts'
 import type { TlsConfig } from '../config/tls.ts'
 import { ensureSelfSigned } from './self-signed.ts'
-import { nameCertificate, remarksOn } from './verdicts.ts'
+import { nameCertificate, remarksOn } from './diagnostics.ts'
 
 export interface Material {
   /** TLS options for incoming connections. */

@@ -6,12 +6,17 @@ import { checkHostName } from '@coracle/etcd-client'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import { isRevoked } from '../../base/certificates/revoked.ts'
 import type { TlsConfig } from '../config/tls.ts'
-import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
+import {
+  checkAllowedNames,
+  checkSourceAddress,
+  type Resolver,
+  systemResolver,
+} from './admission.ts'
 import type { Certificates } from './certificates.ts'
-import { NO_CERTIFICATE, nameCertificate, verdictOn, whyFailed } from './verdicts.ts'
+import { NO_CERTIFICATE, nameCertificate, explainVerifyError, whyFailed } from './diagnostics.ts'
 
 /** The certificate of a connection was rejected after the handshake. */
-export class ObjectionError extends Error {
+export class CertificateRejectedError extends Error {
   override readonly name = 'ObjectionError'
 }
 
@@ -27,8 +32,8 @@ export function clientSecurity(certificates: Certificates): ClientSecurity {
       rejectUnauthorized: requiresCertificate,
     },
     checkClient(socket) {
-      const objection = findObjection(socket, certificates)
-      if (objection !== null) throw new ObjectionError(objection)
+      const objection = findRejectionReason(socket, certificates)
+      if (objection !== null) throw new CertificateRejectedError(objection)
     },
   }
 }
@@ -53,8 +58,9 @@ export function peerSecurity(
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
       const objection =
-        findObjection(socket, certificates) ?? (await objectionToSource(socket, config, resolver))
-      if (objection !== null) throw new ObjectionError(objection)
+        findRejectionReason(socket, certificates) ??
+        (await checkSocketAddress(socket, config, resolver))
+      if (objection !== null) throw new CertificateRejectedError(objection)
     },
   }
 }
@@ -66,21 +72,21 @@ function checkPeer(
 ): Error | undefined {
   const wrong = checkHostName(host, shown, material.calling.ca)
   if (wrong !== undefined || config.selfSigned !== null) return wrong
-  const objection = objectionTo(new X509Certificate(shown.raw), config)
+  const objection = checkAllowedNames(new X509Certificate(shown.raw), config)
   return objection === null ? undefined : new Error(objection)
 }
 
 /** The reason to reject the certificate of a connection, or null. */
-function findObjection(socket: TLSSocket, { config, material }: Certificates): string | null {
+function findRejectionReason(socket: TLSSocket, { config, material }: Certificates): string | null {
   const certificate = socket.getPeerX509Certificate()
   // Must come first: Node reports a resumed TLS 1.3 session without a certificate as authorized.
   if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
   if (config.requiresCertificate && !socket.authorized)
-    return verdictOn(certificate, String(socket.authorizationError), config)
+    return explainVerifyError(certificate, String(socket.authorizationError), config)
   for (const each of listChain(certificate))
     if (isRevoked(each, material.revoked))
       return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
-  const objection = objectionTo(certificate, config)
+  const objection = checkAllowedNames(certificate, config)
   return objection === null ? null : `${objection}: ${nameCertificate(certificate)}`
 }
 
@@ -98,7 +104,7 @@ function listChain(certificate: X509Certificate): readonly X509Certificate[] {
   return chain
 }
 
-async function objectionToSource(
+async function checkSocketAddress(
   socket: TLSSocket,
   { checksCallerAddress }: TlsConfig,
   resolver: Resolver,
@@ -106,5 +112,5 @@ async function objectionToSource(
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined || !checksCallerAddress) return null
   // A Unix socket has no address; its client is on this host.
-  return objectionToAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
+  return checkSourceAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
 }

@@ -6,8 +6,8 @@ import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { TlsConfig } from '../config/tls.ts'
 import { type Certificates, openCertificates } from './certificates.ts'
-import { clientSecurity, ObjectionError, peerSecurity } from './connections.ts'
-import { isProbe, whyFailed } from './verdicts.ts'
+import { clientSecurity, CertificateRejectedError, peerSecurity } from './connections.ts'
+import { isProbe, whyFailed } from './diagnostics.ts'
 
 export interface Security extends Disposable {
   /** TLS options for the client API. */
@@ -94,7 +94,7 @@ function reportTo(log: Log, config: TlsConfig): NonNullable<EtcdServerOptions['o
     const from =
       remoteAddress === undefined ? {} : { 'remote-addr': `${remoteAddress}:${remotePort}` }
     const why =
-      error instanceof ObjectionError
+      error instanceof CertificateRejectedError
         ? error.message
         : whyFailed(error, socket, { ...config, shown })
     log[isProbe(error, socket) ? 'debug' : 'warn']({ ...from, error: why }, 'rejected connection')

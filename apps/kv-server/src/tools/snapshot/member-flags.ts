@@ -1,7 +1,7 @@
 /** The flags of a member that is created from the data of another cluster. */
 import { type Command, Option } from 'commander'
 import { resolveDataDir } from '../../member/config/config.ts'
-import { resolveBeginning } from '../../member/config/initial-cluster.ts'
+import { resolveInitialCluster } from '../../member/config/initial-cluster.ts'
 import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
 import type { RestoreOptions } from './restore.ts'
@@ -64,7 +64,7 @@ export function resolveNewMember(flags: MemberFlags): NewMember {
     'initial-advertise-peer-urls':
       initialAdvertisePeerUrls ?? CLUSTER_FLAGS['initial-advertise-peer-urls'].default,
   }
-  const { member, clusterId } = resolveBeginning(beginning)
+  const { member, clusterId } = resolveInitialCluster(beginning)
   const dataDir = resolveDataDir({ name, 'data-dir': flags.dataDir })
   const migration = flags.follow === true ? 'following' : undefined
   if ((initialCluster ?? initialAdvertisePeerUrls) === undefined)

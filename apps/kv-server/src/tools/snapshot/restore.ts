@@ -6,7 +6,10 @@ import { toFirstContents } from '@coracle/backup'
 import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
 import { OperatorError } from '../../base/operator-error.ts'
-import { type BeginningSettings, resolveBeginning } from '../../member/config/initial-cluster.ts'
+import {
+  type InitialClusterSettings,
+  resolveInitialCluster,
+} from '../../member/config/initial-cluster.ts'
 import { toTemporaryPath } from '../../member/data-dir/durable.ts'
 import {
   readFileNames,
@@ -32,7 +35,7 @@ import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
 export interface RestoreOptions {
   readonly dataDir: string
   /** The initial members. Null: those of the flags of the first start. */
-  readonly beginning: BeginningSettings | null
+  readonly beginning: InitialClusterSettings | null
   /**
    * Added to the revision of the snapshot; all revisions before the result are marked as compacted. So clients
    * with a newer revision of the old cluster get an error instead of older data. 0: unchanged.
@@ -194,7 +197,7 @@ async function writeState(
   chunks: AsyncIterable<Uint8Array>,
   { dataDir, beginning, storage }: Destination,
 ): Promise<void> {
-  const members = beginning === null ? [] : resolveBeginning(beginning).initialMembers
+  const members = beginning === null ? [] : resolveInitialCluster(beginning).initialMembers
   await using log = await openStorage({ dataDir, storage, fsync: true }, { createIfMissing: true })
   await log.load()
   await log.writeSnapshot(

@@ -6,7 +6,7 @@ import {
   isEtcdDataRecorded,
   recordEtcdData,
 } from '../../../member/data-dir/etcd-data.ts'
-import { ETCD_MEMBER, reasonAgainst } from '../../../member/data-dir/foreign-files.ts'
+import { ETCD_MEMBER, findDirectoryConflict } from '../../../member/data-dir/foreign-files.ts'
 import {
   readFileNames,
   foreignAmong,
@@ -95,7 +95,7 @@ async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
       `data-dir "${dataDir}" not empty: it has data of Coracle already. ${advice}`,
     )
   }
-  const reason = await reasonAgainst(
+  const reason = await findDirectoryConflict(
     dataDir,
     foreignAmong(names).filter((name) => name !== ETCD_MEMBER),
   )

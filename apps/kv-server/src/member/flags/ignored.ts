@@ -1,15 +1,15 @@
 /**
  * etcd flags that are accepted but ignored, so that existing etcd command lines work unchanged. The
- * flags in {@link REFUSED} are rejected, because ignoring them would bootstrap a different cluster.
+ * flags in {@link UNSUPPORTED_FLAGS} are rejected, because ignoring them would bootstrap a different cluster.
  */
 
-export interface Foreign {
+export interface IgnoredFlag {
   /** Whether the flag is a boolean, whose value may be omitted. */
   readonly isSwitch: boolean
   readonly why: string
 }
 
-export interface Refused extends Foreign {
+export interface UnsupportedFlag extends IgnoredFlag {
   /** Non-empty values that disable the feature and are therefore accepted. */
   readonly harmless: readonly string[]
 }
@@ -39,7 +39,7 @@ const OBSOLETE = [
   'vv',
 ]
 
-export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
+export const IGNORED_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
   'wal-dir': value(ONE_DIRECTORY),
   'max-wals': value(ONE_DIRECTORY),
   'max-snapshots': value(ONE_DIRECTORY),
@@ -47,38 +47,38 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   'backend-batch-limit': value(LEVELDB),
   'backend-bbolt-freelist-type': value(LEVELDB),
   'bootstrap-defrag-threshold-megabytes': value(LEVELDB),
-  'memory-mlock': alone(LEVELDB),
+  'memory-mlock': booleanFlag(LEVELDB),
   'compaction-batch-limit': value(COMPACTION),
   'compaction-sleep-interval': value(COMPACTION),
-  'compact-hash-check-enabled': alone(ALWAYS_COMPARED),
+  'compact-hash-check-enabled': booleanFlag(ALWAYS_COMPARED),
   'compact-hash-check-time': value(ALWAYS_COMPARED),
   'wait-cluster-ready-timeout': value('a member reports ready once there is a leader'),
   'raft-read-timeout': value(PEER_IO),
   'raft-write-timeout': value(PEER_IO),
-  'set-member-localaddr': alone('the operating system chooses the local address'),
-  'socket-reuse-address': alone('always enabled'),
-  'socket-reuse-port': alone('a member never shares its ports with another process'),
+  'set-member-localaddr': booleanFlag('the operating system chooses the local address'),
+  'socket-reuse-address': booleanFlag('always enabled'),
+  'socket-reuse-port': booleanFlag('a member never shares its ports with another process'),
   'client-cert-file': value(GATEWAY_INSIDE),
   'client-key-file': value(GATEWAY_INSIDE),
-  'enable-pprof': alone('use the Node.js profiler'),
-  'enable-distributed-tracing': alone(NO_TRACING),
+  'enable-pprof': booleanFlag('use the Node.js profiler'),
+  'enable-distributed-tracing': booleanFlag(NO_TRACING),
   'distributed-tracing-address': value(NO_TRACING),
   'distributed-tracing-service-name': value(NO_TRACING),
   'distributed-tracing-instance-id': value(NO_TRACING),
   'distributed-tracing-sampling-rate': value(NO_TRACING),
   'downgrade-check-time': value(ONE_VERSION),
-  'next-cluster-version-compatible': alone(ONE_VERSION),
-  'enable-lease-checkpoint': alone(LEASES),
-  'enable-lease-checkpoint-persist': alone(LEASES),
-  'txn-mode-write-with-shared-buffer': alone(LEVELDB),
-  'stop-grpc-service-on-defrag': alone('defragmentation does not block requests'),
+  'next-cluster-version-compatible': booleanFlag(ONE_VERSION),
+  'enable-lease-checkpoint': booleanFlag(LEASES),
+  'enable-lease-checkpoint-persist': booleanFlag(LEASES),
+  'txn-mode-write-with-shared-buffer': booleanFlag(LEVELDB),
+  'stop-grpc-service-on-defrag': booleanFlag('defragmentation does not block requests'),
   logger: value('the logger implementation is not configurable'),
   'log-package-levels': value('use --log-level'),
-  debug: alone('use --log-level=debug'),
-  'disable-log-sampling': alone('log lines are not sampled'),
-  'enable-log-rotation': alone(LOG_ROTATION),
+  debug: booleanFlag('use --log-level=debug'),
+  'disable-log-sampling': booleanFlag('log lines are not sampled'),
+  'enable-log-rotation': booleanFlag(LOG_ROTATION),
   'log-rotation-config-json': value(LOG_ROTATION),
-  'enable-v2': alone(NO_V2),
+  'enable-v2': booleanFlag(NO_V2),
   'enable-v2v3': value(NO_V2),
   'v2-deprecation': value(NO_V2),
   'proxy-failure-wait': value(NO_V2),
@@ -91,11 +91,13 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   config: value('use --config-file'),
   'peer-heartbeat-interval': value('use --heartbeat-interval'),
   'peer-election-timeout': value('use --election-timeout'),
-  ...Object.fromEntries(OBSOLETE.map((name) => [name, alone('obsolete; also ignored by etcd')])),
+  ...Object.fromEntries(
+    OBSOLETE.map((name) => [name, booleanFlag('obsolete; also ignored by etcd')]),
+  ),
 }
 
 /** Ignoring these would bootstrap a different cluster than intended. */
-export const REFUSED: Readonly<Record<string, Refused>> = {
+export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   discovery: {
     ...value('discovery.etcd.io was shut down; use --discovery-token and --discovery-endpoints'),
     harmless: [],
@@ -103,10 +105,10 @@ export const REFUSED: Readonly<Record<string, Refused>> = {
   proxy: { ...value(NO_V2), harmless: ['off'] },
 }
 
-function value(why: string): Foreign {
+function value(why: string): IgnoredFlag {
   return { isSwitch: false, why }
 }
 
-function alone(why: string): Foreign {
+function booleanFlag(why: string): IgnoredFlag {
   return { isSwitch: true, why }
 }

@@ -6,33 +6,37 @@ import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
-import { type Beginning, resolveBeginning, type InitialMember } from '../config/initial-cluster.ts'
+import {
+  type InitialCluster,
+  resolveInitialCluster,
+  type InitialMember,
+} from '../config/initial-cluster.ts'
 import { areSameAddress, type Dns } from './dns.ts'
-import { foundersBySrv } from './srv.ts'
+import { discoverBySrv } from './srv.ts'
 
-export interface SettleOptions {
+export interface DiscoveryOptions {
   readonly dns: Dns
   readonly log: Log
   readonly signal: AbortSignal
 }
 
 /** Rejects with an {@link OperatorError}, or with the signal's reason while it waits for other members. */
-export async function settleBeginning(
+export async function discoverInitialCluster(
   config: ServerConfig,
-  { dns, log, signal }: SettleOptions,
+  { dns, log, signal }: DiscoveryOptions,
 ): Promise<ServerConfig> {
   const { srvDomain, discovery } = config
   if (discovery !== null) {
-    const { foundersByRegistry } = await import('./registry.ts')
-    const founders = await foundersByRegistry(discovery, config.member, { log, signal })
-    return { ...config, ...beginningByRegistry(discovery, config.member, founders) }
+    const { discoverByRegistry } = await import('./registry.ts')
+    const founders = await discoverByRegistry(discovery, config.member, { log, signal })
+    return { ...config, ...parseRegistrations(discovery, config.member, founders) }
   }
   if (srvDomain !== null) {
-    const founders = await foundersBySrv(srvDomain, config.member, dns)
+    const founders = await discoverBySrv(srvDomain, config.member, dns)
     const items = founders.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
     log.info({ domain: srvDomain.domain, members: items }, 'found members by DNS')
     const [itself] = founders
-    const beginning = resolveBeginning({
+    const beginning = resolveInitialCluster({
       name: config.name,
       'initial-cluster': items.join(','),
       'initial-cluster-token': config.clusterToken,
@@ -45,11 +49,11 @@ export async function settleBeginning(
 }
 
 /** Rejects invalid or contradictory registrations, because the members would form different clusters. */
-function beginningByRegistry(
+function parseRegistrations(
   { token }: DiscoveryService,
   { name, peerUrls }: InitialMember,
   founders: readonly string[],
-): Beginning {
+): InitialCluster {
   const text = founders.join(',')
   const failed = (why: string, cause?: unknown): OperatorError =>
     new OperatorError(`failed to join discovery cluster (discovery: ${why}): members are ${text}`, {
@@ -59,7 +63,7 @@ function beginningByRegistry(
   // etcd merges members with the same name, which results in a cluster that is too small.
   if (names.size < founders.length) throw failed('duplicate member name')
   try {
-    return resolveBeginning({
+    return resolveInitialCluster({
       name,
       'initial-cluster': text,
       'initial-cluster-token': token,

@@ -21,7 +21,7 @@ interface Vocabulary {
 }
 
 /** Builds the error message for an unexpected argument, including a suggested correction. */
-export function aboutWord(
+export function explainArgument(
   word: string,
   args: readonly string[],
   { flags, commands }: Vocabulary,

@@ -15,23 +15,23 @@ type Files = Pick<TlsConfig, 'certFile' | 'trustedCaFile'>
 /**
  * Explains an OpenSSL verification error. `certificate` is undefined if Node does not provide it.
  */
-export function verdictOn(
+export function explainVerifyError(
   certificate: X509Certificate | undefined,
   code: string,
   { trustedCaFile }: Pick<Files, 'trustedCaFile'>,
 ): string {
   const whose = certificate === undefined ? '' : ` of ${nameCertificate(certificate)}`
   const authorities = trustedCaFile ?? "Node's default CAs"
-  return `the certificate${whose} ${whatIsWrong(code, certificate, authorities)}`
+  return `the certificate${whose} ${describeVerifyCode(code, certificate, authorities)}`
 }
 
-function whatIsWrong(
+function describeVerifyCode(
   code: string,
   certificate: X509Certificate | undefined,
   authorities: string,
 ): string {
   if (code === 'CERT_HAS_EXPIRED') {
-    const itself = certificate === undefined ? null : objectionToTime(certificate, new Date())
+    const itself = certificate === undefined ? null : checkValidityPeriod(certificate, new Date())
     return itself ?? `has expired, or a certificate of its issuers has: see ${authorities}`
   }
   if (code === 'CERT_NOT_YET_VALID') return 'is not valid yet, or a clock is wrong'
@@ -60,7 +60,7 @@ export function remarksOn(
     purposes,
   }: { readonly file: string; readonly purposes: readonly (keyof typeof PURPOSES)[] },
 ): readonly string[] {
-  const time = objectionToTime(certificate, new Date())
+  const time = checkValidityPeriod(certificate, new Date())
   // Without extended key usage, a certificate is valid for all purposes.
   const allowed = certificate.keyUsage as readonly string[] | undefined
   const missing = purposes.filter((purpose) => allowed?.includes(PURPOSES[purpose]) === false)
@@ -73,7 +73,7 @@ export function remarksOn(
   )
 }
 
-function objectionToTime({ validFrom, validTo }: X509Certificate, now: Date): string | null {
+function checkValidityPeriod({ validFrom, validTo }: X509Certificate, now: Date): string | null {
   if (new Date(validTo) < now) return `expired at ${formatTime(validTo)}`
   return new Date(validFrom) > now ? `is not valid before ${formatTime(validFrom)}` : null
 }
@@ -90,7 +90,7 @@ export function whyFailed(
 ): string {
   const code = 'code' in error ? String(error.code) : ''
   const verdict = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
-  if (verdict !== '') return verdictOn(shown, verdict, { trustedCaFile })
+  if (verdict !== '') return explainVerifyError(shown, verdict, { trustedCaFile })
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE
   if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
   if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))
