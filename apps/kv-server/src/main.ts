@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url'
 
 const LEAST_NODE = [20, 19] as const
 
-// Checked before the other imports, which may not load on an older version.
+// Check the Node version before importing modules that may fail to load on older versions.
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 if (major < LEAST_NODE[0] || (major === LEAST_NODE[0] && minor < LEAST_NODE[1])) {
   const wanted = `requires Node ${LEAST_NODE.join('.')} or newer, not ${process.versions.node}`

@@ -11,7 +11,7 @@ export async function freePorts(
   count: number,
   host: string = LOOPBACK,
 ): Promise<readonly number[]> {
-  // All are bound at the same time, so that they are distinct.
+  // Bind all ports at the same time to guarantee that they are distinct.
   const servers = await Promise.all(Array.from({ length: count }, () => listen(0, host)))
   const ports = servers.map((server) => (server.address() as AddressInfo).port)
   await Promise.all(servers.map(close))

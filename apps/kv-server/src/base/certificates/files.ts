@@ -5,7 +5,7 @@ import { OperatorError } from '../operator-error.ts'
 import { type Block, blocksIn } from './pem.ts'
 import { parseRevocationList, type RevocationList } from './revoked.ts'
 
-/** A file is missing, unreadable or invalid. The message names it. */
+/** A TLS file is missing, unreadable or invalid. The message includes the path. */
 export class CertificateError extends OperatorError {
   override readonly name = 'CertificateError'
 }

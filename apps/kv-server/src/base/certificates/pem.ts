@@ -2,7 +2,7 @@
 import { decodeText } from '../text/text-file.ts'
 
 export interface Block {
-  /** Such as `CERTIFICATE`. Null for DER, which has no label. */
+  /** The PEM label, such as `CERTIFICATE`. Null for DER input. */
   readonly label: string | null
   readonly der: Uint8Array
   /** Whether the key is encrypted with a passphrase (RFC 1421). */

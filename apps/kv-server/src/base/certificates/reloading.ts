@@ -5,8 +5,8 @@ import type { ClientTls } from '@coracle/etcd-client'
 export type ReloadLog = (level: 'info' | 'warn', message: string) => void
 
 /**
- * Returns the `tls` option of a client: each connection uses the most recent valid files. Polls
- * until the process exits. Undefined if `read` returns no TLS options.
+ * Returns a client `tls` callback that supplies the last successfully loaded certificates, or
+ * undefined if `read` returns no TLS options. Polls for changes until the process exits.
  */
 export async function reloadingTls(
   files: readonly (string | undefined)[],

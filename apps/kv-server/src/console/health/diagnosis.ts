@@ -279,7 +279,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
-  // A restored cluster has no archive until its agents are started, and inherits the age of its backup.
+  // Only warn for a newly restored cluster, which inherits the old backup age but has no archive
+  // until an agent starts.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
   if (problem !== null)
     yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')

@@ -1,4 +1,4 @@
-/** Configuration of DNS discovery and of the discovery service. */
+/** DNS discovery and discovery service configuration. */
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
 
@@ -90,7 +90,10 @@ export function resolveDiscoveryService(settings: Settings): DiscoveryService | 
 const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,5})\/?$/
 const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
 
-/** As in etcd, the scheme selects TLS. `isSecure` is for endpoints without a scheme. */
+/**
+ * As in etcd, the scheme determines whether TLS is used. `isSecure` applies to endpoints without a
+ * scheme.
+ */
 export function parseEndpoint(
   url: string,
   isSecure: boolean,

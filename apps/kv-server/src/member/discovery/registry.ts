@@ -118,7 +118,7 @@ class Registry {
   }
 }
 
-/** etcd's message, followed by a hint. */
+/** Builds an error from etcd's message and a hint. */
 function refused(reason: string, hint: string): OperatorError {
   return new OperatorError(`failed to join discovery cluster (discovery: ${reason}): ${hint}`)
 }

@@ -53,7 +53,7 @@ function serviceAt(service: string, { domain, serviceName }: SrvDomain): string 
 async function lookUpUrls(scheme: string, name: string, dns: Dns): Promise<readonly string[]> {
   try {
     const services = await dns.lookUpServices(name)
-    // The root domain as the target means that the service is not available (RFC 2782).
+    // A target of "." means that the service is unavailable (RFC 2782).
     return services.filter(({ host }) => host !== '').map((service) => urlAt(scheme, service))
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)

@@ -95,9 +95,9 @@ export function toVariableName(flag: string): string {
 }
 
 /**
- * A flag overrides its variable, and a configuration file replaces both. On a terminal, `--help` lists the
- * essential flags; otherwise all of them, because scripts search it. Throws a {@link UsageError} for an
- * unknown flag or a value out of range.
+ * Flags override environment variables, and a configuration file replaces both. `--help` lists the
+ * essential flags on a terminal, and all flags when piped so that scripts can search them. Throws a
+ * {@link UsageError} for an unknown flag or out-of-range value.
  */
 export function parseCommandLine(
   args: readonly string[],

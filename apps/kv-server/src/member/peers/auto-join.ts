@@ -96,7 +96,8 @@ async function checkUnambiguous(
     throw new JoinError(
       `cannot join: the members in --initial-cluster belong to different clusters (${[...ids].join(', ')}); stop the members of the wrong cluster`,
     )
-  // This process is not listening yet. A copy of a member's configuration must not evict that member.
+  // This process is not listening yet, so any response comes from a live member with the same URLs,
+  // which must not be evicted.
   if ((await fetchView(member.peerUrls, tls)) !== null)
     throw new JoinError(
       `cannot join: another member is running at ${joinPeerUrls(member.peerUrls)}; give this member its own peer URLs`,

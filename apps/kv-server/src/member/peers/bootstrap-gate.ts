@@ -21,7 +21,10 @@ const QUERY_TIMEOUT_MS = 10_000
 /** Raft retries lost messages. Holding a few only speeds up the first election. */
 const MAX_HELD_MESSAGES = 16
 
-/** With `--auto-join`, a peer prevented the bootstrap. The log contains only the initial membership. */
+/**
+ * Thrown with `--auto-join` when the member must join an existing cluster instead of bootstrapping.
+ * The log contains only the initial membership.
+ */
 export class RejoinError extends JoinError {}
 
 export class BootstrapGate {
@@ -99,7 +102,8 @@ export class BootstrapGate {
   #admits(id: NodeId): boolean {
     if (this.#isOpen) return true
     if (this.#failure !== null || !this.#confirmed.has(id)) return false
-    // With --auto-join, the list may have grown: an unresponsive peer may hold an existing cluster.
+    // With --auto-join, wait for all peers. `--initial-cluster` may have grown, so even one
+    // unresponsive peer could belong to an existing cluster.
     return !this.#joinsAutomatically || this.#listUnconfirmed().length === 0
   }
 

@@ -1,4 +1,4 @@
-/** Decides from the views of its peers whether a member with an empty log may bootstrap. */
+/** Uses peers' cluster views to decide whether a member with an empty log may bootstrap. */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'

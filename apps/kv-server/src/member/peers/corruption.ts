@@ -5,7 +5,10 @@ import { splitPeerUrls } from './addresses.ts'
 import { type AskOptions, askHash } from './peer-client.ts'
 
 const ANSWER_TIMEOUT_MS = 5_000
-/** Hashing takes longer as the store grows, and a peer may be this many times slower than this member. */
+/**
+ * A peer's hash timeout includes this multiple of the local hashing time, which grows with the
+ * store.
+ */
 const MAX_SLOWDOWN = 4
 
 /** A member's key-value hash at the compared revision. */
@@ -22,7 +25,7 @@ export interface Comparison extends Omit<AskOptions, 'timeoutMs'> {
 export interface Findings {
   readonly revision: number
   readonly compactRevision: number
-  /** This member comes first. */
+  /** The local member's hash comes first. */
   readonly holdings: readonly MemberHash[]
   /** Peers that did not respond. */
   readonly silent: readonly string[]

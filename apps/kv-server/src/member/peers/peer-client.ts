@@ -39,7 +39,7 @@ class NeverSentError extends Error {
 }
 
 export interface AskOptions {
-  /** In hexadecimal. */
+  /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly timeoutMs: number
   /** Default: `timeoutMs`. */

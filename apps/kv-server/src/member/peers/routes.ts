@@ -28,7 +28,7 @@ import { sendState } from './state-transfer.ts'
 
 /** The member components that the routes depend on. */
 export interface PeerRouteContext extends PublishedSources {
-  /** In hexadecimal. */
+  /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly origin?: string | undefined
   readonly node: Pick<RaftNode, 'status' | 'snapshot'>

@@ -59,7 +59,7 @@ export interface Server extends AsyncDisposable {
    * false if the server is disposed or the node stops first.
    */
   readonly ready: Promise<boolean>
-  /** Resolves with an error if a peer shows that this member must not bootstrap, and otherwise with null. */
+  /** Resolves with an error if the bootstrap check fails, otherwise with null. */
   readonly bootstrapFailure: Promise<Error | null>
 }
 
