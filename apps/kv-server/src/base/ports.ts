@@ -1,14 +1,17 @@
-/** Finds free ports, and ports in use. */
+/** Helpers for checking port availability. */
 import { type AddressInfo, createServer, type Server } from 'node:net'
 
 const LOOPBACK = '127.0.0.1'
 
-/** Finds free ports on `host`. Another process may bind them before they are used; then retry with others. */
+/**
+ * Finds free ports on `host`. Another process may bind them first, so callers should be prepared to
+ * retry.
+ */
 export async function freePorts(
   count: number,
   host: string = LOOPBACK,
 ): Promise<readonly number[]> {
-  // All are bound at the same time, so that they are distinct.
+  // Bind all ports at the same time to guarantee that they are distinct.
   const servers = await Promise.all(Array.from({ length: count }, () => listen(0, host)))
   const ports = servers.map((server) => (server.address() as AddressInfo).port)
   await Promise.all(servers.map(close))

@@ -1,4 +1,4 @@
-/** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
+/** Diagnoses cluster problems and suggests remedies, for the console and `coracle status`. */
 import { BACKUP_KEYS, freezeOf } from '@coracle/etcd-protocol'
 import { formatBytes, formatCount, formatDuration } from '../../base/text/units.ts'
 import type { BackupFacts } from './backup.ts'
@@ -6,41 +6,41 @@ import type { BackupFacts } from './backup.ts'
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
   readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
-  /** The elections that a member has seen. etcd does not tell. */
+  /** Elections observed by a member. Not reported by etcd. */
   readonly elections?: readonly { readonly ageMs: number }[]
-  /** Whether a request that needs a quorum has succeeded, if one was made. */
+  /** The result of the quorum probe, if it ran. */
   readonly hasQuorum?: boolean
   readonly backup?: BackupFacts | null
 }
 
 export interface MemberFacts {
-  /** In hexadecimal, like all IDs here. */
+  /** The member ID. All IDs in this module are hexadecimal. */
   readonly id: string
   /** Empty if the member was added and has never started. */
   readonly name: string
   readonly isLearner: boolean
-  /** Null if the member does not answer. */
+  /** Null if the member is unresponsive. */
   readonly status: StatusFacts | null
-  /** For how long it has not answered, if that is known. */
+  /** How long the member has been unresponsive, if known. */
   readonly silentMs?: number
 }
 
 export interface StatusFacts {
   readonly leaderId: string | null
   readonly term: number
-  /** 0 if the member does not tell. */
+  /** 0 if not reported. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeInUseBytes: number
-  /** 0 if there is none, or the member does not tell. */
+  /** 0 if the quota is disabled or not reported. */
   readonly quotaBytes: number
-  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  /** Bytes counted against the quota: the file size in etcd, the size in use in Coracle. */
   readonly quotaUsedBytes: number
-  /** The `errors` of its status response. */
+  /** The `errors` field of the status response. */
   readonly errors: readonly string[]
-  /** The 99th percentile of recent log writes. */
+  /** The p99 latency of recent log writes. */
   readonly fsyncMs?: number
-  /** etcd and releases up to 0.4 do not report it. */
+  /** Not reported by etcd, or by Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
 }
 
@@ -48,24 +48,30 @@ export interface Finding {
   /** `critical`: requests fail, or data is at risk. */
   readonly severity: 'ok' | 'warning' | 'critical'
   readonly text: string
-  /** What to do, with commands in backticks; empty if nothing. */
+  /** The suggested remedy, with commands in backticks. May be empty. */
   readonly advice: string
 }
 
 type Answering = MemberFacts & { readonly status: StatusFacts }
 
-/** Members are not asked at the same instant, so under load a smaller difference means nothing. */
+/**
+ * Replication lag threshold. Members are polled at slightly different times, so smaller differences
+ * are noise under load.
+ */
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
-/** Two heartbeat intervals, since the figure is the bound of a bucket: up to twice the true one. */
+/**
+ * Two heartbeat intervals, because the reported latency is a histogram bucket bound and can be
+ * twice the actual value.
+ */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
-/** As in the alerts. */
+/** Matches the threshold in the alerting rules. */
 const BACKUP_AGE_MS = 300_000
 const RECENT_GAP_MS = 86_400_000
 const SEVERITIES = ['critical', 'warning', 'ok']
 
-/** The findings, worst first. A healthy cluster has exactly one, of severity `ok`. */
+/** Returns the findings, most severe first. A healthy cluster yields a single `ok` finding. */
 export function diagnose(facts: ClusterFacts): readonly Finding[] {
   const findings = [
     availability,
@@ -83,13 +89,13 @@ export function diagnose(facts: ClusterFacts): readonly Finding[] {
   return findings.length > 0 ? findings : [healthy(facts)]
 }
 
-/** The leader of the highest term that has one, according to the members that answer. */
+/** Returns the leader with the highest term among the leaders that members report. */
 export function findLeader({ members }: ClusterFacts): MemberFacts | null {
   const led = members.filter(isWorking).sort((a, b) => b.status.term - a.status.term)
   return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
 }
 
-/** Whether fewer voters answer than a quorum needs. */
+/** Whether fewer than a quorum of voters responded. */
 export function lacksAnswers({ members }: ClusterFacts): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner)
   return voters.filter(isAnswering).length < countQuorum(voters)
@@ -115,7 +121,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
   if (spare < 0) {
     yield critical(
       [...silent.map(silence), 'The cluster has no leader, and accepts no writes.'].join(' '),
-      'An election takes seconds. If this lasts, check that the members reach each other at their peer URLs.',
+      'Elections normally take a few seconds. If this persists, check connectivity between the peer URLs.',
     )
     return
   }
@@ -124,20 +130,23 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
   for (const member of silent)
     yield warning(
       `${silence(member)} ${member.isLearner ? 'It is a learner, so the quorum is not affected.' : outlook}`,
-      `Start it, or check its network. If it is gone for good, run \`coracle member remove ${member.id}\` before you add another.`,
+      `Start the member or check its network. If it is permanently lost, run \`coracle member remove ${member.id}\` before adding a replacement.`,
     )
   for (const member of members.filter((each) => each.status?.leaderId === null))
     yield warning(
       `${formatMember(member)} is running, but has no contact with the leader. ${outlook}`,
-      'Check the network and the certificates between their peer URLs.',
+      'Check peer connectivity and peer certificates.',
     )
 }
 
-/** As from behind a tunnel, or outside the network of some containers. */
+/**
+ * Reports members that this client cannot reach, for example through a tunnel or from outside a
+ * container network.
+ */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
     `The cluster has a quorum, but ${silent.map(formatMember).join(', ')} cannot be reached from here. Some of them may be down.`,
-    'Give `--endpoints` an address of every member that this machine can reach.',
+    'Pass a reachable address for every member to `--endpoints`.',
   )
 }
 
@@ -147,29 +156,29 @@ function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): 
   const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
-    'Start the missing members. If they run, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
+    'Start the missing members. If they are running, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is more recent than a backup: see "Lost quorum" in the manual.',
   )
 }
 
 function silence(member: MemberFacts): string {
   const { name, id, silentMs = 0 } = member
   if (name === '') return `Member ${id} was added, and has not started.`
-  if (silentMs < 1_000) return `${name} does not answer.`
-  return `${name} has not answered for ${formatDuration(silentMs)}.`
+  if (silentMs < 1_000) return `${name} is not responding.`
+  return `${name} has not responded for ${formatDuration(silentMs)}.`
 }
 
 function* migration(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(isFreeze))
     yield critical(
-      '`coracle migrate` has stopped the writes of this cluster (alarm CORRUPT). Its data is sound, but may be stale.',
-      'Repeat that command to see where the move stands. If you disarm the alarm after the switch, both clusters accept writes.',
+      '`coracle migrate` has blocked writes to this cluster (alarm CORRUPT). The data is intact, but may be stale.',
+      'Rerun that command to see the migration status. If you disarm the alarm after the cutover, both clusters accept writes.',
     )
   const errors = new Set(facts.members.flatMap(({ status }) => status?.errors ?? []))
   for (const error of errors)
     if (error.startsWith('unfinished migration:')) yield warning(`There is an ${error}.`, '')
 }
 
-/** Whether `coracle migrate` has raised the alarm, to stop the writes. */
+/** Whether `coracle migrate` raised the alarm to block writes. */
 export function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
   return type === 'CORRUPT' && freezeOf(BigInt(`0x${memberId}`)) !== null
 }
@@ -188,11 +197,11 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
   if (names('NOSPACE') !== '')
     yield critical(
       `${names('NOSPACE')} ran out of space (alarm NOSPACE). The cluster accepts only reads and deletes.`,
-      'See what fills it with `coracle du`. Delete keys, compact and defragment, then disarm the alarm.',
+      'Check usage with `coracle du`. Delete keys, compact and defragment, then disarm the alarm.',
     )
 }
 
-/** Members hold the same data, so the fullest one speaks for all. */
+/** Reports only the member closest to its quota, because all members store the same data. */
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
   const share = ({ status }: Answering): number =>
@@ -204,7 +213,7 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
     `${formatMember(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
     sizeInUseBytes < quotaUsedBytes / 2
       ? `Run \`coracle defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
-      : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
+      : 'Check usage with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
   )
 }
 
@@ -215,7 +224,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
     if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
       yield warning(
         `${formatMember(member)} is ${formatCount(lag)} entries behind the leader.`,
-        'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',
+        'A restarted member catches up automatically. If the lag grows, check its disk, CPU and network.',
       )
     else if (member.status.errors.some((error) => error.startsWith('catching up:')))
       yield warning(`${formatMember(member)} is catching up after its start.`, 'Wait for it.')
@@ -225,15 +234,15 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
   for (const member of members.filter(isAnswering)) {
     const { fsyncMs = 0, errors } = member.status
-    // Alarms, a migration, a missing leader and a lag have findings of their own.
+    // Alarms, migrations, a missing leader and replication lag are reported separately.
     for (const error of errors.filter(
       (each) => !/alarm:|migration:|no leader|catching up:/.test(each),
     ))
       yield critical(`${formatMember(member)} reports: ${error}.`, 'See its log.')
     if (fsyncMs > SLOW_FSYNC_MS)
       yield warning(
-        `The disk of ${formatMember(member)} is slow: one write in a hundred takes up to ${formatDuration(fsyncMs)}.`,
-        'Give the data directory an SSD that no other busy process uses.',
+        `${formatMember(member)} has a slow disk: p99 write latency is up to ${formatDuration(fsyncMs)}.`,
+        'Move the data directory to a dedicated SSD.',
       )
   }
 }
@@ -265,20 +274,22 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
   const { to, revision, ageMs, runners, problem, warnings = [], gapAgeMs, closed } = backup
   for (const database of closed)
     yield critical(
-      `A put-back has closed the database ${database}, whose calls wait.`,
-      'If `coracle backup put-back` is no longer running, repeat it.',
+      `An in-place restore has closed the database ${database}, so its requests are blocked.`,
+      'If `coracle backup put-back` is no longer running, run it again.',
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
-  // A restored cluster has no archive until its agents are started, and inherits the age of its backup.
+  // Only warn for a newly restored cluster, which inherits the old backup age but has no archive
+  // until an agent starts.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
-  if (problem !== null) yield stalled(`${age} Its runner reports: ${problem}.`, 'See its log.')
+  if (problem !== null)
+    yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')
   else if (runners === 0)
     yield stalled(
-      `${age} No runner is working.`,
-      `Start \`coracle backup run\`. If the backup has ended for good, run \`coracle del ${BACKUP_KEYS.status}\`.`,
+      `${age} No backup agent is running.`,
+      `Start \`coracle backup run\`. If backups are no longer needed, run \`coracle del ${BACKUP_KEYS.status}\`.`,
     )
-  else if (ageMs > BACKUP_AGE_MS) yield warning(age, 'See the log of its runner.')
+  else if (ageMs > BACKUP_AGE_MS) yield warning(age, "See the backup agent's log.")
   for (const text of warnings)
     yield warning(`The backup needs attention: ${text}.`, "See the agents' logs.")
   if (gapAgeMs !== null && gapAgeMs < RECENT_GAP_MS)
@@ -288,7 +299,10 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** How many more voters may fail; negative without a quorum that follows a leader. */
+/**
+ * Returns how many more voter failures the cluster tolerates. Negative if fewer than a quorum of
+ * voters have a leader.
+ */
 function spareVoters({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner)
   return voters.filter(isWorking).length - countQuorum(voters)

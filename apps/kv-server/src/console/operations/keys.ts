@@ -1,4 +1,7 @@
-/** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
+/**
+ * Key operations. Reads need no quorum, and writes use compare-and-swap on the revision that was
+ * read.
+ */
 import type { Condition, Operation } from '@coracle/etcd-client'
 import { children } from './children.ts'
 import { ConsoleError } from './failure.ts'
@@ -30,7 +33,7 @@ export const KEY_OPERATIONS: Handlers<
     return guarded(caller, {
       guard: { key, modRevision },
       write: { put: key, value: Buffer.from(value, 'base64'), keepLease: exists },
-      conflict: exists ? CHANGED : 'The key exists already.',
+      conflict: exists ? CHANGED : 'The key already exists.',
     })
   },
   delete({ key: text, modRevision }, caller) {
@@ -53,8 +56,7 @@ export const KEY_OPERATIONS: Handlers<
     return guarded(caller, {
       guard: { key: keys, is: '<', modRevision: revision + 1 },
       write: { delete: keys },
-      conflict:
-        'A key with this prefix was written after the list was made: cancel, and look at a new one.',
+      conflict: 'A key with this prefix was written after the preview. Cancel and try again.',
     })
   },
 }

@@ -1,11 +1,11 @@
-/** The members of a Coracle cluster, all asked through one of them. */
+/** Polls all members of a Coracle cluster through a single member. */
 import type { Member } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
 import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
 import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 
-/** After this time, a member counts as not answering. */
+/** A member is considered unresponsive after this timeout. */
 export const MEMBER_TIMEOUT_MS = 2_000
 
 /** Rejects with UNIMPLEMENTED for etcd. */
@@ -19,7 +19,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
         { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
       )
       .then(toReport, (error: unknown) =>
-        toFailure(error).reason === 'unsupported' ? ofEarlierRelease(ID, toReport(own)) : null,
+        toFailure(error).reason === 'unsupported' ? placeholderReport(ID, toReport(own)) : null,
       )
   const reports = await Promise.all(own.members.map(ask))
   const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
@@ -38,8 +38,11 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
   }
 }
 
-/** During a rolling upgrade. All that is known of such a member is that it answers. */
-function ofEarlierRelease(id: Member['ID'], own: Report): Report {
+/**
+ * Builds a placeholder report for a reachable member that runs an older release during a rolling
+ * upgrade.
+ */
+function placeholderReport(id: Member['ID'], own: Report): Report {
   const { leaderId, term, revision } = own.status
   const status = {
     leaderId,

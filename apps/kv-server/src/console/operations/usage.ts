@@ -1,4 +1,4 @@
-/** Bytes and keys by prefix, for the page and `coracle du`. */
+/** Storage usage by prefix, for the UI and `coracle du`. */
 import type { RequestOf, Size, Usage } from '@coracle/console/api'
 import { intervalOf, type Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
@@ -20,17 +20,17 @@ const PAGE_BYTES = 16 << 20
 const FIRST_PAGE_PAIRS = 16
 const MAX_PAGE_PAIRS = 1_000
 
-/** With the `limit` largest children. */
+/** Returns the usage of a prefix and its `limit` largest children. */
 export async function usage(
   request: RequestOf<'usage'>,
   caller: Caller,
   limit = 50,
 ): Promise<Usage> {
   const prefix = parseKey(request.prefix)
-  const told = await toldSizes(prefix, limit, caller).catch(nullIfUnsupported)
-  if (told === null && !request.mayReadValues)
-    throw new ConsoleError('unsupported', 'this server does not tell sizes')
-  const { total, children } = told ?? (await countedSizes(prefix, limit, caller))
+  const reported = await fetchReportedSizes(prefix, limit, caller).catch(nullIfUnsupported)
+  if (reported === null && !request.mayReadValues)
+    throw new ConsoleError('unsupported', 'this server does not report sizes')
+  const { total, children } = reported ?? (await countedSizes(prefix, limit, caller))
   const rest = children.reduce((left: Size, child) => sum(left, child, -1), total)
   return {
     prefix: formatKey(prefix),
@@ -41,7 +41,7 @@ export async function usage(
       isPrefix: findChild(prefix, child.key).isPrefix,
     })),
     rest: rest.liveBytes + rest.historyBytes > 0 ? rest : null,
-    hasHistory: told !== null,
+    hasHistory: reported !== null,
   }
 }
 
@@ -53,7 +53,7 @@ function sum(a: Size, b: Size, sign = 1): Size {
   }
 }
 
-async function toldSizes(
+async function fetchReportedSizes(
   prefix: Uint8Array,
   limit: number,
   { etcd, options }: Caller,
@@ -94,7 +94,10 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
   return { total, children: largest(children) }
 }
 
-/** etcd holds a page in memory and limits only its pairs, so their number follows the size of the last ones. */
+/**
+ * Adapts the page size to the size of recent pairs, because etcd buffers each page in memory and
+ * has no byte limit.
+ */
 async function* fetchPages(
   prefix: Uint8Array,
   { etcd, options }: Caller,

@@ -1,4 +1,4 @@
-/** The initial members of a cluster, and which of them is this one. */
+/** Parses the initial cluster configuration and identifies the local member. */
 import { isIP } from 'node:net'
 import { clusterId, type EtcdId, memberId, nodeIdOf } from '@coracle/etcd-api'
 import type { NodeId } from '@coracle/raft-core'
@@ -6,7 +6,7 @@ import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
 import { checkUrl, parseHost, urls } from './urls.ts'
 
-/** A member with which the cluster is bootstrapped. */
+/** A member of the initial cluster. */
 export interface InitialMember {
   readonly name: string
   readonly id: EtcdId
@@ -14,14 +14,14 @@ export interface InitialMember {
   readonly peerUrls: readonly string[]
 }
 
-export interface Beginning {
-  /** This member. It is one of `initialMembers`. */
+export interface InitialCluster {
+  /** The local member's entry in `initialMembers`. */
   readonly member: InitialMember
   readonly initialMembers: readonly InitialMember[]
   readonly clusterId: EtcdId
 }
 
-export function resolveBeginning(settings: BeginningSettings): Beginning {
+export function resolveInitialCluster(settings: InitialClusterSettings): InitialCluster {
   const initialMembers = parseInitialMembers(settings)
   return {
     member: ownMember(settings, initialMembers),
@@ -30,10 +30,13 @@ export function resolveBeginning(settings: BeginningSettings): Beginning {
   }
 }
 
-/** For an initialized data directory: contradictory flags are ignored, because addresses may have changed. */
-export function beginningIfAny(settings: Settings): Beginning {
+/**
+ * Lenient variant for an initialized data directory. Ignores conflicting flags, because addresses
+ * may have changed since bootstrap.
+ */
+export function tryResolveInitialCluster(settings: Settings): InitialCluster {
   try {
-    return resolveBeginning(settings)
+    return resolveInitialCluster(settings)
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     const peerUrls = urls(settings, 'initial-advertise-peer-urls')
@@ -43,12 +46,12 @@ export function beginningIfAny(settings: Settings): Beginning {
 }
 
 /** The flags that define the initial members. */
-export type BeginningSettings = Pick<
+export type InitialClusterSettings = Pick<
   Settings,
   'name' | 'initial-cluster' | 'initial-cluster-token' | 'initial-advertise-peer-urls'
 >
 
-function parseInitialMembers(settings: BeginningSettings): readonly InitialMember[] {
+function parseInitialMembers(settings: InitialClusterSettings): readonly InitialMember[] {
   const { name, 'initial-cluster': text, 'initial-cluster-token': token } = settings
   const own = settings['initial-advertise-peer-urls'].split(',').map((url) => `${name}=${url}`)
   const urlsByName = new Map<string, string[]>()
@@ -68,7 +71,10 @@ function parseInitialMembers(settings: BeginningSettings): readonly InitialMembe
   })
 }
 
-function ownMember(settings: BeginningSettings, members: readonly InitialMember[]): InitialMember {
+function ownMember(
+  settings: InitialClusterSettings,
+  members: readonly InitialMember[],
+): InitialMember {
   const own = members.find(({ name }) => name === settings.name)
   if (own === undefined)
     throw new UsageError(
@@ -89,7 +95,7 @@ function ownMember(settings: BeginningSettings, members: readonly InitialMember[
   return own
 }
 
-/** Host names may resolve to the same addresses, which is checked at the first start. */
+/** Different host names may resolve to the same address. This is verified during bootstrap. */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
   const isName = (url: string): boolean =>
     isIP(parseHost(url)) === 0 && parseHost(url) !== 'localhost'

@@ -1,8 +1,11 @@
-/** `restored.json`: describes a data directory made by `snapshot restore`, until a member has started in it. */
+/**
+ * `restored.json` describes a data directory created by `snapshot restore`. It is removed on first
+ * start.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BeginningSettings } from '../config/initial-cluster.ts'
+import type { InitialClusterSettings } from '../config/initial-cluster.ts'
 import { replaceFile } from './durable.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
@@ -11,14 +14,18 @@ const SEALED = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
-  /** False while the snapshot is written: a member must not start from an incomplete one. */
+  /**
+   * False while the restore is in progress, so that a member cannot start from a partial snapshot.
+   */
   readonly isWhole: boolean
   /** Identifies the restored state. Only members with the same state form a cluster. */
   readonly state: string
-  /** Names the snapshot to other members. Earlier releases wrote none. */
+  /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
-  /** The initial members given to `snapshot restore`. Null: those of the flags of the first start. */
-  readonly beginning: BeginningSettings | null
+  /**
+   * The initial cluster passed to `snapshot restore`. If null, the member's startup flags are used.
+   */
+  readonly beginning: InitialClusterSettings | null
 }
 
 /** Null if the directory was not restored from a snapshot, or a member has started in it. */

@@ -1,25 +1,26 @@
-/** Finds the initial members by the SRV records of a domain (`--discovery-srv`). */
+/** Discovers the initial members from DNS SRV records (`--discovery-srv`). */
 import { OperatorError } from '../../base/operator-error.ts'
 import type { SrvDomain } from '../config/discovery.ts'
 import { areSameAddress, type Dns, type Service } from './dns.ts'
 
-export interface Founder {
+export interface DiscoveredMember {
   readonly name: string
   readonly peerUrls: readonly string[]
 }
 
 /**
- * Each record is an initial member. This member takes all records that match its advertised URLs. etcd names
- * the others by their position in the DNS response and omits those that do not resolve, so two members may
- * bootstrap different clusters. Here the name is `host:port`, and no record is omitted.
+ * Returns one initial member per SRV record, except that all records matching the local advertised
+ * URLs belong to this member. Peers are named `host:port`, and no record is skipped. etcd instead
+ * names peers by response order and skips unresolvable records, which can make two members
+ * bootstrap different clusters.
  */
-export async function foundersBySrv(
+export async function discoverBySrv(
   asked: SrvDomain,
-  itself: Founder,
+  itself: DiscoveredMember,
   dns: Dns,
-): Promise<readonly Founder[]> {
+): Promise<readonly DiscoveredMember[]> {
   const [wanted = ''] = itself.peerUrls.map(parseScheme)
-  const urls = withoutTwins(
+  const urls = deduplicateTargets(
     [
       ...(await lookUpUrls('https', serviceAt('etcd-server-ssl', asked), dns)),
       ...(await lookUpUrls('http', serviceAt('etcd-server', asked), dns)),
@@ -52,7 +53,7 @@ function serviceAt(service: string, { domain, serviceName }: SrvDomain): string 
 async function lookUpUrls(scheme: string, name: string, dns: Dns): Promise<readonly string[]> {
   try {
     const services = await dns.lookUpServices(name)
-    // The root domain as the target means that the service is not available (RFC 2782).
+    // A target of "." means that the service is unavailable (RFC 2782).
     return services.filter(({ host }) => host !== '').map((service) => urlAt(scheme, service))
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -64,8 +65,8 @@ function urlAt(scheme: string, { host, port }: Service): string {
   return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** A target in both the http and the https records is one member. The scheme of this member is preferred. */
-function withoutTwins(urls: readonly string[], wanted: string): readonly string[] {
+/** Deduplicates targets that have both HTTP and HTTPS records, preferring this member's scheme. */
+function deduplicateTargets(urls: readonly string[], wanted: string): readonly string[] {
   const chosen = new Map<string, string>()
   for (const url of urls)
     if (!chosen.has(stripScheme(url)) || parseScheme(url) === wanted)

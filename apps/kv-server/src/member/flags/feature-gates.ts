@@ -1,4 +1,7 @@
-/** `--feature-gates`: all of etcd's are accepted, `InitialCorruptCheck` has an effect. */
+/**
+ * Parses `--feature-gates`. All etcd gates are accepted, but only `InitialCorruptCheck` has an
+ * effect.
+ */
 import { InvalidArgumentError } from 'commander'
 import { booleanIn, type Flag } from './kinds.ts'
 
@@ -30,12 +33,12 @@ export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {
     value: 'Name=true,...',
     default: '',
     parse: (text) => new Map(text === '' ? [] : text.split(',').map(parseGate)),
-    help: `${CORRUPT_CHECK}=true is --initial-corrupt-check`,
+    help: `etcd feature gates; ${CORRUPT_CHECK}=true is equivalent to --initial-corrupt-check`,
   },
 }
 
 /** The gates that were set but have no effect here. */
-export function idleGates(gates: FeatureGates): readonly string[] {
+export function ignoredGates(gates: FeatureGates): readonly string[] {
   return [...gates.keys()].filter((name) => name !== CORRUPT_CHECK)
 }
 

@@ -1,25 +1,25 @@
-/** Flags of the logs. */
+/** Logging flags. */
 import { LOG_LEVELS, type LogLevel } from '../../base/log/levels.ts'
 import { duration, type Flag, type FlagsFor, list, oneOf, onOff, text } from './kinds.ts'
 
 export interface LogSettings {
   readonly 'log-level': LogLevel
-  /** Empty: not set. */
+  /** Empty if not set. */
   readonly 'log-format': 'json' | 'console' | ''
-  /** `default` and `stderr`, `stdout`, or paths of files. */
+  /** Each output is `default`, `stderr`, `stdout` or a file path. */
   readonly 'log-outputs': readonly string[]
   /** In milliseconds. */
   readonly 'warning-unary-request-duration': number
   readonly 'warning-apply-duration': number
-  /** `stdout`, or the path of a file. Empty: no audit log. */
+  /** `stdout` or a file path. An empty string disables the audit log. */
   readonly 'audit-log-path': string
   readonly 'log-redaction': boolean
-  /** Empty: a random secret. */
+  /** If empty, a random secret is generated. */
   readonly 'log-redaction-secret-file': string
 }
 
 export const LOG_FLAGS: FlagsFor<LogSettings> = {
-  'log-level': ignoringCase(oneOf(LOG_LEVELS, 'info', 'lowest level that is logged', 'level')),
+  'log-level': ignoringCase(oneOf(LOG_LEVELS, 'info', 'minimum log level', 'level')),
   'log-format': ignoringCase(
     oneOf(
       ['json', 'console', ''],
@@ -29,31 +29,40 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
     ),
   ),
   'log-outputs': {
-    ...list('outputs', 'stderr (the default), stdout, or paths of files'),
+    ...list('outputs', 'log destinations: stderr (the default), stdout or file paths'),
     default: 'default',
   },
-  'warning-unary-request-duration': threshold('300ms', 'requests that take longer are logged'),
-  'warning-apply-duration': threshold('100ms', 'work of the store that takes longer is logged'),
+  'warning-unary-request-duration': threshold(
+    '300ms',
+    'log a warning for requests slower than this',
+  ),
+  'warning-apply-duration': threshold(
+    '100ms',
+    'log a warning for store operations slower than this',
+  ),
   'audit-log-path': text(
     'path',
     '',
-    'file, or stdout, for a JSON line per write, login and refusal',
+    'audit log file, or stdout; records writes, logins and denied requests as JSON lines',
   ),
-  'log-redaction': onOff(true, 'hash the row and index keys of tables in the logs'),
+  'log-redaction': onOff(true, 'replace table row and index keys with hashes in logs'),
   'log-redaction-secret-file': text(
     'path',
     '',
-    'secret for those hashes (default: random per start)',
+    'file containing the secret for --log-redaction (default: generated at startup)',
   ),
 }
 
-/** Earlier versions ignored these flags, so no value keeps a member from starting. */
+/**
+ * Older releases ignored these flags, so an invalid value uses a fallback instead of failing
+ * startup.
+ */
 function threshold(initial: string, help: string): Flag<number> {
   const flag = duration(initial, help, { least: '1ms' })
   return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
 }
 
-/** As in etcd: case does not matter, and an empty value is the default. */
+/** As in etcd, the value is case-insensitive and an empty value selects the default. */
 function ignoringCase<Value extends string>(flag: Flag<Value>): Flag<Value> {
   return { ...flag, parse: (given) => flag.parse(given.toLowerCase() || flag.default) }
 }

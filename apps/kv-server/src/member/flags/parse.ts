@@ -5,7 +5,7 @@ import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
 import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
-import { FEATURE_FLAGS, type FeatureSettings, idleGates } from './feature-gates.ts'
+import { FEATURE_FLAGS, type FeatureSettings, ignoredGates } from './feature-gates.ts'
 import { formatHelp } from './help.ts'
 import type { Flag } from './kinds.ts'
 import { LOG_FLAGS, type LogSettings } from './logging.ts'
@@ -13,8 +13,8 @@ import { OLD_NAMES } from './old-names.ts'
 import { SECURITY_FLAGS, type SecuritySettings } from './security.ts'
 import { SERVING_FLAGS, type ServingSettings } from './serving.ts'
 import { STORAGE_FLAGS, type StorageSettings } from './storage.ts'
-import { aboutWord, intendedCommand } from './unknown-word.ts'
-import { type Foreign, REFUSED, WITHOUT_MEANING } from './without-meaning.ts'
+import { explainArgument, intendedCommand } from './unexpected-argument.ts'
+import { type IgnoredFlag, UNSUPPORTED_FLAGS, IGNORED_FLAGS } from './ignored.ts'
 
 /** The parsed value of every flag. */
 export interface Settings
@@ -29,7 +29,7 @@ export interface Settings
 
 export type FlagName = keyof Settings
 
-/** In the order of the documentation. */
+/** All flags, in documentation order. */
 export const FLAGS: { readonly [Name in FlagName]: Flag<Settings[Name]> } = {
   ...CLUSTER_FLAGS,
   ...SERVING_FLAGS,
@@ -52,18 +52,21 @@ const GROUPS: Readonly<Record<string, object>> = {
 
 const CONFIG_FILE = 'config-file'
 const NAMES = Object.keys(FLAGS) as FlagName[]
-const FOREIGN: Readonly<Record<string, Foreign>> = { ...WITHOUT_MEANING, ...REFUSED }
+const COMPATIBILITY_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
+  ...IGNORED_FLAGS,
+  ...UNSUPPORTED_FLAGS,
+}
 /** Candidates for "did you mean". */
 const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
 /** Every accepted name. */
 const ALL_NAMES: readonly string[] = [
   CONFIG_FILE,
   ...NAMES,
-  ...Object.keys(FOREIGN),
+  ...Object.keys(COMPATIBILITY_FLAGS),
   ...OLD_NAMES.keys(),
 ]
 
-/** Environment variables of etcd without a flag. Ignored. */
+/** etcd environment variables that have no corresponding flag. They are ignored. */
 const OTHER_VARIABLES = ['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY']
 
 /** The result of parsing a command line. */
@@ -74,13 +77,16 @@ export type CommandLine =
 
 interface ParseOptions {
   readonly isTerminal?: boolean
-  /** The program's other commands, which an error about a stray word suggests. */
+  /** Command names to suggest for an unexpected argument. */
   readonly commands?: readonly string[]
 }
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-/** The texts of the flags that are set, and their sources: a flag, a variable, or a line of the file. */
+/**
+ * The raw value of each explicitly set flag and its source: a flag, environment variable or config
+ * file line.
+ */
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
 /** The environment variable of a flag: `ETCD_DATA_DIR` for `data-dir`. */
@@ -89,9 +95,9 @@ export function toVariableName(flag: string): string {
 }
 
 /**
- * A flag overrides its variable, and a configuration file replaces both. On a terminal, `--help` lists the
- * essential flags; otherwise all of them, because scripts search it. Throws a {@link UsageError} for an
- * unknown flag or a value out of range.
+ * Flags override environment variables, and a configuration file replaces both. `--help` lists the
+ * essential flags on a terminal, and all flags when piped so that scripts can search them. Throws a
+ * {@link UsageError} for an unknown flag or out-of-range value.
  */
 export function parseCommandLine(
   args: readonly string[],
@@ -104,7 +110,7 @@ export function parseCommandLine(
   } catch (error) {
     const intended = intendedCommand(args)
     if (intended === undefined) throw toUsageError(error, { flags: SUGGESTED })
-    throw new UsageError(aboutWord(intended, args, { flags: SUGGESTED, commands }))
+    throw new UsageError(explainArgument(intended, args, { flags: SUGGESTED, commands }))
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
@@ -114,21 +120,21 @@ export function parseCommandLine(
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
   if (word !== undefined)
-    throw new UsageError(aboutWord(word, args, { flags: SUGGESTED, commands }))
+    throw new UsageError(explainArgument(word, args, { flags: SUGGESTED, commands }))
   const warnings: string[] = []
   const outside = givenOutside(options, env, warnings)
   const path = outside.get(CONFIG_FILE)?.text
   const given = path === undefined ? outside : givenInFile(path, outside, warnings)
-  warnings.push(...remarksOn(given))
+  warnings.push(...checkIgnoredFlags(given))
   const settings: Record<string, unknown> = {}
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
   const { 'feature-gates': gates } = settings as unknown as Settings
-  warnings.push(...idleGates(gates).map((gate) => `feature gate ${gate} has no effect`))
+  warnings.push(...ignoredGates(gates).map((gate) => `feature gate ${gate} has no effect`))
   warnings.push(...unknownVariables(env))
   return { type: 'run', settings: settings as unknown as Settings, warnings }
 }
 
-/** The flags and variables that are set. */
+/** Collects settings from command-line flags and environment variables. */
 function givenOutside(
   options: Readonly<Record<string, string | boolean | undefined>>,
   env: Variables,
@@ -175,7 +181,7 @@ function findValueKind(option: string): ValueKind {
   return typeof parse(initial) === 'number' ? 'number' : 'text'
 }
 
-/** Stores a value by its present name. The present name overrides a deprecated one. */
+/** Stores a value under the flag's current name, which takes precedence over a deprecated alias. */
 function keep(
   given: Given,
   name: string,
@@ -210,15 +216,15 @@ function problemWith(by: string, why: string): UsageError {
   return new Problem(by + why)
 }
 
-/** A warning for each flag without an effect. Throws for those that must not be ignored. */
-function remarksOn(given: Given): string[] {
+/** Returns a warning for each ignored flag. Throws for unsupported flags. */
+function checkIgnoredFlags(given: Given): string[] {
   const remarks: string[] = []
   for (const [name, { text, by }] of given) {
-    const refused = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
+    const refused = Object.hasOwn(UNSUPPORTED_FLAGS, name) ? UNSUPPORTED_FLAGS[name] : undefined
     const isHarmless = text === '' || text === 'false' || refused?.harmless.includes(text) === true
     if (refused !== undefined && !isHarmless)
       throw problemWith(by, ` is not supported: ${refused.why}`)
-    const foreign = Object.hasOwn(WITHOUT_MEANING, name) ? WITHOUT_MEANING[name] : undefined
+    const foreign = Object.hasOwn(IGNORED_FLAGS, name) ? IGNORED_FLAGS[name] : undefined
     if (foreign !== undefined) remarks.push(`${by} has no effect: ${foreign.why}`)
   }
   return remarks
@@ -241,25 +247,28 @@ function buildCommand(): Command {
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {} })
     .exitOverride()
-    .option(`--${CONFIG_FILE} <path>`, 'YAML configuration file, replaces flags and variables')
+    .option(
+      `--${CONFIG_FILE} <path>`,
+      'YAML configuration file; replaces flags and environment variables',
+    )
     .option('--version', 'print the version')
     .option('-h, --help', 'print this help')
     .option('--all', '--help --all lists all flags')
   for (const [group, flags] of Object.entries(GROUPS))
     for (const name of Object.keys(flags)) command.addOption(createOption(name).helpGroup(group))
-  for (const name of Object.keys(FOREIGN))
-    command.addOption(createOption(name).helpGroup('Flags of etcd without an effect:'))
+  for (const name of Object.keys(COMPATIBILITY_FLAGS))
+    command.addOption(createOption(name).helpGroup('Ignored etcd flags:'))
   for (const [old, name] of OLD_NAMES) {
     const { flags } = createOption(name)
-    const option = new Option(flags.replace(name, old), `now --${name}`)
+    const option = new Option(flags.replace(name, old), `alias for --${name}`)
     command.addOption(option.helpGroup('Deprecated names:'))
   }
   return command
 }
 
-/** The value stays a text: {@link parseSetting} parses it. */
+/** The option keeps its raw string value, which {@link parseSetting} parses later. */
 function createOption(name: string): Option {
-  const foreign = FOREIGN[name]
+  const foreign = COMPATIBILITY_FLAGS[name]
   if (foreign !== undefined)
     return new Option(`--${name} ${foreign.isSwitch ? '[true|false]' : '<value>'}`, foreign.why)
   const { value, default: initial, help } = FLAGS[name as FlagName]

@@ -1,5 +1,5 @@
-/** Flags of TLS: certificates, authentication of clients and of peers, protocol versions. */
-import { type FlagsFor, list, onOff, oneOf, text, whole } from './kinds.ts'
+/** TLS flags: certificates, client and peer authentication, and protocol versions. */
+import { type FlagsFor, list, onOff, oneOf, text, integer } from './kinds.ts'
 
 /** Paths are empty if not set. */
 export interface SecuritySettings {
@@ -23,9 +23,9 @@ export interface SecuritySettings {
   readonly 'peer-skip-client-san-verification': boolean
   readonly 'self-signed-cert-validity': number
   readonly 'cipher-suites': readonly string[]
-  /** Empty: TLS 1.2. */
+  /** Defaults to TLS 1.2 if empty. */
   readonly 'tls-min-version': TlsVersion | ''
-  /** Empty: TLS 1.3. */
+  /** Defaults to TLS 1.3 if empty. */
   readonly 'tls-max-version': TlsVersion | ''
 }
 
@@ -34,29 +34,36 @@ export type TlsVersion = 'TLS1.2' | 'TLS1.3'
 const VERSIONS = ['', 'TLS1.2', 'TLS1.3'] as const
 
 export const SECURITY_FLAGS: FlagsFor<SecuritySettings> = {
-  'cert-file': text('path', '', 'server certificate for clients'),
-  'key-file': text('path', '', 'private key of --cert-file'),
-  'client-cert-auth': onOff(false, 'require client certificates; the common name is a user name'),
-  'trusted-ca-file': text('path', '', 'CA certificates that verify clients; requires certificates'),
+  'cert-file': text('path', '', 'server certificate for client connections'),
+  'key-file': text('path', '', 'private key for --cert-file'),
+  'client-cert-auth': onOff(
+    false,
+    'require client certificates, and use the common name as the user name',
+  ),
+  'trusted-ca-file': text(
+    'path',
+    '',
+    'CA bundle for verifying clients; makes client certificates mandatory',
+  ),
   'client-crl-file': text('path', '', 'certificate revocation list for clients'),
-  'client-cert-allowed-hostname': list('names', 'allowed SAN host names of client certificates'),
+  'client-cert-allowed-hostname': list('names', 'SAN host names allowed in client certificates'),
   'auto-tls': onOff(false, 'serve clients with a generated self-signed certificate'),
-  'peer-cert-file': text('path', '', 'certificate for peer traffic, as server and as client'),
-  'peer-key-file': text('path', '', 'private key of --peer-cert-file'),
-  'peer-client-cert-file': text('path', '', 'separate certificate for connections to peers'),
-  'peer-client-key-file': text('path', '', 'private key of --peer-client-cert-file'),
-  'peer-client-cert-auth': onOff(false, 'require certificates from peers that connect'),
-  'peer-trusted-ca-file': text('path', '', 'CA certificates that verify peers'),
+  'peer-cert-file': text('path', '', 'certificate for incoming and outgoing peer connections'),
+  'peer-key-file': text('path', '', 'private key for --peer-cert-file'),
+  'peer-client-cert-file': text('path', '', 'separate certificate for outgoing peer connections'),
+  'peer-client-key-file': text('path', '', 'private key for --peer-client-cert-file'),
+  'peer-client-cert-auth': onOff(false, 'require client certificates from peers'),
+  'peer-trusted-ca-file': text('path', '', 'CA bundle for verifying peers'),
   'peer-crl-file': text('path', '', 'certificate revocation list for peers'),
-  'peer-cert-allowed-cn': list('names', 'allowed common names of peer certificates'),
-  'peer-cert-allowed-hostname': list('names', 'allowed SAN host names of peer certificates'),
+  'peer-cert-allowed-cn': list('names', 'common names allowed in peer certificates'),
+  'peer-cert-allowed-hostname': list('names', 'SAN host names allowed in peer certificates'),
   'peer-auto-tls': onOff(false, 'use a generated self-signed certificate for peer traffic'),
   'peer-skip-client-san-verification': onOff(false, 'accept peers whose address is not in the SAN'),
-  'self-signed-cert-validity': whole(
+  'self-signed-cert-validity': integer(
     'years',
     1,
     { least: 1, most: 100 },
-    'validity of generated certificates',
+    'validity period of generated certificates',
   ),
   'cipher-suites': list('suites', 'cipher suites for TLS 1.2'),
   'tls-min-version': oneOf(

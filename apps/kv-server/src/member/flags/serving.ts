@@ -1,17 +1,20 @@
-/** Flags of the client API (URLs, limits, keepalive, authentication, HTTP), and the options that they set. */
+/**
+ * Client API flags (URLs, limits, keepalive, authentication, HTTP) and their mapping to server
+ * options.
+ */
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 import type { ClusterSettings } from './clustering.ts'
-import { duration, type FlagsFor, onOff, oneOf, splitList, text, whole } from './kinds.ts'
+import { duration, type FlagsFor, onOff, oneOf, splitList, text, integer } from './kinds.ts'
 import type { SecuritySettings } from './security.ts'
 import type { StorageSettings } from './storage.ts'
 
 export interface ServingSettings {
   readonly 'listen-client-urls': string
-  /** Empty: `listen-client-urls` serve gRPC and HTTP. */
+  /** If empty, `listen-client-urls` serves both gRPC and HTTP. */
   readonly 'listen-client-http-urls': string
-  /** Empty: not set. */
+  /** Empty if not set. */
   readonly 'advertise-client-urls': string
-  /** Empty: none. */
+  /** Empty if not set. */
   readonly 'listen-metrics-urls': string
   readonly metrics: 'basic' | 'extensive'
   readonly 'max-request-bytes': number
@@ -40,22 +43,26 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   'listen-client-http-urls': text(
     'urls',
     '',
-    'URLs for HTTP only; --listen-client-urls then serve gRPC only',
+    'URLs to listen on for HTTP; if set, --listen-client-urls serves only gRPC',
   ),
-  'advertise-client-urls': text('urls', '', 'client URLs of this member, for clients'),
+  'advertise-client-urls': text('urls', '', 'URLs to advertise to clients'),
   'listen-metrics-urls': text('urls', '', 'additional URLs for /metrics and health checks'),
   metrics: {
-    ...oneOf(['basic', 'extensive'], 'basic', 'extensive adds gRPC latency histograms'),
+    ...oneOf(
+      ['basic', 'extensive'],
+      'basic',
+      'metrics detail level; extensive adds gRPC latency histograms',
+    ),
     substitute: () => 'basic',
   },
-  'max-request-bytes': whole(
+  'max-request-bytes': integer(
     'bytes',
     1_572_864,
     { least: 1, most: 1 << 30 },
     'maximum size of a client request',
   ),
-  'max-txn-ops': whole('ops', 128, { least: 1 }, 'maximum number of operations in a transaction'),
-  'max-concurrent-streams': whole(
+  'max-txn-ops': integer('ops', 128, { least: 1 }, 'maximum number of operations in a transaction'),
+  'max-concurrent-streams': integer(
     'streams',
     0xffff_ffff,
     { least: 1, most: 0xffff_ffff },
@@ -63,7 +70,7 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   ),
   'grpc-keepalive-min-time': duration(
     '5s',
-    'clients that ping more often get GOAWAY (0: disabled)',
+    'minimum interval between client pings, enforced with GOAWAY (0: disabled)',
   ),
   'grpc-keepalive-interval': duration(
     '2h',
@@ -71,47 +78,55 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   ),
   'grpc-keepalive-timeout': duration(
     '20s',
-    'connections close if a ping is not answered for this time',
+    'time to wait for a ping response before closing the connection',
   ),
   'watch-progress-notify-interval': duration(
     '10m',
-    'interval of progress notifications to idle watchers',
+    'interval between progress notifications to idle watchers',
     { least: '100ms' },
   ),
   'auth-token': text('tokens', 'simple', 'token provider: simple, or jwt,sign-method=...'),
-  'auth-token-ttl': whole(
+  'auth-token-ttl': integer(
     's',
     300,
     { least: 1, most: 1 << 30 },
-    'expiry of an unused simple token',
+    'idle time after which a simple token expires',
   ),
-  'bcrypt-cost': whole(
+  'bcrypt-cost': integer(
     'cost',
     10,
     { least: 4, most: 31 },
-    'cost of password hashes; each step doubles the time',
+    'bcrypt cost factor; each increment doubles the hashing time',
   ),
   'enable-grpc-gateway': onOff(true, 'serve the JSON gateway'),
-  'enable-console': onOff(true, 'keep statistics, and serve /console beside the JSON gateway'),
+  'enable-console': onOff(
+    true,
+    'collect request statistics, and serve /console if the JSON gateway is enabled',
+  ),
   cors: text('origins', '*', 'allowed CORS origins, or self; others are rejected'),
   'browser-hosts': text(
     'names',
     '*',
     'host names that browsers may use, besides localhost and IP addresses',
   ),
-  'host-whitelist': text('names', '*', 'allowed host names of HTTP requests without TLS'),
+  'host-whitelist': text('names', '*', 'host names allowed in plaintext HTTP requests'),
 }
 
-/** The options of `etcdServer` that follow from flags alone. A running member adds its parts and its IDs. */
+/**
+ * The `etcdServer` options that depend only on flags. Runtime dependencies and IDs are added at
+ * startup.
+ */
 export interface ApiOptions extends Partial<Omit<EtcdServerOptions, 'cluster'>> {
   readonly cluster: Omit<EtcdServerOptions['cluster'], 'id'>
 }
 
-/** Longer than any process runs. */
+/** An effectively infinite interval. */
 const NEVER_MS = Number.MAX_SAFE_INTEGER
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
 
-/** The result reaches `etcdServer` as a whole, so a new option needs a line here and nowhere else. */
+/**
+ * The result is spread into the `etcdServer` options, so a new option only needs to be added here.
+ */
 export function toApiOptions(
   settings: ServingSettings & ClusterSettings & SecuritySettings & StorageSettings,
 ): ApiOptions {

@@ -1,4 +1,4 @@
-/** TLS options for client connections and for peer connections, and the checks of their certificates. */
+/** TLS options and certificate verification for client and peer connections. */
 import { X509Certificate } from 'node:crypto'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
@@ -6,18 +6,23 @@ import { checkHostName } from '@coracle/etcd-client'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import { isRevoked } from '../../base/certificates/revoked.ts'
 import type { TlsConfig } from '../config/tls.ts'
-import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
+import {
+  checkAllowedNames,
+  checkSourceAddress,
+  type Resolver,
+  systemResolver,
+} from './admission.ts'
 import type { Certificates } from './certificates.ts'
-import { NO_CERTIFICATE, nameCertificate, verdictOn, whyFailed } from './verdicts.ts'
+import { NO_CERTIFICATE, nameCertificate, explainVerifyError, whyFailed } from './diagnostics.ts'
 
 /** The certificate of a connection was rejected after the handshake. */
-export class ObjectionError extends Error {
+export class CertificateRejectedError extends Error {
   override readonly name = 'ObjectionError'
 }
 
 type ClientSecurity = Required<Pick<EtcdServerOptions, 'tls' | 'checkClient'>>
 
-/** For connections of clients. */
+/** Returns the TLS options for client connections. */
 export function clientSecurity(certificates: Certificates): ClientSecurity {
   const { requiresCertificate } = certificates.config
   return {
@@ -27,13 +32,13 @@ export function clientSecurity(certificates: Certificates): ClientSecurity {
       rejectUnauthorized: requiresCertificate,
     },
     checkClient(socket) {
-      const objection = findObjection(socket, certificates)
-      if (objection !== null) throw new ObjectionError(objection)
+      const objection = findRejectionReason(socket, certificates)
+      if (objection !== null) throw new CertificateRejectedError(objection)
     },
   }
 }
 
-/** For connections between members, in both directions. */
+/** Returns the TLS options for incoming and outgoing peer connections. */
 export function peerSecurity(
   certificates: Certificates,
   resolver: Resolver = systemResolver,
@@ -43,7 +48,8 @@ export function peerSecurity(
   return {
     ...listening,
     requestCert: config.requiresCertificate,
-    // If Node rejects a certificate, its subject is lost. `checkCaller` rejects it instead, and names it.
+    // `checkCaller` rejects invalid certificates instead, because Node's own error omits the
+    // subject.
     rejectUnauthorized: false,
     // As in etcd, self-signed certificates are for encryption only, not for authentication.
     whenCalling: { ...calling, rejectUnauthorized: config.selfSigned === null },
@@ -52,8 +58,9 @@ export function peerSecurity(
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
       const objection =
-        findObjection(socket, certificates) ?? (await objectionToSource(socket, config, resolver))
-      if (objection !== null) throw new ObjectionError(objection)
+        findRejectionReason(socket, certificates) ??
+        (await checkSocketAddress(socket, config, resolver))
+      if (objection !== null) throw new CertificateRejectedError(objection)
     },
   }
 }
@@ -65,21 +72,21 @@ function checkPeer(
 ): Error | undefined {
   const wrong = checkHostName(host, shown, material.calling.ca)
   if (wrong !== undefined || config.selfSigned !== null) return wrong
-  const objection = objectionTo(new X509Certificate(shown.raw), config)
+  const objection = checkAllowedNames(new X509Certificate(shown.raw), config)
   return objection === null ? undefined : new Error(objection)
 }
 
 /** The reason to reject the certificate of a connection, or null. */
-function findObjection(socket: TLSSocket, { config, material }: Certificates): string | null {
+function findRejectionReason(socket: TLSSocket, { config, material }: Certificates): string | null {
   const certificate = socket.getPeerX509Certificate()
   // Must come first: Node reports a resumed TLS 1.3 session without a certificate as authorized.
   if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
   if (config.requiresCertificate && !socket.authorized)
-    return verdictOn(certificate, String(socket.authorizationError), config)
+    return explainVerifyError(certificate, String(socket.authorizationError), config)
   for (const each of listChain(certificate))
     if (isRevoked(each, material.revoked))
       return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
-  const objection = objectionTo(certificate, config)
+  const objection = checkAllowedNames(certificate, config)
   return objection === null ? null : `${objection}: ${nameCertificate(certificate)}`
 }
 
@@ -97,7 +104,7 @@ function listChain(certificate: X509Certificate): readonly X509Certificate[] {
   return chain
 }
 
-async function objectionToSource(
+async function checkSocketAddress(
   socket: TLSSocket,
   { checksCallerAddress }: TlsConfig,
   resolver: Resolver,
@@ -105,5 +112,5 @@ async function objectionToSource(
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined || !checksCallerAddress) return null
   // A Unix socket has no address; its client is on this host.
-  return objectionToAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
+  return checkSourceAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
 }
