@@ -11,7 +11,7 @@ await schedule(
   'report',
   { cron: '* * * * * *', runs: 'at-least-once', missed: 'all', signal: stop.signal },
   async ({ tick, token, held }) => {
-    // A repeated run writes the same value. The write of a deposed process is refused.
+    // The write is idempotent, and fenced against stale leaders.
     const write = { put: 'demo/last-report', value: tick.toISOString() }
     const { succeeded } = await etcd.txn({ compare: [held], success: [write] })
     if (succeeded) console.log(`process ${process.pid} ran ${write.value} with token ${token}`)

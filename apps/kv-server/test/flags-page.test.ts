@@ -47,7 +47,7 @@ Durations use Go syntax, such as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, 
 or DER. Text files can be UTF-8 or UTF-16.
 
 \`--data-dir\` defaults to \`<name>.coracle\`. In \`periodic\` mode, \`--auto-compaction-retention\` defaults to \`1h\`
-unless the cluster was [migrated from etcd](../operate/moving.md#history).
+unless the cluster was [migrated from etcd](../operate/moving.md#history-retention).
 
 ## URLs
 

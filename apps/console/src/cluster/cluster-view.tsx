@@ -40,7 +40,7 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
               </div>
             ) : (
               <Notice>
-                etcd’s API does not tell disk latency, leader changes or request rates.
+                etcd’s API does not report disk latency, leader changes or request rates.
               </Notice>
             )}
           </>

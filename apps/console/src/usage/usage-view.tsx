@@ -17,7 +17,7 @@ export function UsageView() {
   const [measure, setMeasure] = useState<Measure>('Bytes')
   const grants = <Grants hrefOfPrefix={(granted) => hrefOf('usage', { prefix: granted })} />
   const unsupported = (
-    <Empty icon="usage" title="etcd does not tell sizes">
+    <Empty icon="usage" title="etcd does not report sizes">
       <p>They can be counted by reading every value, which puts load on a large cluster.</p>
       <button class="primary" onClick={() => setMayReadValues(true)}>
         Read the values
@@ -74,7 +74,10 @@ function Totals({ total, hasHistory }: Usage) {
       <Fact label="Live" note="current keys and values">
         {bytes(total.liveBytes)}
       </Fact>
-      <Fact label="History" note={hasHistory ? 'freed by a compaction' : 'etcd does not tell'}>
+      <Fact
+        label="History"
+        note={hasHistory ? 'freed by a compaction' : 'etcd does not report this'}
+      >
         {hasHistory ? bytes(total.historyBytes) : '–'}
       </Fact>
       <Fact label="Keys" note={`${bytes(total.liveBytes / (total.keys || 1))} on average`}>
