@@ -1,5 +1,5 @@
 /**
- * Detects renewed certificate files, for members of this package and for the server's programs.
+ * Detects certificate file renewals. Shared with the server package.
  *
  * @internal
  * @packageDocumentation
@@ -11,7 +11,7 @@ export interface ReloadOptions {
   readonly reload: () => Promise<void>
   /** Receives the first failure for each version of the files. */
   readonly onError: (error: unknown) => void
-  /** Default 1,000. */
+  /** Polling interval. Default 1,000. */
   readonly intervalMs?: number
 }
 
@@ -57,7 +57,10 @@ export async function fileWatcher(files: readonly string[]): Promise<FileWatcher
   }
 }
 
-/** The reload reports an unreadable file. A pipe, as from `<(command)`, can be read only once. */
+/**
+ * Fingerprints the files. Read errors are left for the reload to report. Pipes, such as
+ * `<(command)`, are ignored because they can be read only once.
+ */
 async function versionOf(files: readonly string[]): Promise<string> {
   const versions = files.map((file) =>
     stat(file).then((stats) => stats.isFile() && [stats.ino, stats.size, stats.mtimeMs], String),

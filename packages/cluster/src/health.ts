@@ -1,42 +1,50 @@
-/** The health of a cluster as one member sees it, and the same as metrics. */
+/** A member's view of cluster health, and its conversion to metrics. */
 import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { ClusterId, LogIndex, NodeId, Peer, Term } from '@coracle/raft-core'
 
 export interface Health {
-  /** The member that reports. */
+  /** ID of the reporting member. */
   readonly id: NodeId
-  /** The same on all members, and another one after a restore. Null until the first election. */
+  /**
+   * The cluster ID, shared by all members. Changes after a restore. Null until the first election.
+   */
   readonly clusterId: ClusterId | null
-  /** A call at this member would succeed: it hears from a leader, its disk works, and it keeps up. */
+  /**
+   * Whether this member can serve requests: it is in contact with a leader, has a working disk and
+   * is caught up.
+   */
   readonly isReady: boolean
-  /** Null if this member hears from none. */
+  /** The leader's ID, or null if this member is not in contact with a leader. */
   readonly leader: NodeId | null
   readonly term: Term
   readonly commitIndex: LogIndex
   readonly appliedIndex: LogIndex
-  /** How often this process has seen a new leader. */
+  /** Number of leader changes seen by this process. */
   readonly leaderChanges: number
   /**
-   * How many more voters can be lost before the cluster stops. The voters of one `zone` count as one.
-   * 0 without a leader; null if the leader was not asked, or did not answer.
+   * Number of additional voter failures the cluster can tolerate. Voters in the same `zone` count
+   * as one failure. 0 if there is no leader; null if the leader was not queried or did not respond.
    */
   readonly tolerance: number | null
   readonly members: readonly MemberHealth[]
-  /** What needs an operator, as sentences. */
+  /** Human-readable descriptions of problems that need operator attention. */
   readonly warnings: readonly string[]
 }
 
 export interface MemberHealth extends Peer {
   readonly role: 'leader' | 'voter' | 'learner'
-  /** The entries of the leader that it has not acknowledged. Null whenever the leader's view is missing. */
+  /** Replication lag in log entries. Null if the leader's report is unavailable. */
   readonly lag: number | null
-  /** The time since it last answered a leader. Null whenever `lag` is. */
+  /**
+   * Milliseconds since the member last responded to a leader. Null if the leader's report is
+   * unavailable.
+   */
   readonly silentMs: number | null
-  /** Its option `zone`, if the leader knows it. */
+  /** The member's `zone` option, if reported to the leader. */
   readonly zone?: string
 }
 
-/** One measurement, named by the conventions of Prometheus. */
+/** A metric that follows Prometheus naming conventions. */
 export interface Metric {
   readonly name: string
   readonly help: string
@@ -48,8 +56,8 @@ export interface Metric {
 }
 
 /**
- * The health as plain data, for the observable instruments of OpenTelemetry or any other library.
- * The list always has the same metrics; one whose value is not known has no samples.
+ * Converts a health report to plain metric objects for OpenTelemetry or another metrics library.
+ * Always returns the same set of metrics. A metric with an unknown value has no samples.
  */
 export function toMetrics(health: Health): readonly Metric[] {
   const own = (value: number | boolean | null): Metric['samples'] =>
@@ -95,7 +103,7 @@ export function toMetrics(health: Health): readonly Metric[] {
 }
 
 /**
- * The health in the text format of Prometheus.
+ * Formats a health report in the Prometheus text exposition format.
  *
  * @example
  * response.end(formatMetrics(member.health()))

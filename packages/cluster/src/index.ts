@@ -1,5 +1,5 @@
 /**
- * A Raft cluster that forms and heals itself, for any state machine.
+ * A self-bootstrapping, self-healing Raft cluster for any state machine.
  *
  * @packageDocumentation
  */

@@ -1,4 +1,4 @@
-/** The options of a member, with their defaults. */
+/** Member options and their defaults. */
 import {
   type Environment,
   type NodeOptions,
@@ -21,7 +21,7 @@ import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
 import { name as nonEmpty, optional } from './shape.ts'
 
-/** Where a member keeps its data and finds its peers. Includes the options of `startNode`. */
+/** Storage and peer discovery options for a member. Includes the `startNode` options. */
 export interface ClusterOptions
   extends
     SocketOptions,
@@ -30,52 +30,68 @@ export interface ClusterOptions
       StartOptions<unknown>,
       'environment' | 'trace' | 'checkInvariants' | 'handOver' | 'signal'
     > {
-  /** The data directory. An empty one makes a new member. Required, unless `storage` is set. */
+  /**
+   * The data directory. An empty directory creates a new member. Required unless `storage` is set.
+   */
   readonly location?: string
-  /** A storage instead of files in `location`. The caller disposes it, after the member. */
+  /**
+   * Custom storage to use instead of `location`. The caller must dispose it after closing the
+   * member.
+   */
   readonly storage?: Storage
-  /** The `host:port` at which peers reach this member. Without it, the member runs alone. */
+  /** The `host:port` advertised to peers. If omitted, the member runs standalone. */
   readonly address?: string
   /**
-   * The addresses of the first voters, the same on each of them, in any order. They found the
-   * cluster when all of them run with an empty storage. Any other member joins through them.
+   * Addresses of the initial members, in any order. All initial members must use the same list.
+   * They bootstrap the cluster once all of them are running with empty storage. Other members join
+   * through these addresses.
    */
   readonly founders?: readonly string[]
   /**
-   * The `host:port` of members of a running cluster. A DNS name stands for all its addresses.
-   * Never founds a cluster.
+   * The `host:port` addresses of an existing cluster to join. A DNS name expands to all of its
+   * addresses. This option never bootstraps a cluster.
    */
   readonly join?: string | readonly string[]
-  /** Members with another name are refused. 1 to 255 bytes. Default `coracle`. */
+  /**
+   * The cluster name, 1 to 255 bytes. Peers with a different name are rejected. Default `coracle`.
+   */
   readonly name?: string
   /**
-   * The number of voters that this member asks for. A cluster keeps its number while that lies
-   * between the least and the most that its running members ask for, and never shrinks below 3 for
-   * that reason. Default with `founders`: 3, or their number if that is greater. Otherwise the member
-   * asks for nothing; if no member does, the cluster grows to 3.
+   * Desired number of voters. The voter count changes only if it is outside the range configured on
+   * the running members, and this option never shrinks it below 3. With `founders`, defaults to 3
+   * or the number of initial members, whichever is greater. Otherwise there is no default; if no
+   * member sets a value, the cluster grows to 3 voters.
    */
   readonly voters?: number
-  /** Takes the vote of a member that is not preferred. Default: whether it is one of `founders`. */
+  /**
+   * Whether this member replaces a non-preferred voter. Defaults to true for members listed in
+   * `founders`.
+   */
   readonly preferred?: boolean
   /**
-   * What fails together with this member, such as an availability zone or a rack: 1 to 255 bytes. The
-   * votes are spread over the zones, even against `preferred`. Default: the member is a zone of its own.
+   * The member's failure domain, such as an availability zone or rack (1 to 255 bytes). Voters are
+   * spread across zones, which takes precedence over `preferred`. By default each member is its own
+   * zone.
    */
   readonly zone?: string | undefined
   /**
-   * If false, a member with data starts as soon as it has applied its own log, and serves local reads
-   * until there is a majority. `health().isReady` then tells when it has its place. Default true.
+   * Whether startup waits for a quorum. If false, a member with data starts once it has applied its
+   * local log, and serves local reads until a quorum is available. `health().isReady` shows when it
+   * has rejoined. Default true.
    */
   readonly waitForMajority?: boolean
-  /** How long to wait while another process has `location`, before `LOCKED`. Default 0. */
+  /**
+   * How long to wait for another process to release `location` before failing with `LOCKED`.
+   * Default 0.
+   */
   readonly lockTimeoutMs?: number
-  /** A voter that is silent or stores nothing for this long yields to a learner. Default 30 s. */
+  /** How long a voter can be unresponsive or stalled before a learner replaces it. Default 30 s. */
   readonly replaceAfterMs?: number
-  /** A learner that is silent for this long is removed permanently. Default 24 h. */
+  /** How long a learner can be unresponsive before it is permanently removed. Default 24 h. */
   readonly removeAfterMs?: number
-  /** A network instead of sockets, such as {@link inProcessNetwork}. */
+  /** Custom network to use instead of sockets, such as {@link inProcessNetwork}. */
   readonly network?: Network
-  /** Receives events for operators. Default: {@link consoleLog}. */
+  /** Receives operational log events. Default: {@link consoleLog}. */
   readonly log?: Log
 }
 
@@ -88,13 +104,13 @@ export interface MemberOptions<Result>
    */
   readonly wrapNetwork?: (network: Network) => Network
   /**
-   * Lets another package measure the storage that the node writes.
+   * Lets another package instrument the node's storage.
    *
    * @internal
    */
   readonly wrapStorage?: (storage: Storage) => Storage
   /**
-   * Lets the files of the state machine wait for space together with the log. The member disposes it.
+   * Disk-full handling shared by the state machine and the log. Disposed with the member.
    *
    * @internal
    */
@@ -104,10 +120,10 @@ export interface MemberOptions<Result>
 export interface Settings {
   readonly name: string
   readonly address: string
-  /** Sorted, so that all founders agree on the first. */
+  /** Sorted so that all initial members agree on which of them bootstraps. */
   readonly founders: readonly string[]
   readonly join: readonly string[]
-  /** Undefined if this member leaves it to the others. */
+  /** Desired voter count, or undefined for no preference. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
   readonly zone: string | undefined
@@ -117,22 +133,25 @@ export interface Settings {
   readonly replaceAfterMs: number
   readonly removeAfterMs: number
   readonly electionMs: number
-  /** Work that makes no progress for this long is stalled: calls that wait for it are about to fail. */
+  /**
+   * Time without progress after which an operation is considered stalled and requests are close to
+   * timing out.
+   */
   readonly stallMs: number
   readonly node: NodeOptions
   readonly environment: Environment
   readonly log: Log
 }
 
-/** The address of a member that runs alone. */
+/** Placeholder address of a standalone member. */
 export const NO_ADDRESS = ''
 
-/** The fewest voters that survive the loss of one. */
+/** The smallest voter count that tolerates one failure. */
 export const DEFAULT_VOTERS = 3
 
 const FOR_PEERS = ['secret', 'tls', 'tlsFiles', 'insecure', 'listen'] as const
 
-/** The options besides those of the node. The type keeps the list complete. */
+/** Option names not covered by `NodeOptions`. The type ensures that the list is exhaustive. */
 const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOptions>, true> = {
   stateMachine: true,
   location: true,
@@ -182,13 +201,13 @@ export function resolveSettings(options: ClusterOptions): Settings {
   const isAlone = address === NO_ADDRESS
   if (isAlone && founders.length + join.length > 0)
     throw new TypeError('founders and join require the address of this member')
-  // Otherwise members that miss their address would each run alone, and seem to be a cluster.
+  // Without this check, omitting `address` would silently start independent standalone members.
   const forPeers = FOR_PEERS.find((option) => options[option])
   if (isAlone && forPeers !== undefined)
     throw new TypeError(
       `${forPeers} requires the address of this member: without one it runs alone`,
     )
-  // A member that runs alone has no leader to wait for.
+  // A standalone member can elect itself immediately.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
   const node = resolveOptions(isAlone ? { ...shortest, ...options } : options)
   const { voters, ...timeouts } = resolveNumbers(options, {
@@ -206,7 +225,8 @@ export function resolveSettings(options: ClusterOptions): Settings {
     isPreferred: options.preferred ?? founders.includes(address),
     zone,
     waitForMajority: options.waitForMajority ?? true,
-    // As for a node: with another environment, a close ends only if its time advances.
+    // As in `startNode`, off by default with a custom environment, where `close` would hang unless
+    // time advances.
     handOver: options.handOver ?? options.environment === undefined,
     lockTimeoutMs,
     ...timeouts,
@@ -218,7 +238,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
   }
 }
 
-/** A misspelt option would silently leave its default in force. */
+/** Rejects unknown options so that typos are not silently ignored. */
 export function checkOptionNames(options: object, known: readonly string[]): void {
   checkObject('options', options)
   const unknown = Object.keys(options).find((name) => !known.includes(name))

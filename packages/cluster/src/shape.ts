@@ -1,15 +1,17 @@
 /**
- * Checks of JSON from other processes. A shape copies only what it describes, so nothing of unknown
- * depth or length gets past it, and fields of later versions are ignored.
+ * Validators for JSON received from peers. Only declared fields are copied, which bounds depth and
+ * size and ignores fields added by newer versions.
  */
 
-/** Returns the value, or throws a TypeError that names its path but never repeats it. */
+/**
+ * Returns the validated value, or throws a TypeError that includes the path but never the value.
+ */
 export type Shape<Value> = (value: unknown, path: string) => Value
 
-/** The limit of ids, names and addresses: the transports have one byte for such a length. */
+/** Maximum length of IDs, names and addresses. Transports encode the length in one byte. */
 const MAX_NAME_BYTES = 255
 
-/** UTF-8 has no form for these, so two different ids could be equal in the log. */
+/** UTF-8 cannot encode lone surrogates, so distinct IDs could collide in the log. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 export const text: Shape<string> = satisfying(

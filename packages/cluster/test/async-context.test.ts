@@ -1,4 +1,4 @@
-/** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
+/** Callbacks must run in the `AsyncLocalStorage` context of the call that registered them. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, test } from 'vitest'
 import type { MemberOptions, Network } from '../src/index.ts'

@@ -9,7 +9,7 @@ const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)
 const warns = (machine: Machine, words: RegExp) =>
   until(`${machine.address} warns`, () => words.test(machine.warnings))
 
-/** A request to an address without a process takes its whole timeout, as if the machine were down. */
+/** Simulates down hosts: requests to unused addresses time out instead of failing immediately. */
 const withBlackHoles = (network: Network): Network => ({
   attach(endpoint) {
     const port = network.attach(endpoint)
@@ -21,7 +21,7 @@ const withBlackHoles = (network: Network): Network => ({
   },
 })
 
-/** Five members that have counted to 20. */
+/** Starts five members and increments the counter to 20. */
 async function startFive() {
   const { machines, network } = await startFleet()
   const [a, b, c, d, e] = machines

@@ -17,7 +17,7 @@ test.each([
     transports.set(options.id, opened)
     return opened
   }
-  // Each request between members has a TLS handshake. Shorter ticks would drown a busy machine in them.
+  // Each peer request needs a TLS handshake, so shorter ticks would overload a busy machine.
   const members = await Promise.all(
     founders.map((address) =>
       startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
@@ -25,7 +25,7 @@ test.each([
   )
   const nodes = members.map(({ node }) => node)
   for (const node of nodes) await node.read()
-  // No timer runs out during the test.
+  // Prevent election timeouts during the test.
   for (const node of nodes) await node.reconfigure({ electionTicks: 1_000 })
   const leader = nodes.find((node) => node.status().role === 'leader')!
   const survivors = nodes.filter((node) => node !== leader)

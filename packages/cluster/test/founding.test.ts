@@ -1,4 +1,7 @@
-/** Races that need several lost disks or crashes within one request, with the other founder scripted. */
+/**
+ * Bootstrap races involving several disk losses or crashes during one request. The second member is
+ * a stub.
+ */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
@@ -10,7 +13,10 @@ import { start, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b']
 
-/** Starts a, while b replies that it is empty. Returns a function that asks a for its state. */
+/**
+ * Starts member a with a stub b that reports empty storage. Returns a function that queries a's
+ * state.
+ */
 function startFirstFounder(
   nextId: (requestType: string) => string,
   options: ClusterOptions = {},
@@ -20,14 +26,14 @@ function startFirstFounder(
   const reply = async (request: string) =>
     JSON.stringify({ state: 'empty', id: nextId(JSON.parse(request).type), founders })
   const port = network.attach({ ...peer, timeoutMs: 0, reply })
-  // It waits for the vote of b until the test aborts it.
+  // Startup blocks on b's vote until the test aborts it.
   start({ ...options, network, address: 'a', founders }).catch(() => {})
   return async () =>
     JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
 }
 
 test('founding starts over if a founder has another id in the second round', async () => {
-  // The first round is repeated while the founder listens, so only the second one counts.
+  // Count only second rounds, because the first round repeats during the bootstrap delay.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
     if (type === 'found' && ++secondRounds === 1) return 'second'

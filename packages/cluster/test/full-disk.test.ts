@@ -8,7 +8,7 @@ import { COMMAND, startInRealTime } from './support.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 
-/** A member whose snapshot cannot open its file. */
+/** Starts a member and makes opening its snapshot file fail with `code`. */
 async function startWithout(code: string) {
   const location = await mkdtemp(join(tmpdir(), 'coracle-cluster-'))
   onTestFinished(() => rm(location, { recursive: true }))

@@ -75,7 +75,7 @@ test('no vote goes to a learner whose signal comes a little later', async () => 
   expect(votersAt(a)).toBe('abc')
 })
 
-/** Lets two appends a second reach this member. */
+/** Throttles AppendEntries messages to this member to two per second. */
 function slowly(id: string) {
   const { clock } = virtualWorld()
   let nextMs = 0

@@ -7,7 +7,7 @@ import type { Standing } from '../src/protocol/roster.ts'
 
 const policy: Policy = { ...resolveSettings({ location: '.', address: 'a' }), twoVotersMs: 0 }
 
-/** A healthy member; a leads. Capital letters are learners. */
+/** Builds a healthy member. `a` is the leader, and upper-case IDs are learners. */
 function member(id: string, more: Partial<Standing> = {}, voters?: number): Standing {
   return {
     id,
@@ -33,7 +33,7 @@ const repair = (roster: Standing[], more: Partial<Policy> = {}) =>
   nextRepair(roster, { ...policy, ...more }).map(
     (change) => `${change.type} ${'id' in change ? change.id : ''}`,
   )
-/** Members that ask for these numbers of voters. */
+/** Builds members with the given `voters` options. */
 const asking = (ids: string, ...voters: (number | undefined)[]) =>
   ids.split('').map((id, at) => member(id, {}, voters[at]))
 

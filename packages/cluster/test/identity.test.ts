@@ -1,4 +1,4 @@
-/** The rules for addresses that lead to somebody else. The simulated operator has the common cases. */
+/** Edge cases of address reuse. The operator simulation covers the common cases. */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
@@ -21,7 +21,7 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** What member a of cluster 1 waits for at this address. */
+/** Returns the wait reason for member a of cluster 1 when it starts at `address`. */
 const awaited = (address: string, replies: Record<string, Reply>) =>
   awaitedByReturning({
     self: { id: 'a1', address },
@@ -75,7 +75,7 @@ test('a founder that has seen a survivor does not found when it falls silent', a
   const events: LogEvent[] = []
   const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c' }
   start({ ...options, log: (event) => events.push(event) }).catch(() => {})
-  // A warning comes later than a founding would.
+  // The warning is logged only after the bootstrap delay has passed.
   const warning = { level: 'warn', message: expect.stringMatching('where its cluster was seen') }
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
@@ -85,7 +85,7 @@ test('two clusters among the contacts are reported, and admit nobody', async () 
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
-  // Its contacts are not those of a, so it takes the calls of a for those of a stranger.
+  // b has different contacts, so it treats a as part of an unrelated deployment.
   await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
   await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
   expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])

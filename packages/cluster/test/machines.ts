@@ -11,11 +11,11 @@ import {
 } from '../src/index.ts'
 import { start } from './support.ts'
 
-/** An address with a disk, on which one member after the other runs. */
+/** A simulated host whose address and disk persist across member restarts. */
 export class Machine {
   readonly address: string
   readonly events: LogEvent[] = []
-  /** Every write waits for it. */
+  /** Disk writes block until this promise resolves. */
   sync: Promise<void> = Promise.resolve()
   readonly #options: ClusterOptions
   #disk = memoryDisk({ sync: () => this.sync })
@@ -52,7 +52,7 @@ export class Machine {
   }
 }
 
-/** The default timeouts, with half as many ticks to compute. */
+/** The default timeouts with a doubled tick length, to speed up the tests. */
 const TIMING = { tickMs: 200, electionTicks: 5, requestTimeoutTicks: 35 }
 
 type Five = readonly [Machine, Machine, Machine, Machine, Machine]
@@ -63,7 +63,7 @@ interface Fleet {
   readonly machines: readonly [...Five, Machine]
 }
 
-/** The machines a to f, of which the first three are the founders and have started. */
+/** Creates machines a to f and starts the first three as the initial members. */
 export async function startFleet(options: ClusterOptions = {}): Promise<Fleet> {
   const transports = memoryNetwork({ environment: virtualTime() })
   const shared = {
@@ -88,7 +88,7 @@ export async function closeAll(machines: readonly Machine[]): Promise<void> {
   await Promise.all(machines.map(({ member }) => member.close()))
 }
 
-/** The addresses of the voters, as this machine knows them. */
+/** Returns the voter addresses as seen by this machine. */
 export function votersAt({ member }: Machine): string {
   const voters = member.health().members.filter(({ role }) => role !== 'learner')
   return voters

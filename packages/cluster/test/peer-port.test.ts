@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../src/index.ts'
 import { parseReply } from '../src/protocol/messages.ts'
 import { COMMAND, startInRealTime, waitsFor } from './support.ts'
 
-/** A request takes under 1 MB. Using the length that an object claims would take 100. */
+/** A request allocates under 1 MB. Trusting a forged `length` property would allocate 100 MB. */
 const MAX_ALLOCATED_BYTES = 5_000_000
 const JOIN = { type: 'join', cluster: 'coracle', peer: { id: 'b', address: '127.0.0.1:1' } }
 
@@ -15,12 +15,12 @@ async function startAlone(options: ClusterOptions) {
   return { address, member: await startInRealTime({ address, founders: [address], ...options }) }
 }
 
-/** Resolves with all that the member sends before it closes the connection. */
+/** Sends a raw request and returns everything received until the connection closes. */
 async function send(address: string, headers: string, body: string): Promise<string> {
   const socket = connect(Number(address.split(':')[1]), '127.0.0.1')
   let received = ''
   socket.on('data', (chunk) => (received += chunk.toString()))
-  // A member that refuses a body does not read the rest of it.
+  // Ignore resets: the member closes the connection without reading a rejected body.
   socket.on('error', () => {})
   socket.write(`POST /coracle/cluster/v1 HTTP/1.1\r\nhost: member\r\n${headers}\r\n\r\n${body}`)
   await new Promise((closed) => socket.on('close', closed))
@@ -93,7 +93,7 @@ test('a caller without the secret gets no reply, and is not added', async () => 
 test('a server without the secret is asked nothing, whatever NODE_TLS_REJECT_UNAUTHORIZED says', async () => {
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
-  // It accepts callers with the second secret, but does not prove that it has it.
+  // This server accepts the second secret but authenticates with the first.
   const { address: stranger, member } = await startAlone({
     secret: ['x'.repeat(32), 's'.repeat(32)],
   })

@@ -35,12 +35,15 @@ export function virtualNetwork(): Network {
   return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
 }
 
-/** Starts a member on virtual time, which ends with the test. */
+/** Starts a member in virtual time and closes it when the test finishes. */
 export function start(options: Options): Promise<RunningMember<number>> {
   return startOwned({ environment: virtualTime(), handOver: true, ...options })
 }
 
-/** For a member with sockets or files, for which virtual time would not wait. */
+/**
+ * Starts a member in real time. Needed for sockets and files, because virtual time does not wait
+ * for I/O.
+ */
 export function startInRealTime(options: Options): Promise<RunningMember<number>> {
   return startOwned({ ...REAL_TICKS, ...options })
 }
@@ -62,7 +65,7 @@ function startOwned(options: Options): Promise<RunningMember<number>> {
   return starting
 }
 
-/** Starts a member that must wait, and resolves when it has logged this reason. */
+/** Starts a member that is expected to block, and resolves when it logs a matching reason. */
 export function waitsFor(
   reason: RegExp,
   options: ClusterOptions,

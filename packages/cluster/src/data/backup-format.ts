@@ -1,6 +1,7 @@
 /**
- * A backup is a signature, frames, an empty frame, and the SHA-256 of all that. A frame is its length
- * in four bytes, big-endian, and its data. The first frame is JSON; the others are the snapshot.
+ * A backup consists of a signature, data frames, an empty frame and a SHA-256 checksum of the
+ * preceding bytes. Each frame has a 4-byte big-endian length prefix. The first frame is a JSON
+ * header, and the rest contain the snapshot.
  */
 import { createHash } from 'node:crypto'
 import type { ClusterId, LogIndex, Term } from '@coracle/raft-core'
@@ -8,12 +9,12 @@ import { count, name, record } from '../shape.ts'
 import { findFormat, findStateKind, type StateKind, wrongKind } from './backup-kinds.ts'
 import { type BackupSource, unpackBackup } from './backup-source.ts'
 
-/** Where a backup comes from. */
+/** Backup metadata: the source cluster and log position. */
 export interface BackupInfo {
   /** The `name` of the cluster. */
   readonly name: string
   readonly clusterId: ClusterId
-  /** The last entry whose effect the backup has, and its term. */
+  /** Index of the last log entry included in the backup. `term` is that entry's term. */
   readonly index: LogIndex
   readonly term: Term
 }
@@ -45,7 +46,7 @@ export async function* encodeBackup(
 }
 
 /**
- * Reads a backup once. Whatever is wrong with its bytes is a RangeError.
+ * Single-pass backup reader. Throws a RangeError for malformed input.
  *
  * @internal
  */
@@ -53,7 +54,7 @@ export class BackupReader implements AsyncDisposable {
   readonly #source: AsyncGenerator<Uint8Array>
   readonly #hash = createHash('sha256')
   #buffered: Uint8Array = new Uint8Array(0)
-  /** The first frame of the snapshot, from when it was looked at until it is read. */
+  /** The first snapshot frame, if it was peeked but not yet consumed. */
   #peeked: Uint8Array | null = null
   #isComplete = false
   #failure: Error | null = null
@@ -65,7 +66,7 @@ export class BackupReader implements AsyncDisposable {
     })()
   }
 
-  /** With a `kind`, refuses the backup of any other state machine. */
+  /** Reads the header. If `kind` is given, rejects backups of other state machine types. */
   async readInfo(kind?: StateKind): Promise<BackupInfo> {
     await this.#readSignature()
     const info = parseInfo(await this.#takeFrame())
@@ -73,7 +74,7 @@ export class BackupReader implements AsyncDisposable {
     return info
   }
 
-  /** The chunks that have not been read yet. They end only if the checksum is right. */
+  /** Yields the remaining chunks, then verifies the checksum. */
   async *readSnapshot(): AsyncGenerator<Uint8Array> {
     if (this.#failure !== null) throw this.#failure
     try {
@@ -106,7 +107,7 @@ export class BackupReader implements AsyncDisposable {
     this.#peeked = await this.#takeFrame()
     const found = findStateKind(this.#peeked)
     if (found === kind) return
-    // Damage must not pass for another state machine.
+    // Verify the checksum first, so that corruption is not reported as a type mismatch.
     if (found === 'other') for await (const _ of this.readSnapshot());
     throw wrongKind(found)
   }
@@ -138,7 +139,7 @@ export class BackupReader implements AsyncDisposable {
     return bytes
   }
 
-  /** False at the end of the source. */
+  /** Refills the buffer. Returns false at the end of the input. */
   async #fill(): Promise<boolean> {
     while (this.#buffered.length === 0) {
       const next = await this.#source.next()

@@ -1,18 +1,21 @@
-/** Tells by their first bytes what a file is and whose state it has, since a backup does not say. */
+/**
+ * Detects the file format and state machine type from magic bytes. The backup header does not
+ * record the type.
+ */
 
 export type Packing = 'gzip' | 'zip' | 'zstd' | 'xz' | 'bzip2' | 'tar'
-/** That of `member.backup()`, of etcd's snapshots, or of the snapshots of earlier servers. */
+/** Backup format: `member.backup()` output, an etcd snapshot or a legacy server snapshot. */
 export type Format = 'member' | 'etcd' | 'earlier'
 export type StateKind = 'keys' | 'replica'
 
 interface Signature<Name> {
   readonly name: Name
   readonly at: number
-  /** In hexadecimal. */
+  /** Hex-encoded magic bytes. */
   readonly magic: string
 }
 
-/** Enough for every signature. */
+/** Number of leading bytes needed to match any signature. */
 export const HEAD_BYTES = 512
 
 const PACKINGS: readonly Signature<Packing>[] = [
@@ -32,7 +35,7 @@ const FORMATS: readonly Signature<Format>[] = [
 
 const STATES: readonly Signature<StateKind>[] = [
   { name: 'keys', at: 0, magic: toHex('CKVS') },
-  // A map in CBOR, and its first key.
+  // Matches the first key of a CBOR map.
   { name: 'replica', at: 1, magic: `66${toHex('format')}` },
 ]
 

@@ -1,4 +1,4 @@
-/** Backups as they are kept: in any chunks, and perhaps in gzip. */
+/** Normalises backup input, which may be arbitrarily chunked and gzip-compressed. */
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { checkBytes, wrongType } from '@coracle/raft-core/checks'
@@ -7,12 +7,13 @@ import { findPacking, HEAD_BYTES } from './backup-kinds.ts'
 /** The bytes of a backup, such as `createReadStream(path)`. They may be compressed with gzip. */
 export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
-/** Backup jobs compress what is compressed already. An archive may also contain itself. */
+/** Backup jobs may compress a file twice. The limit guards against self-containing archives. */
 const MAX_LAYERS = 3
 
 /**
- * The bytes without their compression; the first chunk is long enough to tell what they are. It begins
- * to read at once, since a stream that fails without a reader ends the process. Disposal ends the source.
+ * Decompresses a backup. The first chunk is long enough for format detection. Reading starts
+ * immediately, because an unhandled stream error would crash the process. Disposing the result
+ * closes the source.
  *
  * @internal
  */
@@ -47,7 +48,7 @@ async function* toChunks(source: BackupSource): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** The first bytes, and all chunks with those as the first. */
+/** Returns the leading bytes and a stream that still includes them. */
 async function peek(
   chunks: AsyncGenerator<Uint8Array>,
 ): Promise<[head: Uint8Array, all: AsyncGenerator<Uint8Array>]> {
@@ -55,7 +56,7 @@ async function peek(
   while (head.length < HEAD_BYTES) {
     const next = await chunks.next()
     if (next.done === true) break
-    // A first chunk may be the whole backup, which must not be copied.
+    // Avoid copying the first chunk, which may be the entire backup.
     const isEnough = head.length === 0 && next.value.length >= HEAD_BYTES
     head = isEnough ? next.value : Buffer.concat([head, next.value])
   }
@@ -68,7 +69,7 @@ async function peek(
 
 async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
-    // The last stream of a pipeline fails with the error of any.
+    // `pipeline` propagates errors to the last stream, so the callback can ignore them.
     yield* pipeline(chunks, createGunzip(), () => {})
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException

@@ -2,7 +2,8 @@ import { type DiskSpace, diskSpace } from '@coracle/storage-file'
 import type { Log } from '@coracle/raft-core/log'
 
 /**
- * Lets the files of a member outlast a full disk or a lack of descriptors, and logs both.
+ * Creates a `DiskSpace` that waits while disk space or file descriptors are exhausted, and logs the
+ * condition.
  *
  * @internal
  */

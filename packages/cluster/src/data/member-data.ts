@@ -21,15 +21,15 @@ import { mayBeSameCluster } from '../protocol/identity.ts'
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
 /**
- * The storage of a member, which is loaded before its node starts. It follows what the node writes,
- * and so knows what the status of the node leaves out.
+ * Loads a member's storage before its node starts. Intercepts the node's writes to track state that
+ * `NodeStatus` does not expose.
  */
 export class MemberData {
-  /** The member has never voted, and has no entry. */
+  /** True if the member has never voted and has no log entries. */
   readonly isEmpty: boolean
-  /** The storage for the node, which expects to be the first to load it. */
+  /** Storage wrapper for the node. Its `load` returns the already loaded state. */
   readonly storage: Storage
-  /** The end of the log. */
+  /** Position of the last log entry. */
   last: Position
   readonly #stored: Stored
   #owner: Owner | null
@@ -66,26 +66,27 @@ export class MemberData {
   }
 
   /**
-   * The id of the member. An empty storage gets a random one: so a member that lost its disk is a
-   * new member, never a voter that forgot its votes and entries (thesis 3.8).
+   * Returns the member ID, generating a random ID for empty storage. A member that loses its disk
+   * thus rejoins as a new member, not as a voter with missing votes and entries (thesis 3.8).
    */
   async identify(environment: Environment): Promise<NodeId> {
     if (this.#owner !== null) return this.#owner.node
     const owner = { node: drawId(environment), cluster: null }
-    // Durable before a peer learns it: the founding membership may list it as a voter.
+    // Persist the ID before any peer sees it, because the initial membership may list it as a
+    // voter.
     await this.storage.append({ reset: null, entries: [], hardState: null, owner })
     return owner.node
   }
 
-  /** The id of the cluster, which holds once the second entry is committed. */
+  /** Returns the cluster ID, which is final once the second log entry is committed. */
   findClusterId(commitIndex: LogIndex): ClusterId | undefined {
     return commitIndex < 2 ? undefined : (this.#owner?.cluster ?? undefined)
   }
 
   /**
-   * A durable state machine keeps the newest snapshot, and with it perhaps the only membership.
-   * Returns the state machine for the node, which expects to be the first to load that. Rejects with
-   * `WRONG_STORAGE` if a backup was restored into the storage, and the state machine is not empty.
+   * Loads a durable state machine's snapshot, which may hold the only copy of the membership.
+   * Returns a wrapper that gives the node the cached result. Rejects with `WRONG_STORAGE` if the
+   * storage was restored from a backup but the state machine is not empty.
    */
   async loadSnapshot<Result>(
     machine: Machine<Result>,
@@ -113,7 +114,7 @@ export class MemberData {
     }
   }
 
-  /** What was known when the member stopped. */
+  /** The membership and commit index persisted by the previous run. */
   get atStart(): {
     readonly membership: Membership
     readonly membershipIndex: LogIndex
@@ -129,8 +130,9 @@ export class MemberData {
   }
 
   /**
-   * If the membership is that of a recovery, where the log had ended before it; otherwise null. Only a
-   * recovery begins a term with a membership: a leader begins with an empty entry (§8).
+   * The last log position before a forced recovery, or null if the current membership was not
+   * written by a recovery. Only a recovery starts a term with a membership entry; a leader starts
+   * with a no-op entry (§8).
    */
   get recoveredAt(): Position | null {
     const { termRuns, compacted } = this.#stored
@@ -142,7 +144,7 @@ export class MemberData {
   }
 }
 
-/** 16 hexadecimal digits from 1 to f, which is also a valid member id of etcd. */
+/** Generates an ID of 16 non-zero hex digits, which is also a valid etcd member ID. */
 export function drawId(environment: Environment): NodeId {
   const digit = (): string => (1 + Math.floor(environment.random() * 15)).toString(16)
   return Array.from({ length: 16 }, digit).join('')

@@ -1,4 +1,4 @@
-/** What an operator does with backups, and with the data of a member that is not running. */
+/** Offline operations: backup verification, restore and quorum-loss recovery. */
 import {
   bootstrapMembership,
   type DurableStateMachine,
@@ -19,33 +19,36 @@ import type { BackupSource } from './backup-source.ts'
 import { drawId, MemberData } from './member-data.ts'
 import { checkBumps, raise } from './raise.ts'
 
-/** The data of a member that is not running: exactly one of `location` and `storage`. */
+/** Identifies a stopped member's data. Set exactly one of `location` and `storage`. */
 export interface DataOptions {
   readonly location?: string
-  /** It is loaded, so open it anew before a member starts with it. The caller disposes it. */
+  /**
+   * Custom storage. The operation loads it, so reopen it before starting a member. The caller must
+   * dispose it.
+   */
   readonly storage?: Storage
-  /** The source of new ids, and the clock. Default: the system's. */
+  /** Provides the clock and the randomness for new IDs. Defaults to the system environment. */
   readonly environment?: Environment
 }
 
 export interface RestoreOptions extends DataOptions {
   /**
-   * Added to the term of the backup; 0 keeps it. By default the term is taken from the time of day, so
-   * that it exceeds all that followed the backup, also in an earlier restore of it.
+   * Amount to add to the backup's term; 0 leaves it unchanged. By default the term is derived from
+   * the wall clock, so it exceeds every term used since the backup, including by earlier restores.
    */
   readonly bumpTerm?: number
 }
 
 export interface RecoverOptions extends DataOptions {
-  /** The state machine of the survivor, if it is durable. Open it anew before the member starts. */
+  /** The surviving member's durable state machine, if any. Reopen it before starting the member. */
   readonly stateMachine?: DurableStateMachine
 }
 
 const DATA_OPTIONS = ['location', 'storage', 'environment']
 
 /**
- * Checks a backup without a cluster, and loads its state into `stateMachine`, which must be new.
- * Rejects with a RangeError if the backup is damaged; the state machine must not be used then.
+ * Verifies a backup offline and loads it into `stateMachine`, which must be empty. Rejects with a
+ * RangeError if the backup is corrupt, in which case the state machine must be discarded.
  *
  * @example
  * const { index } = await readBackup(createReadStream('orders.backup'), stateMachine)
@@ -64,19 +67,20 @@ export async function readBackup(
       await stateMachine.adopt({ signal })
     } else await stateMachine?.restore(reader.readSnapshot())
   } finally {
-    // A state machine may stop early, or fail on damaged bytes: then the damage is the cause.
+    // Always verify the checksum: the state machine may have stopped reading early, or failed
+    // because of corruption.
     for await (const _ of reader.readSnapshot());
   }
   return info
 }
 
 /**
- * Makes an empty directory the only member of a new cluster, with the state of a backup and a higher
- * term. Restore one member, and start the others empty: they join it. The new cluster and the original
- * refuse each other.
+ * Restores a backup into an empty directory as a new single-member cluster with a higher term.
+ * Restore only one member, and let the others join with empty directories. The new and original
+ * clusters reject each other's members.
  *
- * Rejects with a RangeError if the backup is damaged, and with `WRONG_STORAGE` if the directory has
- * data. It restores nothing then.
+ * Rejects with a RangeError if the backup is corrupt, or with `WRONG_STORAGE` if the directory
+ * contains data. In both cases nothing is restored.
  *
  * @example
  * await restoreBackup(createReadStream('orders.backup'), { location: './data' })
@@ -92,7 +96,7 @@ export async function restoreBackup(
 }
 
 /**
- * The work of {@link restoreBackup}, for packages that check or convert the snapshot.
+ * Lower-level form of {@link restoreBackup}, for packages that validate or convert the snapshot.
  *
  * @internal
  */
@@ -104,14 +108,14 @@ export async function restoreSnapshot(
   checkOptionNames(options, [...DATA_OPTIONS, 'bumpTerm'])
   const { environment = systemEnvironment(), bumpTerm } = options
   checkBumps({ bumpTerm })
-  // The first two entries are those that found a cluster and give it its id.
+  // The first two entries are reserved for the initial membership and the cluster ID.
   const position = { term: raise(last.term, bumpTerm, environment), index: Math.max(last.index, 2) }
   await withData(options, async ({ isEmpty, storage }) => {
     if (!isEmpty) throw notEmpty()
     const cluster = 1 + Math.floor(environment.random() * (Number.MAX_SAFE_INTEGER - 1))
     const owner = { node: drawId(environment), cluster }
     const meta = toSnapshotMeta(position, owner.node)
-    // The storage counts as empty until it has the whole snapshot, and as restored from then on.
+    // The restore is atomic: the storage is considered empty until the snapshot is fully written.
     await storage.append({ reset: null, entries: [], hardState: null, owner })
     await storage.writeSnapshot(meta, chunks)
     const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
@@ -120,7 +124,7 @@ export async function restoreSnapshot(
 }
 
 /**
- * Rejects as a restore would, for one that has much to do before it writes.
+ * Rejects if the target contains data. Lets a restore fail before doing expensive preparation.
  *
  * @internal
  */
@@ -129,12 +133,14 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
 }
 
 /**
- * After the permanent loss of a majority, makes one stopped survivor the only member. Choose the one
- * whose log goes furthest, as the `waiting` events tell: writes that it lacks are lost, even
- * acknowledged ones. The others return with empty directories, after this one unless it is a founder.
- * Before the member has run, a second call changes nothing.
+ * Recovers from permanent quorum loss by making a stopped member the only member of its cluster.
+ * Choose the member with the most up-to-date log, as shown in the `waiting` events. Writes missing
+ * from that log are lost, even if they were acknowledged. Restart the other members with empty
+ * directories. The recovered member must start first unless it is listed in `founders`. The call is
+ * idempotent until the member starts.
  *
- * Rejects with `RECOVERY_REFUSED` if the directory has no member, and with `LOCKED` if it is in use.
+ * Rejects with `RECOVERY_REFUSED` if the directory has no member data, or with `LOCKED` if it is in
+ * use.
  *
  * @example
  * await recoverMember({ location: './data' })
@@ -148,7 +154,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
     const { membership, membershipIndex } = data.atStart
-    // A second recovery would hide where the log had ended, which tells whether others have more.
+    // A second recovery would hide the original log position, which is needed to detect peers with
+    // newer logs.
     if (data.recoveredAt !== null && membershipIndex === data.last.index)
       return {
         membership,
@@ -182,7 +189,10 @@ function notEmpty(): RaftError {
   )
 }
 
-/** Without an address, the member waits for its contacts as one that ran alone does. */
+/**
+ * With no recorded address, the restored member waits for its contacts like a formerly standalone
+ * member.
+ */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])
   return { position: { term, index }, membership, membershipIndex: index }

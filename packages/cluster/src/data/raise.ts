@@ -1,16 +1,17 @@
 /**
- * Terms and revisions are fencing tokens, so a restore must not give out those again that followed its
- * backup. The backup cannot tell how far they went: it may have been restored before, and used for a
- * year. The clock can, if it is read as a counter that runs faster than any cluster.
+ * Terms and revisions are fencing tokens, so a restore must not reuse values issued after the
+ * backup. The highest issued value is unknown, because the same backup may have been restored and
+ * used before. New values are therefore derived from the wall clock, scaled to advance faster than
+ * any cluster.
  */
 import type { Environment } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
 
-/** The beginning of 2025. */
+/** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000
-/** A million a second, which reaches 2^53 in the year 2310. */
+/** One million per second, which reaches 2^53 in the year 2310. */
 const COUNTS_PER_MS = 1_000
-/** Where the clock is missing or behind. */
+/** Fallback increment if the clock is unavailable or behind. */
 const STEP = 1_000_000_000
 /**
  * Lua clients round numbers from 10^14, so the revision clock slows down on 1 July 2027. Until then it equals
@@ -19,12 +20,15 @@ const STEP = 1_000_000_000
 const SLOWDOWN_MS = 1_814_400_000_000
 /** 20,000 a second, which reaches 10^14 in 2061. */
 const SLOW_COUNTS_PER_MS = 20
-/** More than repeated restores add in steps. A revision this far ahead comes from the fast clock. */
+/**
+ * Exceeds what repeated `STEP` increments can add, so a revision this far ahead must come from the
+ * fast clock.
+ */
 const MAX_LEAD = 100 * STEP
 
 /**
- * The term with which a cluster goes on after `last`. A `bump` of the operator is added
- * instead.
+ * Returns the first term of a restored cluster: `last + bump` if `bump` is given, otherwise a
+ * clock-derived value above `last`.
  *
  * @internal
  */
@@ -61,7 +65,7 @@ function raiseTo(byClock: number, last: number, bump: number | undefined): numbe
 }
 
 /**
- * Throws unless each is missing, 0 or a positive integer.
+ * Throws unless every bump is undefined or a non-negative integer.
  *
  * @internal
  */

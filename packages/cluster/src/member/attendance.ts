@@ -3,10 +3,10 @@ import { type Absence, MAX_ABSENCES } from '../protocol/messages.ts'
 import type { History } from '../protocol/roster.ts'
 import type { Parts } from './parts.ts'
 
-/** A leader speaks to each member at least this often, in election timeouts. */
+/** Maximum interval between a leader's probes of each member, in election timeouts. */
 export const IDLE_TIMEOUTS = 30
 
-/** The furthest that a member has come, and for how long it has stood there with entries to store. */
+/** A member's replication high-water mark, and how long it has been stalled there. */
 interface Mark {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
@@ -14,11 +14,12 @@ interface Mark {
 }
 
 /**
- * What the status of a leader leaves out: whether a member that answers also makes progress, and for
- * how long one was silent before the election. Every member keeps the leader's list of absences.
+ * Tracks failures that `NodeStatus` does not show: stalled replication, and downtime from before
+ * the current term. Every member caches the leader's downtime list so that it survives a leader
+ * change.
  */
 export class Attendance {
-  /** When the leader last found other members absent than before. */
+  /** When the set of unresponsive members last changed. */
   changedAtMs: number = -Infinity
   readonly #parts: Parts
   #latest: { readonly absences: readonly Absence[]; readonly atMs: number } = {
@@ -36,7 +37,10 @@ export class Attendance {
     this.#latest = { absences, atMs: this.#parts.settings.environment.now() }
   }
 
-  /** The absences have gone on since the last list, but a long time without a leader does not count. */
+  /**
+   * Adds the time since the last report to each downtime, capped to exclude long leaderless
+   * periods.
+   */
   beginTerm(): void {
     const { environment, electionMs } = this.#parts.settings
     const atMs = environment.now()
@@ -46,7 +50,10 @@ export class Attendance {
     this.#marks.clear()
   }
 
-  /** Counts rounds and not the clock, so that a pause of the leader is not held against others. */
+  /**
+   * Measures stalls in polling rounds, not elapsed time, so that a leader pause does not count
+   * against followers.
+   */
   observe(status: NodeStatus, roundMs: number): void {
     if (status.role !== 'leader') return
     this.#marks = new Map(
@@ -73,7 +80,7 @@ export class Attendance {
     return { earlierSilentMs: this.#findEarlierSilentMs(id), stalledMs }
   }
 
-  /** Empty unless the node leads. */
+  /** Lists unresponsive members and their downtime. Empty unless this node is the leader. */
   listAbsences({ peers }: NodeStatus): readonly Absence[] {
     const { electionMs, node } = this.#parts.settings
     return peers
@@ -92,7 +99,7 @@ export class Attendance {
     return hasAnswered ? 0 : (this.#election.absences.get(id) ?? 0)
   }
 
-  /** The mark of a member that lacks entries and has not passed it. */
+  /** Returns the member's high-water mark if it is lagging and has made no progress. */
   #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
     const mark = this.#marks.get(id)
     const peer = peers.find((each) => each.id === id)

@@ -7,7 +7,10 @@ interface Snapshots {
   readSnapshot(): Promise<StoredSnapshot | null>
 }
 
-/** A backup is a new snapshot: the node makes that consistent, and serves on while it is read. */
+/**
+ * Streams a fresh, consistent snapshot as a backup. The node keeps serving requests in the
+ * meantime.
+ */
 export function streamBackup(
   node: RaftNode,
   snapshots: Snapshots,
@@ -30,7 +33,7 @@ async function* encodeNewest(
   const snapshot = await snapshots.readSnapshot()
   assert(snapshot !== null, 'a snapshot that was taken can be read')
   const chunks = snapshot.chunks[Symbol.asyncIterator]()
-  // The storage must not be disposed under a reader, and the caller may never come back.
+  // Close the reader before the storage is disposed, even if the caller abandons the stream.
   await using loan = lifetime.lend({
     async [Symbol.asyncDispose]() {
       signal.removeEventListener('abort', giveBack)
@@ -42,7 +45,7 @@ async function* encodeNewest(
   const { clusterId = 0 } = presence.sender
   const info = { name: settings.name, clusterId, ...snapshot.meta.position }
   for await (const bytes of encodeBackup(info, { [Symbol.asyncIterator]: () => chunks })) {
-    // Chunks that were ended early must not get a checksum.
+    // Abort here so that a truncated backup never gets a valid checksum.
     lifetime.signal.throwIfAborted()
     signal.throwIfAborted()
     yield bytes

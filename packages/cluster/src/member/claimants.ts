@@ -1,10 +1,10 @@
 import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
 import type { Parts } from './parts.ts'
 
-/** A process manager may wait five minutes before it starts a refused member again. */
+/** Outlasts a process manager's restart backoff, which can reach five minutes. */
 const REMEMBERED_MS = 600_000
 
-/** A recovery raises the term by this, and a restore by more. Elections do not come that far. */
+/** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
 const RAISED_TERM = 1_000_000
 
 interface Claimant {
@@ -14,8 +14,9 @@ interface Claimant {
 }
 
 /**
- * The members that name this one in their options, and have the data of another cluster. They do not
- * start, but this cluster may be the wrong one: empty founders cannot know of a survivor that is down.
+ * Tracks members that list this member as a contact but have a different cluster ID. They fail to
+ * start, yet their data may be authoritative: this cluster may have been bootstrapped while they
+ * were down.
  */
 export class Claimants {
   readonly #parts: Parts
@@ -29,7 +30,10 @@ export class Claimants {
     return [...this.#current.values()].map(({ message }) => message)
   }
 
-  /** This cluster began empty, and an operator has recovered or restored other data for it. */
+  /**
+   * True if this cluster was bootstrapped empty and a conflicting member has recovered or restored
+   * data.
+   */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
   }
@@ -45,7 +49,7 @@ export class Claimants {
     const { settings, data } = this.#parts
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    // A backup may be one of this very cluster, which then has the longer log.
+    // Ignore a restored member with a shorter log, because its backup may come from this cluster.
     const isBetter =
       origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
     const isOutweighing = isBetter && data.last.term < RAISED_TERM

@@ -10,19 +10,19 @@ import {
 import type { Lifetime } from './lifetime.ts'
 import type { Presence } from './presence.ts'
 
-/** A request. By default it is about this member, and meant for the cluster of this member. */
+/** An outgoing request. `peer` and `clusterId` default to the local member's values. */
 export type Question = Pick<Request, 'type' | 'clusterId'> &
   Partial<Pick<Request, 'peer' | 'absences' | 'claim'>>
 
 export const PROBE: Question = { type: 'probe' }
 
-/** Sends requests to addresses, and knows those that the options name. */
+/** Resolves the configured contact addresses and sends requests to peers. */
 export class Contacts {
   readonly #port: Port
   readonly #settings: Settings
   readonly #lifetime: Lifetime
   readonly #presence: Presence
-  /** The latest addresses of the names in `join`. */
+  /** Most recent DNS results for `join`. */
   #resolved: readonly string[] = []
 
   constructor(port: Port, settings: Settings, lifetime: Lifetime, presence: Presence) {
@@ -32,20 +32,20 @@ export class Contacts {
     this.#presence = presence
   }
 
-  /** The other founders, and the addresses of `join` as of the last `resolve`. */
+  /** The `founders` and resolved `join` addresses, excluding this member. */
   get named(): readonly string[] {
     return this.#others([...this.#settings.founders, ...this.#resolved])
   }
 
   async resolve(): Promise<void> {
-    // A name that does not resolve stays as it is: the request to it then reports the reason.
+    // Keep an unresolvable name, so that the request to it reports the DNS error.
     const resolve = async (name: string): Promise<readonly string[]> =>
       (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
     const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
     this.#resolved = found.flat()
   }
 
-  /** Resolves when every request has a reply or has failed, or earlier if the replies are enough. */
+  /** Resolves when all requests have settled, or as soon as `isEnough` returns true. */
   broadcast(
     addresses: readonly string[],
     ask: (address: string) => Question,
@@ -53,7 +53,7 @@ export class Contacts {
   ): Promise<Replies> {
     const others = this.#others(addresses)
     const replies = new Map<string, Reply>()
-    // In the order of the addresses, so that a message that lists them stays the same.
+    // Keep the address order so that log messages are stable.
     const sorted = (): Replies =>
       new Map([...replies].sort(([a], [b]) => others.indexOf(a) - others.indexOf(b)))
     return this.#lifetime.wait(
@@ -68,7 +68,7 @@ export class Contacts {
     )
   }
 
-  /** Never rejects. */
+  /** Sends a request. Returns an `unreachable` reply instead of rejecting. */
   async send(address: string, question: Question): Promise<Reply> {
     const { name } = this.#settings
     const from = this.#presence.sender
@@ -85,8 +85,8 @@ export class Contacts {
   }
 
   /**
-   * Any name of a member will do to join through it. Only among founders does an address say who is
-   * meant, because their votes are counted by that list.
+   * A member can join through any alias of a peer. Initial members must use each other's exact
+   * addresses, because `founders` determines the initial voters.
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings

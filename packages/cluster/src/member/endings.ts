@@ -1,4 +1,4 @@
-/** The ways in which a member ends: it closes, it leaves, or another one removes it. */
+/** Shutdown and removal operations: `close`, `leave` and `remove`. */
 import { type NodeId, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
 import type { Operations, RunningMember } from './member.ts'
 import type { Parts } from './parts.ts'
@@ -14,7 +14,7 @@ export function toEndings(
   let isReported = false
   const retire = (): Promise<void> => {
     if (retired === undefined) {
-      // A member that has stopped already has told of that by `stopped`.
+      // If the member already stopped, `stopped` has reported the failure.
       isReported = lifetime.signal.aborted
       retired = supervisor.resign().catch((error: Error) => lifetime.end(error))
       closing.abort(new RaftError('STOPPED', 'the member is closing'))
@@ -31,7 +31,7 @@ export function toEndings(
   }
   const leave = async (waiting: Waiting = {}): Promise<void> => {
     await supervisor.remove(self, waiting).catch((error: unknown) => {
-      // The node may learn of its removal before a reply tells of it.
+      // The node may apply its own removal before the reply arrives.
       if (!isRemoval(error)) throw error
     })
     lifetime.end(new RaftError('REMOVED', `${self.id} has left the cluster`))

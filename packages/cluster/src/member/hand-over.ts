@@ -6,14 +6,17 @@ import { SUCCESSOR } from '../protocol/rollout.ts'
 import type { Parts } from './parts.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** A hand-over fails after this many election timeouts without progress: enough for an election. */
+/** Idle timeout for a vote transfer, in election timeouts. Long enough for an election. */
 const PATIENT_TIMEOUTS = 4
-/** And after this many in all, since a successor may follow the log and never catch up. */
+/**
+ * Overall limit in election timeouts, because a successor may make progress without ever catching
+ * up.
+ */
 const MAX_TIMEOUTS = 60
 
 const LEADER = 'a leader to answer'
 
-/** Resolves when a closing member has no vote that another could take, or has logged why it keeps it. */
+/** Transfers a closing member's vote to a learner if possible. Logs a warning on timeout. */
 export async function handVoteOver(
   node: RaftNode,
   { self, settings, lifetime }: Parts,
@@ -34,7 +37,8 @@ export async function handVoteOver(
     }
     if (awaited === SUCCESSOR) waiting.report(awaited)
     await lifetime.sleep(settings.node.tickMs)
-    // While this process is paused, as by other work of its shutdown, nobody can answer it.
+    // Cap the elapsed time, because no reply can be processed while other shutdown work blocks this
+    // process.
     const timeouts = Math.min(1, (environment.now() - roundAtMs) / electionMs)
     const previous = membershipIndex
     membershipIndex = node.status().membershipIndex
@@ -50,7 +54,7 @@ async function findAwaited(
   const { voters, outgoing, learners } = node.status().membership
   if (learners.length === 0 && voters.length <= DEFAULT_VOTERS) return undefined
   const reply = await askLeader()
-  // A leader of release 0.2 takes no votes back.
+  // A 0.2 leader does not demote closing voters.
   if (hasData(reply) && reply.from === undefined) return undefined
   if (hasData(reply) && reply.report !== undefined) return reply.report.awaited
   return [...voters, ...outgoing].includes(node.id) ? LEADER : undefined

@@ -2,12 +2,13 @@ import { finished, Readable } from 'node:stream'
 
 type Destination = NodeJS.WritableStream & { destroy?(error: Error): void }
 
-/** A net for readers that begin, and then drop the stream. */
+/** Cleans up streams that are abandoned after a partial read. */
 const dropped = new FinalizationRegistry<AbortController>((ended) => ended.abort())
 
 /**
- * Chunks as a stream of Node, which is what web frameworks send. Nothing happens until it is read. The
- * signal that `open` gets aborts when the reader has gone; the chunks must then fail, not end.
+ * A `Readable` that does no work until it is first read, for use with web frameworks. The signal
+ * passed to `open` aborts when the consumer goes away. The generator must then throw rather than
+ * return.
  */
 export class LazyStream extends Readable {
   readonly #ended = new AbortController()
@@ -20,12 +21,15 @@ export class LazyStream extends Readable {
     dropped.register(this, this.#ended)
   }
 
-  /** Past the stream, which reads ahead, and whose ticks are outside of virtual time. */
+  /**
+   * Bypasses `Readable` if possible, because it reads ahead and schedules work outside virtual
+   * time.
+   */
   override async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
     yield* this.#hasReadAhead ? this.iterator() : this.#chunks
   }
 
-  /** Node's own neither notices a client that hangs up, nor survives an error without a listener. */
+  /** The built-in `pipe` ignores client disconnects and leaves source errors unhandled. */
   override pipe<To extends NodeJS.WritableStream>(to: To, options?: { end?: boolean }): To {
     const unwatch = finished(to, { readable: false }, () => this.destroy())
     this.once('end', unwatch).on('error', (error) => {
@@ -34,7 +38,7 @@ export class LazyStream extends Readable {
     return super.pipe(to, options)
   }
 
-  /** Express sends every object as JSON, and that would pass for a backup. */
+  /** Express serialises objects as JSON, and that response could be mistaken for a backup. */
   toJSON(): never {
     throw new TypeError('a backup is a stream: send it with pipeline(backup, response)')
   }

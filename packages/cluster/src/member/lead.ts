@@ -1,15 +1,21 @@
 import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
 import { type Parts, succeeds } from './parts.ts'
 
-/** One term as the leader. */
+/** Context passed to the `lead` callback for one leadership term. */
 export interface Leadership {
-  /** Aborts when this member no longer leads, when it closes, or with the signal of the call. */
+  /** Aborts when this member loses leadership or closes, or when the caller's signal aborts. */
   readonly signal: AbortSignal
-  /** Greater for every later leader, so another system can refuse the writes of an earlier one. */
+  /**
+   * The Raft term. It increases with each new leader, so other systems can use it as a fencing
+   * token.
+   */
   readonly term: Term
 }
 
-/** Runs `work` in each term of this node as the leader, one run at a time, until it ends by itself. */
+/**
+ * Runs `work` each time this node becomes leader, until a run completes within its term. Runs never
+ * overlap.
+ */
 export async function lead(
   node: RaftNode,
   { settings, lifetime }: Parts,
@@ -24,9 +30,9 @@ export async function lead(
     signal.addEventListener('abort', end)
     const watching = endWithTerm(node, term, ended)
     try {
-      // The work must see all that earlier leaders have committed (§8).
+      // Read barrier: the callback must see all entries committed by earlier leaders (§8).
       if (!(await succeeds(node.read({ signal: ended.signal })))) {
-        // A full queue refuses at once, and empties only if the event loop runs.
+        // A full read queue rejects immediately, so yield to let it drain.
         await lifetime.sleep(settings.node.tickMs)
         continue
       }
@@ -42,7 +48,7 @@ export async function lead(
   }
 }
 
-/** Null if the signal aborts or the node stops first. */
+/** Waits for leadership and returns the term, or null if the signal aborts or the node stops. */
 async function awaitTerm(node: RaftNode, signal: AbortSignal): Promise<Term | null> {
   try {
     for await (const { role, term } of node.watch({ signal })) if (role === 'leader') return term
@@ -62,7 +68,10 @@ async function endWithTerm(node: RaftNode, term: Term, ended: AbortController): 
   ended.abort(new RaftError('NOT_LEADER', `this member no longer leads in term ${term}`))
 }
 
-/** A call of the work may fail with the term before the watcher has seen its end. */
+/**
+ * Checks the status directly, because the callback may fail on leadership loss before the signal
+ * aborts.
+ */
 function hasEnded(node: RaftNode, term: Term, signal: AbortSignal): boolean {
   const status = node.status()
   return signal.aborted || status.role !== 'leader' || status.term !== term

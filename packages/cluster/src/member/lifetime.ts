@@ -1,13 +1,13 @@
 import { type Environment, RaftError } from '@coracle/raft-core'
 
-/** The resources and the background work of a member. */
+/** Owns a member's resources and background tasks. */
 export class Lifetime {
-  /** Resolves when all resources are disposed: with the cause of the end, or null. */
+  /** Resolves after all resources are disposed, with the error that stopped the member or null. */
   readonly stopped: Promise<Error | null>
   readonly #environment: Environment
   readonly #ended = new AbortController()
   readonly #resources: AsyncDisposable[] = []
-  /** Each rejects one wait. */
+  /** Reject callbacks of pending waits. */
   readonly #waits = new Set<(reason: unknown) => void>()
   #stop: (cause: Error | null) => void = () => {}
 
@@ -27,7 +27,7 @@ export class Lifetime {
     return resource
   }
 
-  /** Owns a resource until the result is disposed, which disposes the resource. */
+  /** Registers a resource and returns a handle that disposes it early. */
   lend(resource: AsyncDisposable): AsyncDisposable {
     this.own(resource)
     return {
@@ -38,12 +38,12 @@ export class Lifetime {
     }
   }
 
-  /** The member ends if the work fails. */
+  /** Runs a background task. A failure stops the member. */
   spawn(work: Promise<unknown>): void {
     work.catch((error: Error) => this.end(error))
   }
 
-  /** Settles like `work`, or rejects when waits are interrupted. */
+  /** Runs `work`, rejecting early if `interrupt` is called. */
   wait<Value>(work: () => Promise<Value>): Promise<Value> {
     return new Promise((resolve, reject) => {
       this.signal.throwIfAborted()
@@ -58,7 +58,7 @@ export class Lifetime {
     await this.within(ms, new Promise(() => {}))
   }
 
-  /** Settles like `work`, or resolves with undefined after `ms`. */
+  /** Waits for `work`, or resolves with undefined after `ms`. */
   async within<Value>(ms: number, work: Promise<Value>): Promise<Value | undefined> {
     let cancel = (): void => {}
     const timeout = new Promise<undefined>((wake) => {
@@ -72,13 +72,16 @@ export class Lifetime {
     }
   }
 
-  /** Rejects all waits, now and later, but keeps the resources: a start may be acquiring one. */
+  /**
+   * Rejects pending and future waits. Does not dispose resources, because startup may still be
+   * acquiring them.
+   */
   interrupt(reason: unknown): void {
     this.#ended.abort(reason)
     for (const reject of this.#waits) reject(this.signal.reason)
   }
 
-  /** Only the first cause counts. */
+  /** Stops the member. Only the first cause is recorded. */
   end(cause: Error | null): void {
     this.#stop(cause)
     this.interrupt(cause ?? new RaftError('STOPPED', 'the member was closed'))

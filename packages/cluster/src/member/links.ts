@@ -1,16 +1,16 @@
 import type { Environment, Membership, NodeId, Peer, Transport } from '@coracle/raft-core'
 
 /**
- * Stands between a node and its transport. It notes whom the node hears, leads to members that have
- * moved, and spares the connections between learners, which have nothing to tell each other.
+ * Transport wrapper that records each peer's last contact time, overrides the addresses of moved
+ * peers, and avoids unnecessary connections between learners.
  */
 export class Links {
-  /** The transport for the node. */
+  /** The wrapped transport to pass to the node. */
   readonly transport: Transport
   readonly #inner: Transport
   readonly #environment: Environment
   #peers: readonly Peer[] = []
-  /** Only for `#peers`. */
+  /** Last contact time of each current peer. */
   #heardAtMs = new Map<NodeId, number>()
   readonly #detours = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
   #spared = new Set<NodeId>()
@@ -34,7 +34,7 @@ export class Links {
         this.#connect()
       },
       send: (message) => {
-        // The other learner may have become a voter while this one was away.
+        // Connect on demand: the peer may have been promoted while this learner was offline.
         if (this.#spared.delete(message.to)) this.#connect()
         inner.send(message)
       },
@@ -43,7 +43,7 @@ export class Links {
     }
   }
 
-  /** The time since the last message of this member; infinite if there was none. */
+  /** Time since the peer's last message, or Infinity if none was received. */
   silentMs(id: NodeId): number {
     return this.#environment.now() - (this.#heardAtMs.get(id) ?? -Infinity)
   }
@@ -57,8 +57,8 @@ export class Links {
   }
 
   /**
-   * Reaches a member at this address for a while. Only a leader can change the address in the
-   * membership, and after all members have moved there is none.
+   * Temporarily overrides a peer's address. Only a leader can update the membership, and without
+   * overrides no leader could be elected after all addresses change.
    */
   detour({ id, address }: Peer, forMs: number): void {
     const listed = this.#peers.find((peer) => peer.id === id)?.address

@@ -1,8 +1,8 @@
 import { RaftError, type Transport, type TransportHandlers } from '@coracle/raft-core'
 
 /**
- * Starts a transport before its node, since an empty member must reply to requests. Returns the
- * transport for `startNode`; until that starts it, messages are dropped.
+ * Starts the transport before the node exists, because an empty member must serve bootstrap
+ * requests. Returns a wrapper for `startNode`. Raft messages are dropped until the node starts.
  */
 export async function startListening(transport: Transport): Promise<Transport> {
   let node: TransportHandlers | null = null

@@ -2,52 +2,60 @@ import type { NodeId, RaftNode, ReadOptions, Waiting } from '@coracle/raft-core'
 import type { Health } from '../health.ts'
 import type { Leadership } from './lead.ts'
 
-/** A node whose membership is managed for it. */
+/** A Raft node with automatic membership management. */
 export interface Member<Result = unknown> extends AsyncDisposable {
-  /** The node, for proposals, reads and its status. The member disposes it. */
+  /** The underlying Raft node, for proposals, reads and status. It is disposed with the member. */
   readonly node: RaftNode<Result>
 
   /**
-   * Resolves when the member has stopped and released its port and directory: with null after
-   * `close`, with a `RaftError` of code `REMOVED` after its removal, else with the failure.
+   * Resolves once the member has stopped and released its port and directory. The value is null
+   * after `close`, a `REMOVED` `RaftError` after removal, or otherwise the fatal error.
    */
   readonly stopped: Promise<Error | null>
 
   /**
-   * Removes the member with this id permanently, for example one whose machine is gone. Works on
-   * every member. Rejects with a `RaftError`: `MEMBERSHIP_CHANGE_REFUSED` for an unknown id or the
-   * last member; `OUTCOME_UNKNOWN` after the request timeout, and then the call can be repeated.
+   * Permanently removes a member, for example after a machine failure. Can be called on any member.
+   * Rejects with a `RaftError`: `MEMBERSHIP_CHANGE_REFUSED` for an unknown ID or the last member,
+   * or `OUTCOME_UNKNOWN` on timeout, which is safe to retry.
    */
   remove(id: NodeId, options?: Waiting): Promise<void>
 
-  /** Removes this member permanently, and closes it. Rejects as `remove` does. */
+  /**
+   * Permanently removes this member from the cluster and closes it. Rejects with the same errors as
+   * `remove`.
+   */
   leave(options?: Waiting): Promise<void>
 
   /**
-   * Hands its vote to a learner if one is ready, hands leadership over and stops, but stays a member:
-   * for restarts. The same as disposal.
+   * Shuts down gracefully without leaving the cluster, so the member can be restarted. Transfers
+   * its vote to a ready learner, if any, and transfers leadership. Equivalent to disposing the
+   * member.
    */
   close(): Promise<void>
 }
 
-/** What a service needs to run a member, whatever its state machine. */
+/** Health, leadership and backup operations, independent of the state machine. */
 export interface Operations {
   /**
-   * The health as far as this member knows it, without a request: for probes and metrics. Only the
-   * leader knows `tolerance`, `lag` and `silentMs`.
+   * Returns the local view of cluster health without a network request, for probes and metrics.
+   * `tolerance`, `lag` and `silentMs` are available only on the leader.
    */
   health(): Health
 
-  /** The same with the knowledge of the leader, for which it waits up to an election timeout. */
+  /**
+   * Returns cluster health including the leader's replication report. Falls back to the local view
+   * if the leader is unresponsive for an election timeout.
+   */
   fetchHealth(options?: Waiting): Promise<Health>
 
   /**
-   * Runs `work` whenever this member becomes the leader, once it has applied all earlier writes. The
-   * work must end when its signal aborts, and what it throws after that counts as its end. A leader
-   * that is cut off notices that up to two election timeouts late, so two runs can overlap.
+   * Runs `work` each time this member becomes leader, after all earlier writes are applied. The
+   * callback must stop when its signal aborts; errors thrown after that are ignored. A partitioned
+   * leader can take up to two election timeouts to step down, so runs on different members can
+   * overlap.
    *
-   * Resolves when `work` returns while the member still leads, when the member stops, or when
-   * `signal` aborts. Rejects if `work` throws while the member leads.
+   * Resolves when `work` returns while the member is still leader, when the member stops, or when
+   * `signal` aborts. Rejects if `work` throws while the member is leader.
    *
    * @example
    * await member.lead(async ({ signal }) => {
@@ -57,10 +65,11 @@ export interface Operations {
   lead(work: (leadership: Leadership) => unknown, options?: Waiting): Promise<void>
 
   /**
-   * A backup with a checksum, for `restoreBackup` and `readBackup`. It has every write that was
-   * acknowledged before its first chunk was asked for. Works on every member; without a majority,
-   * pass `consistency: { atLeast: 0 }`. The chunks fail as `node.read` and `node.snapshot` do.
-   * The result is also a `Readable` of Node, which a web framework can send.
+   * Streams a checksummed backup for `restoreBackup` and `readBackup`. It includes every write
+   * acknowledged before the first chunk is requested. Can be called on any member; without a
+   * quorum, pass `consistency: { atLeast: 0 }`. The stream fails with the same errors as
+   * `node.read` and `node.snapshot`. It is also a Node.js `Readable`, so web frameworks can send it
+   * directly.
    *
    * @example
    * await pipeline(member.backup(), createWriteStream('orders.backup'))
@@ -71,9 +80,9 @@ export interface Operations {
 /** The result of `startMember`. */
 export interface RunningMember<Result = unknown> extends Member<Result>, Operations {
   /**
-   * The first half of `close`, for a package that drains its calls before the second. The member is
-   * no longer ready, ends the work of `lead` and hands its vote over, while its node serves on.
-   * Never rejects: `close` reports a failure.
+   * Runs the first phase of `close`, so that callers can drain requests before the node stops.
+   * Marks the member as not ready, aborts `lead` callbacks and transfers the vote. Never rejects;
+   * failures are reported by `close`.
    *
    * @internal
    */

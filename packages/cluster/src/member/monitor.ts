@@ -9,14 +9,14 @@ import type { Supervisor } from './supervisor.ts'
 import { describeStranger } from './survey.ts'
 import { Vitals } from './vitals.ts'
 
-/** Reports the health of a member, and logs its elections. */
+/** Reports a member's health and logs leader changes. */
 export class Monitor {
   readonly #node: RaftNode
   readonly #parts: Parts
   readonly #supervisor: Supervisor
   readonly #vitals: Vitals
   #leaderChanges = 0
-  /** Callers share the request in flight. */
+  /** The in-flight leader request, shared by concurrent callers. */
   #asking: Promise<Report | undefined> | null = null
   readonly #askLeader = bindContext(() => this.#supervisor.askLeader())
 

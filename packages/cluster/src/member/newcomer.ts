@@ -30,26 +30,32 @@ import type { Parts } from './parts.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * A member with an empty storage. It runs no node until it knows its cluster.
+ * Bootstraps or joins a cluster for a member with empty storage, before its node starts.
  *
- * Replies can outlive the disk of their sender. A founds, tells B, loses its disk, and finds B and C
- * empty, since the reply to B is still in flight. If A founded again and B then accepted that reply,
- * their logs would start with different entries. So founding takes two rounds with the same ids,
- * which prove that all founders were empty at one moment, and the second round makes each of them
- * discard the replies to its earlier requests.
+ * Bootstrap must tolerate stale replies. Suppose A bootstraps, replies to B and loses its disk.
+ * While that reply is in flight, B and C still appear empty. If A bootstrapped again and B then
+ * accepted the old reply, their logs would start with different entries. Bootstrap therefore needs
+ * two rounds with identical IDs, proving that all initial members were empty at the same time. The
+ * second round also makes each member discard replies to its earlier requests.
  */
 export class Newcomer {
   readonly #parts: Parts
   readonly #foundsFromMs: number
-  /** Members that have called, and until when they are waited for unless they prove to be strangers. */
+  /**
+   * Expiry times of members that contacted us. They block bootstrap unless they belong to an
+   * unrelated cluster.
+   */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
-  /** The cluster to enter, as it was last seen. */
+  /** Last known state of the cluster to join. */
   #cluster: MemberReply | undefined
-  /** Where members of it have replied. One that falls silent may be its last survivor. */
+  /**
+   * Addresses where that cluster was seen. Unreachable addresses are kept, because they may hold
+   * the last copy of the data.
+   */
   readonly #survivors = new Set<string>()
   #isAdmitted = false
-  /** The replies in flight are void. */
+  /** If true, in-flight replies are stale and must be discarded. */
   #isFenced = false
 
   constructor(parts: Parts) {
@@ -72,7 +78,7 @@ export class Newcomer {
     return { state: 'empty', from, id: self.id, founders: settings.founders, isJoining, callers }
   }
 
-  /** Resolves when this member has founded a cluster, or one lists it. */
+  /** Resolves once this member has bootstrapped a cluster or been added to one. */
   async admission(): Promise<Admission> {
     const { self, settings, lifetime } = this.#parts
     if (settings.founders.length + settings.join.length === 0)
@@ -114,7 +120,10 @@ export class Newcomer {
     return { membership }
   }
 
-  /** Asks the members of its cluster to add it, and everybody else `question`. Leaves out strangers. */
+  /**
+   * Sends join requests to known cluster members and `question` to other contacts. Omits replies
+   * from unrelated clusters.
+   */
   async #ask(question: Question): Promise<Replies> {
     const { self, contacts } = this.#parts
     await contacts.resolve()
@@ -147,7 +156,7 @@ export class Newcomer {
       (this.#callers.has(address) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
-    // The options outweigh whoever else has been heard of.
+    // Configured contacts take precedence over discovered peers.
     const chosen = membersAmong(new Map([...intended].filter(([at]) => named.includes(at))))
     const cluster = chooseCluster(chosen.length > 0 ? chosen : membersAmong(intended))
     for (const [address, reply] of replies) {
@@ -166,7 +175,7 @@ export class Newcomer {
     return intended
   }
 
-  /** The addresses at which a cluster of this member may live on. */
+  /** Lists addresses where this member's cluster may still exist. */
   #listAwaited(): readonly string[] {
     const nowMs = this.#parts.settings.environment.now()
     for (const [address, untilMs] of this.#callers) {
@@ -186,7 +195,10 @@ export class Newcomer {
       : `${silent.join(' or ')}, where its cluster was seen. If that is gone for good, restart this member`
   }
 
-  /** An empty directory can be copied, too: the id in it may belong to a process at another address. */
+  /**
+   * Even an empty data directory contains an ID and can be cloned, so the registered address must
+   * be probed first.
+   */
   #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#parts.self.address || replies.has(listed)
   }

@@ -7,7 +7,9 @@ import type { ClusterOptions, MemberOptions, Settings } from '../options.ts'
 import type { Lifetime } from './lifetime.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** The waiting ends before the node is disposed, which waits for its writes. */
+/**
+ * Cancels disk space waits on shutdown, because disposing the node blocks on its pending writes.
+ */
 export function openSpace(
   options: Pick<MemberOptions<unknown>, 'space'>,
   { log }: Settings,
@@ -18,7 +20,10 @@ export function openSpace(
   return space
 }
 
-/** A process manager may start the next process while the last one still has the directory. */
+/**
+ * Opens the storage, retrying while it is locked. During a restart, the previous process may still
+ * hold the lock.
+ */
 export async function openData(
   { storage, location = '' }: Pick<ClusterOptions, 'storage' | 'location'>,
   settings: Settings,
@@ -29,7 +34,8 @@ export async function openData(
   const { address, environment, lockTimeoutMs } = settings
   const deadline = environment.now() + lockTimeoutMs
   const waiting = new WaitingLog({ id: location, address }, settings)
-  // The working directory may change between two attempts. The storage refuses what is no path.
+  // Resolve once, because the working directory may change between retries. The storage rejects
+  // invalid paths.
   const path = typeof location === 'string' && location !== '' ? resolve(location) : location
   const onError = ({ message }: Error): void =>
     settings.log({ level: 'warn', type: 'disk-fault', message })

@@ -7,7 +7,7 @@ import type { Lifetime } from './lifetime.ts'
 import type { Links } from './links.ts'
 import type { Presence } from './presence.ts'
 
-/** What a member has before and after its node starts. */
+/** Dependencies shared by a member's components, available before the node starts. */
 export interface Parts {
   readonly self: Peer
   readonly settings: Settings
@@ -19,7 +19,10 @@ export interface Parts {
   readonly links: Links
 }
 
-/** False after an operational error. One that stops the node is reported by `stopped`. */
+/**
+ * Returns false if the request fails with a `RaftError`. Fatal errors are reported through
+ * `stopped`.
+ */
 export async function succeeds(request: Promise<unknown>): Promise<boolean> {
   try {
     await request

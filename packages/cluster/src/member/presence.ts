@@ -3,10 +3,10 @@ import { drawId, type MemberData } from '../data/member-data.ts'
 import type { Settings } from '../options.ts'
 import type { MemberReply, Phase, Sender } from '../protocol/messages.ts'
 
-/** What this process tells others about itself. */
+/** The state that this process advertises to its peers. */
 export class Presence {
   phase: Phase
-  /** Null until it has started. */
+  /** Null until the node starts. */
   node: Pick<RaftNode, 'status'> | null = null
   readonly process: string
   readonly #self: Peer

@@ -17,11 +17,11 @@ import type { Parts } from './parts.ts'
 import { URGENT_TIMEOUTS } from './survey.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** A member with data. It runs no node until its contacts, its peers and its callers agree with that. */
+/** Validates a restarting member's data against its contacts and peers before the node starts. */
 export class Returner {
   readonly #parts: Parts
   readonly #sinceMs: number
-  /** The members with data of another cluster or another membership that have called. */
+  /** Addresses of non-empty members that contacted us but are not in our membership. */
   readonly #callers = new Set<string>()
 
   constructor(parts: Parts) {
@@ -37,7 +37,10 @@ export class Returner {
     return reply
   }
 
-  /** Resolves, with the last replies, when the member may run its node. Rejects if it must not. */
+  /**
+   * Resolves with the latest replies once it is safe to start the node. Rejects if the data must
+   * not be used.
+   */
   async check(): Promise<Replies> {
     const { self, settings, lifetime, contacts, presence } = this.#parts
     const waiting = new WaitingLog(self, settings)
@@ -52,7 +55,8 @@ export class Returner {
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // In the same turn as the decision: whoever calls from now on must give way.
+    // Set synchronously with the decision, so that any conflicting member that probes later backs
+    // off.
     presence.phase = 'starting'
     return replies
   }
@@ -63,7 +67,8 @@ export class Returner {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // A request to a machine that is down takes longer than an empty founder listens after its start.
+    // Resend periodically, because a request to a down host takes longer to time out than the
+    // bootstrap delay.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))

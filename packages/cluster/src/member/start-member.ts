@@ -20,17 +20,17 @@ import { Presence } from './presence.ts'
 import { Returner } from './returner.ts'
 import { Supervisor } from './supervisor.ts'
 
-/** The timeout of a request to another member, in election timeouts. */
+/** Peer request timeout, in election timeouts. */
 const REQUEST_TIMEOUTS = 3
 
 /**
- * Starts a member, which founds a cluster, joins one, or returns to its own. Resolves when it has
- * caught up, and has taken a vote if the cluster needs one. It waits for its peers until `signal`
- * aborts, and logs for whom.
+ * Starts a member, which bootstraps, joins or rejoins a cluster. Resolves once the member has
+ * caught up and, if the cluster needs another voter, been promoted. Waits for peers until `signal`
+ * aborts, and logs what it is waiting for.
  *
- * Rejects with a TypeError or a RangeError for an unknown or invalid option; with `REMOVED` if the
- * storage belongs to a removed member; with `WRONG_STORAGE` if it is the copy of a running member,
- * or belongs to another cluster than the contacts do; otherwise as `startNode` does.
+ * Rejects with a TypeError or RangeError for an unknown or invalid option, with `REMOVED` if the
+ * member was removed, or with `WRONG_STORAGE` if the storage is a copy of a running member's or
+ * belongs to a different cluster from its contacts. Errors from `startNode` are propagated.
  *
  * @example
  * await using member = await startMember({ stateMachine, address, founders, secret, location })
@@ -112,7 +112,7 @@ async function start<Result>(
   const supervisor = new Supervisor(node, parts, checked)
   const monitor = new Monitor(node, parts, supervisor)
   stage = supervisor
-  // A new member has no state that it could serve.
+  // A new member always waits, because it has no local state to serve.
   if (settings.waitForMajority || data.isEmpty) await supervisor.settle()
   else {
     lifetime.spawn(supervisor.settle())

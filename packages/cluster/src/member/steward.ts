@@ -16,14 +16,14 @@ import { Attendance } from './attendance.ts'
 import type { Question } from './contacts.ts'
 import { type Parts, succeeds } from './parts.ts'
 
-/** Keeps what the members say of themselves, and changes the membership while the node leads. */
+/** Tracks each member's advertised state and, on the leader, makes automatic membership changes. */
 export class Steward {
   readonly attendance: Attendance
   readonly #node: RaftNode
   readonly #parts: Parts
   readonly #statements = new Map<NodeId, Statement>()
   #twoVotersSinceMs: number | null = null
-  /** The learners that are being asked before their promotion. */
+  /** Learners with a pre-promotion probe in flight. */
   readonly #consulted = new Set<NodeId>()
 
   constructor(node: RaftNode, parts: Parts) {
@@ -32,7 +32,10 @@ export class Steward {
     this.attendance = new Attendance(parts)
   }
 
-  /** The probe of this member. That of a leader passes on what its successor must know. */
+  /**
+   * The probe request to send. A leader includes member downtimes so that the next leader inherits
+   * them.
+   */
   get probe(): Question {
     const status = this.#node.status()
     const absences = status.role === 'leader' ? this.attendance.listAbsences(status) : undefined
@@ -44,18 +47,19 @@ export class Steward {
     const { self, settings, links } = this.#parts
     const { id, address, process, phase } = sender
     if (id === self.id && process !== this.#parts.presence.process) return
-    // Before that phase it may be a copy, and after it the membership has its address.
+    // Override the address only while the peer is starting. Earlier it could be a clone, and later
+    // the membership is up to date.
     if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return
     const known = this.#statements.get(id)
     const isSameProcess = known?.sender?.process === process
-    // A process does not return from closing, so any other word of it was overtaken.
+    // `closing` is a terminal phase, so any other phase from the same process is stale.
     if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
     this.#statements.set(id, { sender, sinceMs: settings.environment.now() })
   }
 
-  /** The members at this address have had their chance to speak. */
+  /** Marks the members at this address as probed, even if they reported no state. */
   noteAsked(address: string): void {
     const sinceMs = this.#parts.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)
@@ -63,20 +67,26 @@ export class Steward {
         this.#statements.set(peer.id, { sender: null, sinceMs })
   }
 
-  /** Undefined if the member has not been asked. */
+  /** Returns undefined if the member has not been probed. */
   findPhase(id: NodeId): Phase | undefined {
     const statement = this.#statements.get(id)
     return statement && (statement.sender?.phase ?? 'serving')
   }
 
-  /** Only the leader is told of every change, so a new one asks anew. */
+  /**
+   * Clears cached state after an election. It may be stale, because members report changes only to
+   * the leader.
+   */
   beginTerm(): void {
     this.attendance.beginTerm()
     this.#statements.clear()
     this.#twoVotersSinceMs = null
   }
 
-  /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
+  /**
+   * Attempts one membership change if this node is the leader. Callers retry until the change takes
+   * effect.
+   */
   async change(request?: Request): Promise<void> {
     let status = this.#node.status()
     let changes = this.#plan(status, request)
@@ -95,7 +105,7 @@ export class Steward {
     this.#parts.settings.log({ level: 'info', type: 'membership-changed', message, fields })
   }
 
-  /** Undefined unless the node leads. */
+  /** Returns the replication report, or undefined if this node is not the leader. */
   report(to?: NodeId): Report | undefined {
     const status = this.#node.status()
     if (status.role !== 'leader') return undefined
@@ -115,7 +125,10 @@ export class Steward {
     return { progress, awaited }
   }
 
-  /** A learner may have begun to close since its last word. False unless all of them have replied. */
+  /**
+   * Probes learners before promotion in case they are shutting down. Returns true if all of them
+   * reply.
+   */
   async #consult(ids: readonly NodeId[]): Promise<boolean> {
     const { contacts } = this.#parts
     if (ids.some((id) => this.#consulted.has(id))) return false
@@ -125,7 +138,7 @@ export class Steward {
       const reply = await contacts.send(address, this.probe)
       this.#consulted.delete(id)
       this.note(reply.from)
-      // Another member may answer at that address. One of release 0.2 does not name itself.
+      // Check the ID, because the address may have been reused. Release 0.2 does not send its ID.
       return reply.state === 'member' && (reply.from?.id ?? id) === id
     }
     return (await Promise.all(learners.map(ask))).every(Boolean)
@@ -156,7 +169,10 @@ export class Steward {
   }
 }
 
-/** A change is not complete while it is uncommitted or joint, or while a leader without a vote hands over. */
+/**
+ * True while the membership is uncommitted or joint, or a demoted leader is still transferring
+ * leadership.
+ */
 export function isChanging(status: NodeStatus): boolean {
   const { id, role, membership, membershipIndex, commitIndex } = status
   if (membershipIndex > commitIndex || membership.outgoing.length > 0) return true

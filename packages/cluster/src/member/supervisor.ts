@@ -24,17 +24,17 @@ import { isChanging, Steward } from './steward.ts'
 import { Survey, URGENT_TIMEOUTS } from './survey.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** A member says nothing of a wait that is as short as an election. */
+/** Waits shorter than this many election timeouts are not logged. */
 const QUIET_TIMEOUTS = 2
 
-/** Keeps a running node in its cluster, from its start to its close. */
+/** Manages a running node's cluster membership from startup to shutdown. */
 export class Supervisor {
   readonly steward: Steward
   readonly survey: Survey
   readonly claimants: Claimants
   readonly #node: RaftNode
   readonly #parts: Parts
-  /** What the start waits for once there is a leader; null after the start. */
+  /** The condition blocking startup once a leader exists. Null after startup. */
   #awaited: string | null = 'the log of the leader'
 
   constructor(node: RaftNode, parts: Parts, checked: Replies) {
@@ -45,7 +45,7 @@ export class Supervisor {
     this.claimants = new Claimants(parts)
   }
 
-  /** Resolves when the node has caught up, and has taken a vote if that makes the cluster safer. */
+  /** Resolves once the node has caught up and, if that improves fault tolerance, been promoted. */
   async settle(): Promise<void> {
     const { self, settings, lifetime, presence } = this.#parts
     if (self.address !== NO_ADDRESS) {
@@ -60,14 +60,19 @@ export class Supervisor {
     if (presence.phase === 'starting') presence.phase = 'serving'
   }
 
-  /** Gives the vote of this member to a learner. A learner only says that it cannot take one. */
+  /**
+   * Announces shutdown. A voter transfers its vote, and a learner becomes ineligible for promotion.
+   */
   async resign(): Promise<void> {
     const { settings, presence } = this.#parts
     presence.phase = 'closing'
     if (settings.handOver) await handVoteOver(this.#node, this.#parts, () => this.#sendToLeader())
   }
 
-  /** Undefined if there is no leader, if it is of release 0.2, or if it does not respond. */
+  /**
+   * Fetches the leader's report. Returns undefined if the leader is unknown, unresponsive or
+   * running release 0.2.
+   */
   async askLeader(): Promise<Report | undefined> {
     const reply = await this.#sendToLeader()
     return hasData(reply) ? reply.report : undefined
@@ -83,7 +88,8 @@ export class Supervisor {
       await this.steward.change(request)
     }
     const { membership, durableIndex } = this.#node.status()
-    // After a crash this member would be empty again, while others acted on its reply.
+    // Do not advertise a membership until it is durable, because peers would act on state that a
+    // crash could erase.
     if (durableIndex === 0) return { state: 'starting', from: presence.sender }
     const heard = membership.peers
       .map(({ id }) => id)
@@ -123,14 +129,14 @@ export class Supervisor {
     if (isChanging(status)) return 'the end of a membership change'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // A voter reports too: the leader may still hold that it is closing, and would give its vote away.
+    // Voters must report too, or the leader could demote them based on a stale `closing` phase.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply of the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
     if (reply.from !== undefined)
       return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
-    // A leader of release 0.2 gives no advice, and promotes one learner at a time.
+    // A 0.2 leader sends no report and promotes one learner at a time.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
     return isBesideVoter || voters.length < (this.#parts.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
@@ -150,7 +156,7 @@ export class Supervisor {
       peer: self,
     }
     const reply = leader === self ? this.reply(own) : contacts.send(leader.address, PROBE)
-    // With its handshakes, a request to a distant leader can take longer than an election timeout.
+    // Including handshakes, a request to a distant leader can take longer than an election timeout.
     for (;;) {
       const received = await lifetime.within(settings.electionMs, reply)
       if (received !== undefined || leader === self) return received

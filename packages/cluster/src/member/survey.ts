@@ -12,28 +12,34 @@ import { IDLE_TIMEOUTS } from './attendance.ts'
 import type { Parts } from './parts.ts'
 import type { Steward } from './steward.ts'
 
-/** The intervals at which an address is asked, in election timeouts. */
+/** Polling intervals, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
-/** For a process that may only be slow, since each request costs it a handshake. Founders listen longer. */
+/**
+ * Interval for possibly overloaded peers, since each request costs a handshake. Shorter than the
+ * bootstrap delay.
+ */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
 
-/** A request to a machine that is gone takes its whole timeout, so one alone could miss its successor. */
+/**
+ * A request to a down host blocks until it times out, so a second request is needed to detect a
+ * replacement in time.
+ */
 const MAX_PENDING = 2
 
 /**
- * The questions of a running member. The leader asks all members and contacts, and so does a member
- * that hears no leader; all others ask nobody. So a member learns that it was removed or copied, the
- * leader learns who has moved, and founders that lost their disks learn that their cluster exists.
+ * Polls all members and contacts while this member is the leader or has no leader. Polling detects
+ * removal, cloned data directories and address changes. It also prevents initial members that lost
+ * their disks from bootstrapping a second cluster.
  */
 export class Survey {
-  /** The latest reply of each address that is asked. */
+  /** The latest reply from each polled address. */
   readonly replies: Map<string, Reply>
   readonly #node: RaftNode
   readonly #parts: Parts
   readonly #steward: Steward
   readonly #askedAtMs = new Map<string, number>()
-  /** The requests in flight, by address. */
+  /** Number of in-flight requests per address. */
   readonly #pending = new Map<string, number>()
   #resolvedAtMs: number
 
@@ -49,13 +55,13 @@ export class Survey {
     }
   }
 
-  /** The contacts of the options at which another cluster runs. */
+  /** Configured contacts that belong to a different cluster. */
   get strangers(): readonly string[] {
     const { contacts } = this.#parts
     return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
   }
 
-  /** The leader, if it is this member or was heard within an election timeout. */
+  /** Returns the leader's ID if it is this member or was in contact within an election timeout. */
   findLeader({ id, leader }: NodeStatus): string | null {
     const { links, settings } = this.#parts
     const { electionMs, node } = settings
@@ -64,7 +70,10 @@ export class Survey {
     return links.silentMs(leader) <= patienceMs ? leader : null
   }
 
-  /** Sends the requests that are due. It does not wait for them, since one may take its whole timeout. */
+  /**
+   * Sends all due requests without waiting for replies, since a request may block until it times
+   * out.
+   */
   askWhoIsDue(): void {
     const { self, settings, contacts, lifetime, presence } = this.#parts
     const status = this.#node.status()
@@ -91,7 +100,8 @@ export class Survey {
       this.#resolvedAtMs = nowMs
       lifetime.spawn(contacts.resolve())
     }
-    // If another process answered with this id at the listed address, this one would have stopped.
+    // Once the old address has been probed, moving is safe: a duplicate ID there would have stopped
+    // this member.
     const mayMove = isMoving && this.replies.has(listed)
     for (const address of addresses) {
       const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
@@ -114,12 +124,12 @@ export class Survey {
     )
     const reply = this.replies.get(address)
     if (!hasData(reply) && reply?.state !== 'self') {
-      // Founders that return empty listen only for a short time.
+      // Poll often enough to reach a wiped initial member within its bootstrap delay.
       const mayFound =
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    // A restored member listens only for a short time, too.
+    // A restored member also waits only briefly before it starts.
     if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#steward.findPhase(id))
@@ -139,7 +149,7 @@ export class Survey {
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
-    // A copy that is still checking will refuse itself.
+    // A clone in the `checking` phase will fail its own startup check.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
     this.#steward.note(reply.from)
@@ -157,7 +167,10 @@ export class Survey {
     return newestReply([...repliesOfCluster(own, this.replies), own]) ?? own
   }
 
-  /** A copy that has led on its own has the id of this cluster, but another history. */
+  /**
+   * A clone that became leader independently counts as foreign: it has the same cluster ID but a
+   * divergent history.
+   */
   #isStranger(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false
     const { self, presence } = this.#parts

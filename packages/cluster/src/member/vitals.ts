@@ -5,17 +5,20 @@ const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is fu
 const COMMITS_STALLED = 'no write is committed: a majority of the voters stores no entries'
 const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
 
-/** An index that follows the end of the log, and since when it has stood before that. */
+/** An index that lags behind the last log index, and when it last advanced. */
 interface Standstill {
   readonly index: LogIndex
   readonly sinceMs: number
 }
 
-/** Whether calls at this member make progress. Heartbeats do not tell, since they need no disk. */
+/**
+ * Checks that reads and writes make progress. Heartbeats are insufficient, because they involve no
+ * disk I/O.
+ */
 export class Vitals {
   readonly #node: RaftNode
   readonly #parts: Parts
-  /** Since when no read has succeeded; null if the last one has. */
+  /** Start time of the pending or failing probe read. Null after a successful read. */
   #readingSinceMs: number | null = null
   #durable: Standstill | null = null
   #committed: Standstill | null = null
@@ -27,14 +30,17 @@ export class Vitals {
     parts.lifetime.spawn(this.#watchWrites())
   }
 
-  /** Why a call would fail although there is a leader, or null. */
+  /** Returns the reason why requests would fail despite a known leader, or null. */
   findTrouble(status: NodeStatus): string | null {
     if (this.#isStalled(this.#durable, status.durableIndex)) return DISK_STALLED
     if (this.#isStalled(this.#committed, status.commitIndex)) return COMMITS_STALLED
     return this.#isOverdue(this.#readingSinceMs) ? READS_STALLED : null
   }
 
-  /** A read needs all that a call needs but the disks: a leader, its majority, and the log applied. */
+  /**
+   * A linearizable read exercises everything except the disks: the leader, its quorum and the apply
+   * loop.
+   */
   async #tryReads(): Promise<never> {
     const { settings, lifetime } = this.#parts
     const { environment, stallMs, node } = settings

@@ -2,11 +2,14 @@ import type { Peer, Position } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
 import { describePeer } from '../protocol/describe.ts'
 
-/** A normal start takes less than this many election timeouts. */
+/** Waits longer than this many election timeouts are logged as warnings. */
 const NORMAL_TIMEOUTS = 4
 const REPEAT_MS = 30_000
 
-/** Logs for whom a member waits: when that changes, when it takes long, and then periodically. */
+/**
+ * Logs why a member is waiting: when the reason changes, when the wait becomes slow, and
+ * periodically after that.
+ */
 export class WaitingLog {
   readonly #self: Peer
   readonly #settings: Settings
@@ -19,7 +22,7 @@ export class WaitingLog {
     this.#sinceMs = settings.environment.now()
   }
 
-  /** The pause before the next request: it grows from a tick to an election timeout. */
+  /** Retry delay, which grows from one tick to one election timeout. */
   get backoffMs(): number {
     const { environment, electionMs, node } = this.#settings
     return Math.min(electionMs, node.tickMs + (environment.now() - this.#sinceMs) / 4)

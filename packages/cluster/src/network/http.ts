@@ -1,4 +1,4 @@
-/** Requests between members: HTTP/1 on the port of the transport, behind its TLS. */
+/** Peer requests over HTTP/1, sharing the transport's port and TLS. */
 import { once } from 'node:events'
 import {
   type ClientRequest,
@@ -13,14 +13,14 @@ import type { Endpoint } from './network.ts'
 
 const PATH = '/coracle/cluster/v1'
 
-/** A request holds a few names, of which JSON may escape every byte. */
+/** Large enough for a few names even if JSON escapes every byte. */
 const MAX_REQUEST_BYTES = 16 << 10
-/** A reply holds a membership, with up to 1024 removed members. */
+/** Large enough for a membership with up to 1024 removed members. */
 const MAX_REPLY_BYTES = 1 << 20
 
 /**
- * Returns the `onHttp` of a transport, which owns and closes the sockets. The transport passes a
- * socket on only after its TLS handshake has proved the secret or the certificate of the caller.
+ * Creates the transport's `onHttp` handler. The transport owns the sockets and passes them on only
+ * after the TLS handshake has authenticated the peer.
  */
 export function serveRequests({ reply, timeoutMs }: Endpoint): (socket: Socket) => void {
   const server = createServer((request, response) => {
@@ -40,10 +40,13 @@ export function serveRequests({ reply, timeoutMs }: Endpoint): (socket: Socket) 
   return (socket) => server.emit('connection', socket)
 }
 
-/** The status with which a request is refused before its body is read, or null. */
+/**
+ * Returns an HTTP error status if the request can be rejected from its headers alone, otherwise
+ * null.
+ */
 function refuseByHeaders({ method, url, headers }: IncomingMessage): number | null {
   if (method !== 'POST' || url !== PATH) return 404
-  // With `insecure`, any web page could otherwise change a cluster that its browser reaches.
+  // Reject browser requests, to prevent cross-site request forgery in `insecure` mode.
   if (headers.origin !== undefined) return 403
   return Number(headers['content-length']) > MAX_REQUEST_BYTES ? 413 : null
 }
@@ -68,13 +71,14 @@ export class HttpClient {
   ): Promise<string> {
     const tls = this.#tls
     const options = { ...to, method: 'POST', path: PATH, agent: false, timeout: this.#timeoutMs }
-    // Left to Node, NODE_TLS_REJECT_UNAUTHORIZED=0 would make any server a member.
+    // Set `rejectUnauthorized` explicitly so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable
+    // peer authentication.
     const request =
       tls === undefined
         ? plainRequest(options)
         : secureRequest({ ...options, rejectUnauthorized: true, ...tls, ...tls.whenCalling })
     request.on('timeout', () => request.destroy(new Error('timed out')))
-    // After the headers, reading the body reports the failure.
+    // Errors after the response headers surface when the body is read.
     request.on('error', () => {})
     this.#open.add(request)
     try {

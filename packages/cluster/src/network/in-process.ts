@@ -2,8 +2,8 @@ import type { NodeId, Transport } from '@coracle/raft-core'
 import type { Endpoint, Network } from './network.ts'
 
 /**
- * A network of members in one process, for tests. Addresses are arbitrary names. Faults of the
- * transports affect the messages of Raft, not the requests to found, join and leave.
+ * Creates an in-process network for tests. Addresses are arbitrary strings. Injected transport
+ * faults affect Raft messages only, not bootstrap, join or leave requests.
  *
  * @example
  * const network = inProcessNetwork(memoryNetwork())
@@ -28,7 +28,7 @@ export function inProcessNetwork(transports: { transport(id: NodeId): Transport 
   }
 }
 
-/** The network of a member that runs alone. */
+/** Creates a no-op network for a standalone member. */
 export function noNetwork(): Network {
   return inProcessNetwork({
     transport: () => ({

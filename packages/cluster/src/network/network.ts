@@ -1,29 +1,31 @@
 import type { NodeId, Transport } from '@coracle/raft-core'
 
 /**
- * Connects members. A transport reaches peers by id, and a newcomer knows none: so a network also
- * carries requests to an address.
+ * Connects members. In addition to the Raft transport, which routes by ID, a network routes
+ * requests by address, because a new member has no peer IDs yet.
  */
 export interface Network {
   attach(endpoint: Endpoint): Port
 }
 
-/** A member as its network sees it. */
+/** The identity and request handler that a member registers with a network. */
 export interface Endpoint {
   readonly id: NodeId
   readonly address: string
-  /** The time after which a request of this member fails. */
+  /** Timeout for this member's requests, in milliseconds. */
   readonly timeoutMs: number
-  /** Replies to a request of another member. Rejects if it is invalid. */
+  /** Handles a peer request. Rejects if the request is invalid. */
   readonly reply: (request: string) => Promise<string>
 }
 
-/** The access of one member to its network. Disposal ends the transport and all requests. */
+/**
+ * A member's connection to a network. Disposing it closes the transport and aborts all requests.
+ */
 export interface Port extends AsyncDisposable {
-  /** Not started yet. */
+  /** The Raft transport, not yet started. */
   readonly transport: Transport
-  /** Sends a request once, and resolves with the reply to it. Rejects with the reason if none came. */
+  /** Sends a request without retrying and resolves with the reply. Rejects if no reply arrives. */
   request(address: string, request: string): Promise<string>
-  /** All addresses that a name stands for. Default: the name itself. */
+  /** Resolves a name to all of its addresses. If omitted, the name is used as is. */
   resolve?(name: string): Promise<readonly string[]>
 }

@@ -15,7 +15,10 @@ import type { TlsMaterial } from '@coracle/transport-tcp'
 import { AsnConvert } from '@peculiar/asn1-schema'
 import * as x509 from '@peculiar/asn1-x509'
 
-/** At least 32 random bytes or characters: `openssl rand -hex 32`. */
+/**
+ * A shared secret of at least 32 random bytes or characters. Generate one with
+ * `openssl rand -hex 32`.
+ */
 export type Secret = string | Uint8Array
 
 /** The certificate is public, so a short secret could be guessed offline. */
@@ -23,7 +26,7 @@ const MIN_SECRET_LENGTH = 32
 
 const COMMON_NAME = '2.5.4.3'
 const ED25519 = '1.3.101.112'
-/** An Ed25519 private key in PKCS #8, up to its 32 bytes (RFC 8410, section 7). */
+/** PKCS #8 header that precedes a 32-byte Ed25519 private key (RFC 8410, section 7). */
 const PKCS8_PREFIX = '302e020100300506032b657004220420'
 
 /** Authenticates with the first secret, and accepts peers with any of them. */
@@ -34,9 +37,10 @@ export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
     ...identities[0],
     ca: identities.map(({ cert }) => cert),
     minVersion: 'TLSv1.3',
-    // The certificate names no host. `ca` replaces the system's CAs, so only the secret passes.
+    // The certificate has no host name. Skipping the check is safe, because `ca` trusts only
+    // secret-derived certificates.
     checkServerIdentity: () => undefined,
-    // gRPC would send the host instead, but an IP address is not allowed there (RFC 6066).
+    // gRPC defaults to the host for SNI, which does not allow IP addresses (RFC 6066).
     servername: 'coracle.invalid',
   }
 }
@@ -67,7 +71,7 @@ function deriveIdentity(secret: Secret): { readonly key: string; readonly cert: 
 
 /** Peers compare certificates byte for byte, so nothing here may ever change. */
 function unsigned(publicKey: Uint8Array): x509.TBSCertificate {
-  // OpenSSL finds a trusted certificate by its name, so each secret needs its own.
+  // OpenSSL looks up trusted certificates by subject, so each secret needs a unique subject.
   const utf8String = createHash('sha256').update(publicKey).digest('hex')
   const value = new x509.AttributeValue({ utf8String })
   const commonName = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })

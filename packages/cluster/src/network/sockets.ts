@@ -1,4 +1,4 @@
-/** The network of members in separate processes: one authenticated port each. */
+/** Socket-based network with one authenticated port per member. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { Transport } from '@coracle/raft-core'
@@ -29,7 +29,7 @@ export interface SocketOptions {
    * continue. `tls` may then add other options, such as `minVersion`.
    */
   readonly tlsFiles?: TlsFiles | undefined
-  /** No authentication: whoever reaches the port can read and change the state. */
+  /** Disables authentication. Anyone who can reach the port can read and modify the data. */
   readonly insecure?: boolean
   /** The `host:port` to listen on, such as `0.0.0.0:7000`. Default: `address`. */
   readonly listen?: string
@@ -86,7 +86,10 @@ export async function socketNetwork(options: SocketOptions, cluster: Cluster): P
   }
 }
 
-/** The latest addresses of DNS names. A certificate is checked against the name, not the address. */
+/**
+ * Records DNS results so that certificates are verified against the host name rather than the IP
+ * address.
+ */
 class Names {
   readonly #addresses = new Map<string, readonly string[]>()
 

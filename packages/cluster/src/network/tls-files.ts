@@ -22,7 +22,10 @@ export interface TlsSource {
   readonly watch?: (apply: (tls: TlsMaterial) => void) => Disposable
 }
 
-/** `base` has further TLS options. Rejects with a TypeError if a file is unreadable or invalid. */
+/**
+ * Loads the PEM files and merges them with the `base` options. Rejects with a TypeError if a file
+ * is unreadable or invalid.
+ */
 export async function openTlsFiles(
   files: TlsFiles,
   base: TlsMaterial,
@@ -31,7 +34,7 @@ export async function openTlsFiles(
   checkObject('tlsFiles', files)
   const pathOf = (name: keyof TlsFiles): string => {
     checkString(`tlsFiles.${name}`, files[name])
-    // The error of a failed read would print the private key.
+    // Reject PEM content early, because a file-not-found error would leak the private key.
     if (files[name].includes('-----BEGIN'))
       throw new TypeError(`tlsFiles.${name} must be the path of a PEM file, not its content`)
     if (base[name] !== undefined) throw new TypeError(`tls.${name} conflicts with tlsFiles`)

@@ -1,13 +1,13 @@
-/** What a member tells its operator to do when it cannot go on by itself. */
+/** Recovery instructions for situations that need operator intervention. */
 import type { Membership, Peer, Position } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import { hasData, type Replies } from './messages.ts'
 
-/** A message names this many members of another cluster. */
+/** Maximum number of foreign members listed in a message. */
 const MAX_NAMED = 16
 
-/** For whom a running member without a leader waits. */
+/** Describes what a leaderless member is waiting for. */
 export function awaitedByMember(
   { voters, peers }: Membership,
   last: Position,
@@ -30,8 +30,8 @@ export function awaitedByMember(
 }
 
 /**
- * The logs of two clusters do not tell which one matters, so the operator gets both ways. The other side
- * must be gone as a whole: a machine that is emptied while the rest runs joins them again.
+ * Describes both ways to resolve a cluster conflict, since only the operator can decide which data
+ * to keep. The discarded cluster must be stopped completely, or wiped members would rejoin it.
  */
 export function describeChoice(self: Peer, others: Replies): string {
   const members = [...others.values()]

@@ -1,4 +1,4 @@
-/** The parts of messages for operators. */
+/** Formatting helpers for log and error messages. */
 import type { Peer, Position } from '@coracle/raft-core'
 import type { Replies } from './messages.ts'
 
@@ -16,7 +16,7 @@ export function describeUnreachable(replies: Replies): readonly string[] {
   )
 }
 
-/** The end of a sentence. */
+/** Formats the reasons as a message suffix. */
 export function listReasons(reasons: readonly string[]): string {
   return reasons.length === 0 ? '' : `: ${reasons.join('; ')}`
 }

@@ -1,25 +1,27 @@
-/** The rules by which a member with an empty storage founds a cluster or enters one. */
+/** Rules for bootstrapping or joining a cluster with empty storage. */
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
 import { describeUnreachable, listReasons } from './describe.ts'
 import { isSameCluster, newestReply } from './identity.ts'
 import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
 
-/** What `startNode` needs for an empty storage. */
+/** The `startNode` options required for empty storage. */
 export type Admission = { readonly membership: Membership } | { readonly contacts: readonly Peer[] }
 
-/** The index of the founding membership in the log. */
+/** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
 
-/** In this many election timeouts, a member calls on a founder that has fallen silent. */
+/** Election timeouts within which a running member probes an unresponsive initial member. */
 const CALLED_TIMEOUTS = 2
-/** In this many, a cluster elects a leader, which then calls on every silent member. */
+/**
+ * Election timeouts within which a cluster elects a leader and probes every unresponsive member.
+ */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * How long the first founder listens before it founds. All founders can lose their disks while the
- * cluster runs on, and then know no address at which to ask for it. If they are a minority of the
- * voters, the others may not have them in their options.
+ * Returns the bootstrap delay. If all initial members lose their disks, they can discover the
+ * surviving cluster only by being probed. The delay is longer if they are a minority of the voters,
+ * because the others may not list them as contacts.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
@@ -28,8 +30,9 @@ export function foundingDelayMs(settings: Settings): number {
 }
 
 /**
- * The membership that `self` may found, or null. Only the first founder founds, and only if all
- * founders are empty: one that does not reply may be the last survivor of the cluster.
+ * Returns the initial membership if `self` may bootstrap, otherwise null. Only the first initial
+ * member bootstraps, and only if all of them report empty storage. An unreachable member could hold
+ * the last copy of the data.
  */
 export function foundingMembership(
   self: Peer,
@@ -42,14 +45,14 @@ export function foundingMembership(
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
-    // Release 0.2 replies to a request that was meant for another address.
+    // Guard against aliases: release 0.2 replies even to requests intended for another address.
     if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
   return bootstrapMembership(peers)
 }
 
-/** The cluster to enter: the one to which more than half of these members belong. */
+/** Selects the cluster that a majority of the given members belong to. */
 export function chooseCluster(members: readonly MemberReply[]): MemberReply | undefined {
   for (const member of members) {
     const same = members.filter((other) => isSameCluster(member, other))
@@ -58,20 +61,22 @@ export function chooseCluster(members: readonly MemberReply[]): MemberReply | un
   return undefined
 }
 
-/** The admission of `id`, if a reply lists it as a member; otherwise null. */
+/** Returns the start options for `id` if a reply lists it as a member, otherwise null. */
 export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
     if (!membership.peers.some((peer) => peer.id === id)) continue
-    // With the first entry in its own log, a founder can be elected if the first one is lost.
+    // Write the initial entry locally, so that this member can be elected if the bootstrapping
+    // member fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
-    // The entry that adds a learner may yet be truncated. A voter may be needed to commit it.
+    // A learner waits for the commit, since its entry could be truncated. A voter cannot wait,
+    // since the commit may need its vote.
     const isVoter = membership.voters.includes(id) || membership.outgoing.includes(id)
     if (isCommitted || isVoter) return { contacts: membership.peers }
   }
   return null
 }
 
-/** For whom an empty member waits. */
+/** Describes what an empty member is waiting for. */
 export function awaitedByEmpty(self: Peer, founders: readonly string[], replies: Replies): string {
   const unreachable = describeUnreachable(replies)
   const members = membersAmong(replies)

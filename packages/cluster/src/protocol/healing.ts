@@ -1,4 +1,4 @@
-/** The membership changes of a leader, as functions of its roster. */
+/** Pure functions that compute the leader's automatic membership changes. */
 import type { MembershipChange } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
@@ -24,25 +24,27 @@ export interface Policy extends Pick<
   Settings,
   'founders' | 'replaceAfterMs' | 'removeAfterMs' | 'electionMs' | 'node'
 > {
-  /** For how long the leader has seen exactly two voters. */
+  /** How long the cluster has had exactly two voters under this leader. */
   readonly twoVotersMs: number
 }
 
-/** Steps that take effect together; empty if there is nothing to do. */
+/** Membership changes to apply atomically. Empty if there is nothing to do. */
 export type Changes = readonly MembershipChange[]
 
-/** A vote that could go from its holder to a spare. */
+/** A possible vote transfer from a voter to a learner. */
 interface Move {
   readonly holder: Standing
   readonly spare: Standing
-  /** How many fewer voters would share a zone with the vote. */
+  /** Reduction in the number of same-zone voters if the transfer is made. */
   readonly spread: number
 }
 
-/** While a member waits to start, a voter loses its vote after this many election timeouts of silence. */
+/**
+ * Election timeouts after which an unresponsive voter is replaced if a learner is waiting to start.
+ */
 const ROLLOUT_TIMEOUTS = 2
 
-/** In the order of their urgency. */
+/** Repair rules, in priority order. */
 const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
   replaceLostDisk,
   replaceAbsentVoter,
@@ -58,8 +60,8 @@ const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
 ]
 
 /**
- * The next repair. Silence alone never reduces the number of voters: in a partition, that would leave
- * the data on ever fewer disks.
+ * Returns the next repair. Unresponsiveness alone never reduces the voter count, because partitions
+ * would then erode the replication factor.
  */
 export function nextRepair(roster: Roster, policy: Policy): Changes {
   for (const repair of REPAIRS) {
@@ -69,17 +71,17 @@ export function nextRepair(roster: Roster, policy: Policy): Changes {
   return []
 }
 
-/** The change that a request asks for, if it is still needed and is safe now. */
+/** Returns the requested change if it is still needed and currently safe. */
 export function requestedChange({ type, peer }: Request, roster: Roster): Changes {
   const known = roster.find(({ id }) => id === peer.id)
   if (known === undefined)
     return type === 'join' && roster.length < MAX_MEMBERS ? [{ type: 'add-learner', peer }] : []
   if (type === 'remove') return removal(known, roster)
-  // Only a member that has asked at its old address announces a new one.
+  // Safe because a member probes its old address before announcing a new one.
   return type === 'announce' && known.address !== peer.address ? [{ type: 'move', peer }] : []
 }
 
-/** Another member replies at the address of a voter. */
+/** Replaces a voter whose address is now used by a new member. */
 function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
   for (const voter of listVoters(roster).filter((each) => isSilent(each, electionMs))) {
     const successor = roster.find((each) => isReady(each) && each.address === voter.address)
@@ -88,7 +90,7 @@ function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
   return []
 }
 
-/** The voter is demoted, not removed, so that it can return with its data. */
+/** Demotes a failed voter instead of removing it, so that it can rejoin with its data. */
 function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
   const spares = listSpares(roster)
   const rolloutMs = spares.some(({ phase }) => phase === 'starting')
@@ -105,8 +107,8 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * If the whole cluster is being stopped, perhaps only the preferred members will start again. So such a
- * vote goes to another member only when it is clear that the others stay.
+ * After a full shutdown, only preferred members may be restarted. Their votes therefore move to
+ * non-preferred members only once a full shutdown is ruled out.
  */
 function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
   for (const voter of listVoters(roster).filter(isClosing)) {
@@ -119,8 +121,8 @@ function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * After a cluster was scaled down, its departed voters still count. Before a close that would cost
- * the majority, they lose their votes, unless a learner is about to take one.
+ * Voters stopped by a scale-down still count towards the quorum. Demotes them before another
+ * shutdown would lose the quorum, unless a learner can be promoted.
  */
 function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -135,7 +137,10 @@ function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   return voters.filter((voter) => !kept.includes(voter)).map(demote)
 }
 
-/** From one voter to three in one step: with two, the loss of either would stop the cluster. */
+/**
+ * Grows from one voter directly to three, because a two-voter cluster cannot tolerate either
+ * failing.
+ */
 function grow(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
   const promoted = chooseSpares(wantedVoters(roster) - voters.length, listSpares(roster), voters)
@@ -150,7 +155,10 @@ function shrink(roster: Roster): Changes {
   return surplus !== undefined && hasMajority(remaining) ? [demote(surplus)] : []
 }
 
-/** One voter with a learner survives the loss of that learner, and the restart of either. */
+/**
+ * Shrinks two voters to one voter and a learner, which tolerates losing the learner or restarting
+ * either member.
+ */
 function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   const [surplus, other, ...more] = sortByExpendability(listVoters(roster))
   if (surplus === undefined || other === undefined || more.length > 0) return []
@@ -159,12 +167,12 @@ function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   return isQuiet ? [demote(surplus)] : []
 }
 
-/** The loss of a zone should cost as few votes as possible. */
+/** Minimises the number of voters lost in a zone outage. */
 function spreadOverZones(roster: Roster, policy: Policy): Changes {
   return moveVote(roster, policy, ({ spread }) => spread > 0)
 }
 
-/** Otherwise votes would drift to the members that are the first to go when a cluster is scaled down. */
+/** Moves votes back to preferred members, because the others are stopped first in a scale-down. */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   return moveVote(
     roster,
@@ -176,7 +184,7 @@ function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
 
 /** Only a voter can lead. Zones and `preferred` protect the quorum, so they take precedence. */
 function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
-  // A voter of an earlier release may have any priority.
+  // Older releases do not report their priority, so assume the highest.
   const highest = Math.max(
     ...listVoters(roster).map(({ sender }) => sender?.leaderPriority ?? Infinity),
   )
@@ -188,7 +196,7 @@ function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   )
 }
 
-/** Moves the vote of a running member, if there is a better place for one. */
+/** Swaps a healthy voter with a learner if that improves placement. */
 function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => boolean): Changes {
   if (roster.some(isUnheard)) return []
   const voters = listVoters(roster)
@@ -198,7 +206,8 @@ function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => bool
     const [spare] = chooseSpares(1, spares, others)
     if (spare === undefined) return []
     const spread = countNeighbours(holder, others) - countNeighbours(spare, others)
-    // The spare may be the successor of a voter that has just ended, and must then take that vote.
+    // Confirm that all voters are alive, because the learner may be needed to replace one that just
+    // exited.
     const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
     if (isWhole && isBetter({ holder, spare, spread })) return [promote(spare), demote(holder)]
   }
@@ -212,7 +221,10 @@ function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
   return gone === undefined ? [] : [{ type: 'remove', id: gone.id }]
 }
 
-/** A voter leaves only if a majority of the remaining ones replies: they must commit its removal. */
+/**
+ * Removes a voter only if a majority of the remaining voters is responsive and can commit the
+ * change.
+ */
 function removal(member: Standing, roster: Roster): Changes {
   const { id } = member
   if (!member.isVoter) return [{ type: 'remove', id }]
@@ -224,8 +236,8 @@ function removal(member: Standing, roster: Roster): Changes {
 }
 
 /**
- * The number of voters is a fact of the cluster. It stays while it lies between the least and the
- * most that the running members ask for, so options that differ during a rollout change nothing.
+ * Clamps the current voter count to the range configured on the running members, so that mixed
+ * settings during a rollout have no effect.
  */
 function wantedVoters(roster: Roster): number {
   const { length } = listVoters(roster)
@@ -237,7 +249,10 @@ function wantedVoters(roster: Roster): number {
   return Math.min(Math.max(length, Math.min(...wishes)), Math.max(...wishes))
 }
 
-/** Two voters were asked for, or the start of a member of release 0.2 would wait for its vote. */
+/**
+ * Two voters are allowed if explicitly configured, or if a 0.2 member cannot finish starting
+ * without promotion.
+ */
 function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
   return (
     founders.length === 2 ||
@@ -248,8 +263,8 @@ function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
 }
 
 /**
- * If all members are being stopped, the others have said so within an election timeout. Their signals
- * do not arrive at the same moment.
+ * Rules out a full shutdown. Signals arrive at slightly different times, so other members get one
+ * election timeout to report that they are closing.
  */
 function closesAlone({ phaseMs }: Standing, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs

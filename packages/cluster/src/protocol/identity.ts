@@ -1,15 +1,17 @@
-/** Who is who. An address says neither which cluster replies there, nor which member. */
+/** Cluster and member identity checks. Addresses can be reused, so they identify neither. */
 import { type Membership, type NodeId, type Peer, RaftError } from '@coracle/raft-core'
 import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from './messages.ts'
 
-/** Whether two members belong to one cluster. One that has no entry yet may belong to any. */
+/**
+ * Whether two members belong to the same cluster. A member with an empty log matches any cluster.
+ */
 export function isSameCluster(a: MemberReply, b: MemberReply): boolean {
   const [ours, theirs] = [a.from?.clusterId, b.from?.clusterId]
   if (ours !== undefined && theirs !== undefined) return ours === theirs
   return mayBeSameCluster(a.membership, b.membership)
 }
 
-/** Ids of members are random and never reused, so two clusters have none in common. */
+/** Member IDs are random and never reused, so a shared ID implies the same cluster. */
 export function mayBeSameCluster(a: Membership, b: Membership): boolean {
   const ids = new Set(everyMember(a).map(({ id }) => id))
   const others = everyMember(b)
@@ -17,8 +19,8 @@ export function mayBeSameCluster(a: Membership, b: Membership): boolean {
 }
 
 /**
- * Whether a member was deployed with the one that has these contacts in its options. Another cluster
- * calls at an address, too, if one of its members once had it.
+ * Whether `other` belongs to the same deployment, judging by the configured contacts. An unrelated
+ * cluster may also probe this address if it previously had a member here.
  */
 export function isDeployedWith(contacts: readonly string[], other: MemberReply): boolean {
   const { contacts: theirs = [], membership } = other
@@ -27,12 +29,12 @@ export function isDeployedWith(contacts: readonly string[], other: MemberReply):
   return theirs.length > 0 && theirs.every((address) => contacts.includes(address))
 }
 
-/** The replies of those that belong to the cluster of `member`. */
+/** Returns the replies from the same cluster as `member`. */
 export function repliesOfCluster(member: MemberReply, replies: Replies): readonly MemberReply[] {
   return [...replies.values()].filter(hasData).filter((reply) => isSameCluster(member, reply))
 }
 
-/** The reply with the latest membership; of equal ones, the last. */
+/** Returns the reply with the newest membership. The last reply wins ties. */
 export function newestReply(replies: readonly MemberReply[]): MemberReply | undefined {
   return replies.toSorted((a, b) => a.membershipIndex - b.membershipIndex).at(-1)
 }
@@ -41,14 +43,14 @@ export function findAddress(id: NodeId, member: MemberReply | undefined): string
   return member?.membership.peers.find((peer) => peer.id === id)?.address
 }
 
-/** The members of the present and of the past. */
+/** Lists current and removed members. */
 export function everyMember({ peers, removed }: Membership): readonly Peer[] {
   return [...peers, ...removed]
 }
 
 /**
- * Throws if another process replies with the id of `self`, unless the cluster lists that id at the
- * address of `self`: two processes with one id would vote twice (§5.2).
+ * Throws if another process has this member's ID, unless the ID is registered at this member's
+ * address. Duplicate IDs would allow double voting (§5.2).
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return
@@ -74,7 +76,7 @@ export function throwIfRemoved({ id }: Peer, replies: Replies): void {
 function repliesAs(id: NodeId, address: string, reply: Reply): boolean {
   if (reply.from !== undefined) return reply.from.id === id
   if (!hasData(reply)) return false
-  // A member of release 0.2 does not name itself, but its membership does.
+  // Release 0.2 does not send its ID, so look it up by address in its membership.
   const listed = reply.membership.peers.filter((peer) => peer.address === address)
   return listed.length === 1 && listed[0]?.id === id
 }

@@ -1,4 +1,4 @@
-/** The requests between members, as JSON. Every reply is the state of its sender. */
+/** JSON messages exchanged between members. Every reply carries the responder's state. */
 import {
   type ClusterId,
   type LogIndex,
@@ -11,71 +11,73 @@ import {
 import { count, flag, list, name, oneOf, optional, record, text } from '../shape.ts'
 
 /**
- * - `empty`: it knows no cluster of its own yet.
- * - `checking`: it has data, and runs no node until its contacts agree with that data.
- * - `starting`: its node runs, and its start waits for its place in the cluster.
+ * A member's lifecycle phase.
+ *
+ * - `empty`: not yet part of a cluster.
+ * - `checking`: validating existing data against its contacts before starting the node.
+ * - `starting`: the node is running, but is still catching up or awaiting promotion.
  */
 export type Phase = 'empty' | 'checking' | 'starting' | 'serving' | 'closing'
 
-/** Who sends a request or a reply. Members of release 0.2 do not say. */
+/** Identity and state of a message's sender. Not sent by release 0.2. */
 export interface Sender extends Peer {
-  /** Random for each start. It tells a member from a copy of its directory, which has its id. */
+  /** Random per-start ID that distinguishes a member from a clone of its data directory. */
   readonly process: string
-  /** Unknown until the first leader has committed it. */
+  /** Undefined until the first leader commits the cluster ID. */
   readonly clusterId: ClusterId | undefined
   readonly phase: Phase
-  /** The number of voters that its options ask for. */
+  /** The sender's `voters` option. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
-  /** Missing up to release 0.4. */
+  /** Not sent by release 0.4 or earlier. */
   readonly leaderPriority?: number | undefined
   readonly zone?: string | undefined
 }
 
 export interface Request {
   /**
-   * - `probe`: only asks for the reply. An empty member learns that there is a cluster.
-   * - `join`: the peer has an empty storage, and a leader adds it as a learner.
-   * - `found`: the peer founds the cluster if all founders reply that they are still empty.
-   * - `announce`: the peer is a member, and a leader corrects its address.
-   * - `remove`: a leader removes the peer.
+   * - `probe`: requests the receiver's state, and shows an empty receiver that a cluster exists.
+   * - `join`: requests that the leader add the empty peer as a learner.
+   * - `found`: confirms that all initial members are still empty before the peer bootstraps.
+   * - `announce`: requests that the leader update the peer's address.
+   * - `remove`: requests that the leader remove the peer.
    */
   readonly type: 'probe' | 'join' | 'found' | 'announce' | 'remove'
-  /** The name of the cluster. */
+  /** The cluster name. */
   readonly cluster: string
-  /** The cluster that it is meant for. Any other one replies, but changes nothing. */
+  /** The target cluster. Other clusters reply but do not act on the request. */
   readonly clusterId?: ClusterId | undefined
-  /** The address that it is meant for. A name in `join` may lead to any member, and has none. */
+  /** The expected receiver address. Omitted for `join` names, which may resolve to any member. */
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
-  /** From the leader, so that its successor need not count from zero. */
+  /** Sent by the leader so that downtime tracking survives a leader change. */
   readonly absences?: readonly Absence[] | undefined
-  /** From a member that is `checking`, to the contacts of its options. */
+  /** Sent to the configured contacts during the `checking` phase. */
   readonly claim?: Claim | undefined
 }
 
-/** For how long a member has not answered any leader. */
+/** Time since a member last responded to any leader. */
 export interface Absence {
   readonly id: NodeId
   readonly ms: number
 }
 
-/** What the data of a member is worth, for a contact that may have founded another cluster. */
+/** Summary of a member's data, used to assess a conflict with a newly bootstrapped cluster. */
 export interface Claim {
   readonly lastIndex: LogIndex
-  /** Set if an operator has chosen this data. */
+  /** Set if an operator recovered or restored this data. */
   readonly origin: 'recovered' | 'restored' | undefined
 }
 
 export type Reply =
   | EmptyReply
-  /** No longer empty, but without a durable membership. */
+  /** The member was admitted, but its membership is not yet durable. */
   | { readonly state: 'starting'; readonly from?: Sender | undefined }
   | MemberReply
-  /** The address leads to the process that asked. */
+  /** The address resolves to the requesting process. */
   | { readonly state: 'self'; readonly from?: undefined }
-  /** Takes the place of a reply that did not come. */
+  /** Local placeholder for a failed request. */
   | { readonly state: 'unreachable'; readonly why: string; readonly from?: undefined }
 
 export interface EmptyReply {
@@ -83,44 +85,49 @@ export interface EmptyReply {
   readonly from?: Sender | undefined
   readonly id: NodeId
   readonly founders: readonly string[]
-  /** It has heard of a cluster, and waits to enter it. */
+  /** True if the member has discovered a cluster and is waiting to join it. */
   readonly isJoining?: boolean | undefined
-  /** The addresses from which it has heard of one. */
+  /** Addresses at which the member discovered a cluster. */
   readonly callers?: readonly string[] | undefined
 }
 
 export interface MemberReply {
-  /** Nobody acts on the membership of a member that is `checking`: it may yet be refused. */
+  /**
+   * Peers do not act on a `checking` member's membership, because its data may still be rejected.
+   */
   readonly state: 'member' | 'checking'
   readonly from?: Sender | undefined
   readonly membership: Membership
   readonly membershipIndex: LogIndex
   readonly isCommitted: boolean
-  /** The end of its log. */
+  /** Position of the sender's last log entry. */
   readonly last?: Position | undefined
-  /** The `founders` and `join` of its options. */
+  /** The sender's `founders` and `join` options. */
   readonly contacts?: readonly string[] | undefined
-  /** The members whose nodes it has heard within an election timeout. */
+  /** Peers from which the sender received a Raft message within the last election timeout. */
   readonly heard?: readonly NodeId[] | undefined
-  /** Only from the leader. */
+  /** Present only in the leader's replies. */
   readonly report?: Report | undefined
 }
 
-/** What only the leader knows. */
+/** Replication state available only on the leader. */
 export interface Report {
   readonly progress: readonly Progress[]
-  /** What the member that asked must wait for, before its start or its close is complete. */
+  /** The condition blocking the requester's startup or shutdown, if any. */
   readonly awaited: string | undefined
 }
 
 export interface Progress {
   readonly id: NodeId
-  /** The entries of the leader's log that it has not acknowledged. */
+  /** Replication lag in log entries. */
   readonly lag: number
   readonly silentMs: number
-  /** It answers, and stores what it is sent. */
+  /** True if the member responds and persists new entries. */
   readonly isResponsive: boolean
-  /** It lacks entries and stores none of them, as a member does whose disk hangs or is full. */
+  /**
+   * True if the member is lagging and making no progress, for example because its disk is hung or
+   * full.
+   */
   readonly isStalled?: boolean | undefined
   readonly zone?: string | undefined
 }
@@ -128,13 +135,13 @@ export interface Progress {
 /** The replies to one request, by address. */
 export type Replies = ReadonlyMap<string, Reply>
 
-/** Beyond this many, a leader adds no member: each of them costs a connection. */
+/** Maximum cluster size. Each member requires a connection. */
 export const MAX_MEMBERS = 1_024
 
-/** A member keeps track of this many processes that call on it from outside its cluster. */
+/** Maximum number of tracked peers from outside the cluster. */
 export const MAX_CALLERS = 16
 
-/** The longest absences that fit into a request. */
+/** Maximum downtime records per request. The longest downtimes are kept. */
 export const MAX_ABSENCES = 200
 
 const PEER = record<Peer>({ id: name, address: text })
@@ -216,8 +223,8 @@ const REPLIES = {
 const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
 
 /**
- * Release 0.2 refuses a type that it does not know. So a probe travels as the announcement of a peer
- * whose id is that of the process, which no membership has.
+ * Release 0.2 rejects unknown request types, so a probe is encoded as an `announce` of the process
+ * ID, which never matches a member.
  */
 export function formatRequest(request: Request & { readonly from: Sender }): string {
   if (request.type !== 'probe') return JSON.stringify(request)
@@ -225,7 +232,7 @@ export function formatRequest(request: Request & { readonly from: Sender }): str
   return JSON.stringify({ ...request, type: 'announce', peer: { id, address } })
 }
 
-/** Throws if the request is invalid, or is meant for another name of a cluster or another address. */
+/** Throws if the request is invalid or has the wrong cluster name or receiver address. */
 export function parseRequest(
   json: string,
   receiver: { readonly name: string; readonly address: string },
@@ -237,7 +244,7 @@ export function parseRequest(
   return peer.id === from?.process ? { ...request, type: 'probe' } : request
 }
 
-/** Throws if the reply is not that of a member. */
+/** Throws if the reply is malformed. */
 export function parseReply(json: string): Reply {
   const reply: unknown = JSON.parse(json)
   return REPLIES[STATE(reply, 'reply').state](reply, 'reply')
@@ -247,7 +254,7 @@ export function hasData(reply: Reply | undefined): reply is MemberReply {
   return reply?.state === 'member' || reply?.state === 'checking'
 }
 
-/** The replies of the members that run a node. */
+/** Returns the replies from members whose node is running. */
 export function membersAmong(replies: Replies): readonly MemberReply[] {
   return [...replies.values()].filter(hasData).filter(({ state }) => state === 'member')
 }

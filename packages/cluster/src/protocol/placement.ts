@@ -1,4 +1,4 @@
-/** Where a vote is best placed: which learner gets the next one, and which voter gives one up. */
+/** Voter placement: selects learners to promote and voters to demote. */
 import type { Roster, Standing } from './roster.ts'
 import { isClosing, isPreferred, isReady, listCandidates, priorityOf } from './standing.ts'
 import { countNeighbours } from './zones.ts'
@@ -8,7 +8,7 @@ export function listSpares(roster: Roster): Roster {
   return listCandidates(roster).filter(isReady)
 }
 
-/** One after the other, a spare from the zone with the fewest votes; among those a preferred one. */
+/** Greedily selects learners from the zones with the fewest voters. Preferred members win ties. */
 export function chooseSpares(count: number, spares: Roster, voters: Roster): Roster {
   const cost = (spare: Standing): number =>
     2 * countNeighbours(spare, voters) - Number(isPreferred(spare))
@@ -19,10 +19,13 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
   return [best, ...chooseSpares(count - 1, others, [...voters, best])]
 }
 
-/** The silent first, then those of crowded zones, then those that are not preferred; the leader last. */
+/**
+ * Sorts voters in demotion order: unresponsive, in over-represented zones, then non-preferred. Ties
+ * put the leader last.
+ */
 export function sortByExpendability(voters: Roster): Roster {
   const isStaying = (voter: Standing): number => Number(voter.isResponsive && !isClosing(voter))
-  // A member of priority 0 often exists only to vote, so it is no more expendable than the default.
+  // Treat priority 0 as the default, because such members often exist only to vote.
   const priority = (voter: Standing): number => Math.max(1, priorityOf(voter))
   return voters.toSorted(
     (a, b) =>

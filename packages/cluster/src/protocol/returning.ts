@@ -1,4 +1,4 @@
-/** The rules by which a member with data decides whether to run its node. */
+/** Safety checks that a member with existing data must pass before starting its node. */
 import { type Peer, type Position, RaftError } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
 import { describeChoice } from './advice.ts'
@@ -17,22 +17,27 @@ import { type Claim, hasData, type MemberReply, type Replies } from './messages.
 
 export interface Return {
   readonly self: Peer
-  /** What its own data says. */
+  /** The member's locally persisted state. */
   readonly own: MemberReply
-  /** Where its log ended before a recovery, if its membership is that of one. */
+  /** Last log position before recovery, or null if the membership was not written by a recovery. */
   readonly recoveredAt: Position | null
   readonly founders: readonly string[]
-  /** The other founders, and the addresses of the names in `join`. */
+  /** The other initial members and the resolved `join` addresses. */
   readonly contacts: readonly string[]
   readonly replies: Replies
-  /** For how many election timeouts it has answered requests. */
+  /** How long the member has been listening, in election timeouts. */
   readonly listenedTimeouts: number
 }
 
-/** A recovery has removed the others. Of many, those beyond this number are found when they call. */
+/**
+ * Maximum number of removed members to probe after a recovery. The rest are discovered through
+ * their own probes.
+ */
 const MAX_OUSTED = 32
 
-/** For whom the member must wait, or null if it may run. Throws if it must never run with this data. */
+/**
+ * Returns the reason to wait, or null if the node may start. Throws if the data must never be used.
+ */
 export function awaitedByReturning(situation: Return): string | null {
   const { self, own, replies } = situation
   throwIfRemoved(self, replies)
@@ -48,7 +53,7 @@ export function awaitedByReturning(situation: Return): string | null {
   )
 }
 
-/** Whether the replies that are still missing cannot change the decision. */
+/** Whether the outcome is certain regardless of outstanding replies. */
 export function isConfirmed(situation: Return): boolean {
   const { self, own, founders, contacts, replies } = situation
   if (isBeginning(situation) || !isRunning(own, replies)) return false
@@ -63,7 +68,10 @@ export function isConfirmed(situation: Return): boolean {
   return friends.length > 0 && 2 * (friends.length + selves) > contacts.length + selves
 }
 
-/** The members of its cluster, present or ousted, and whoever has called on an empty contact. */
+/**
+ * Lists addresses to probe: contacts, current and force-removed members, and peers reported by
+ * empty contacts.
+ */
 export function listAsked({
   self,
   own,
@@ -82,20 +90,23 @@ export function listAsked({
 }
 
 export function toClaim({ self, own, recoveredAt }: Return): Claim {
-  // Data that has only run alone still has the first entry as its membership.
+  // Unlike restored data, a standalone member's data still has its membership at index 1.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }
 }
 
-/** The other addresses at which its cluster has known this member. */
+/** Lists this member's previously registered addresses. */
 function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): readonly string[] {
   return [own, ...repliesOfCluster(own, replies)]
     .map((reply) => findAddress(self.id, reply) ?? NO_ADDRESS)
     .filter((address) => address !== self.address && address !== NO_ADDRESS)
 }
 
-/** The options name the cluster that the operator means. One stale address does not outweigh the rest. */
+/**
+ * The configured contacts identify the intended cluster. A majority decides, so one stale address
+ * is tolerated.
+ */
 function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Return): string | null {
   const { friends, strangers } = sortContacts(own, contacts, replies)
   if (strangers.length === 0) return null
@@ -110,8 +121,8 @@ function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Retur
 }
 
 /**
- * One deployment must not have two clusters, as after a restore that has missed some machines. A
- * cluster that runs goes on, but none begins to while a machine of another one runs.
+ * Prevents split brain within a deployment, for example after a partial restore. A running cluster
+ * continues, but a stopped cluster cannot start while a member of another cluster is running.
  */
 function awaitedBesideRivals(situation: Return): string | null {
   const { self, own, replies } = situation
@@ -129,7 +140,10 @@ function awaitedBesideRivals(situation: Return): string | null {
   )
 }
 
-/** Data that never had an address would found a cluster, so it waits for the others as a founder does. */
+/**
+ * Standalone or restored data starts a new cluster, so the member waits for its peers as in a
+ * bootstrap.
+ */
 function awaitedAfterRunningAlone(situation: Return): string | null {
   const { self, own, founders, contacts, replies } = situation
   if (findAddress(self.id, own) !== NO_ADDRESS) return null
@@ -142,7 +156,9 @@ function awaitedAfterRunningAlone(situation: Return): string | null {
     : null
 }
 
-/** A member moves only when it no longer answers at its old address, to itself or to the others. */
+/**
+ * A member may change address only if neither it nor its peers can reach its ID at the old address.
+ */
 function awaitedAfterMove({ self, own, replies }: Return): string | null {
   const former = listFormerAddresses(self, own, replies)
   if (former.length === 0) return null
@@ -159,7 +175,10 @@ function awaitedAfterMove({ self, own, replies }: Return): string | null {
   )
 }
 
-/** A recovery removes the others. It would discard their writes if they have more, or a majority. */
+/**
+ * Blocks a recovered member while the members it removed have newer logs or a quorum, to avoid
+ * losing their writes.
+ */
 function awaitedAfterRecovery({ self, own, recoveredAt, replies }: Return): string | null {
   const ousted = listOusted(own, replies)
   const { voters = [], peers = [] } = newestReply(ousted)?.membership ?? {}
@@ -186,7 +205,7 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: Return): stri
   )
 }
 
-/** The earlier cluster may live on at addresses that this member does not know, and then calls. */
+/** Waits for probes from the previous cluster, which may still be running at unknown addresses. */
 function awaitedByListener(situation: Return): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
   if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
@@ -197,12 +216,12 @@ function awaitedByListener(situation: Return): string | null {
   return listenedTimeouts < ANNOUNCED_TIMEOUTS ? 'any member of an earlier cluster' : null
 }
 
-/** The member is about to be a majority by itself: it was recovered or restored, or ran alone. */
+/** True for a recovered, restored or standalone member, which forms a quorum by itself. */
 function isBeginning({ self, own, recoveredAt }: Return): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
 }
 
-/** Another member of its cluster runs a node. Those that it has removed do not count. */
+/** Whether another member of this cluster is running, excluding removed members. */
 function isRunning(own: MemberReply, replies: Replies): boolean {
   const ousted = listOusted(own, replies)
   return repliesOfCluster(own, replies).some(
@@ -210,19 +229,19 @@ function isRunning(own: MemberReply, replies: Replies): boolean {
   )
 }
 
-/** As an election compares logs (§5.4.1). */
+/** Raft's up-to-date log comparison (§5.4.1). */
 function isAhead(a: Position, b: Position): boolean {
   return a.term === b.term ? a.index > b.index : a.term > b.term
 }
 
-/** The addresses from which empty contacts say that they were called. */
+/** Lists the cluster addresses reported by empty contacts. */
 function listHearsay(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],
   )
 }
 
-/** The members that reply although the data of this one says that they were removed. */
+/** Lists responding members that the local membership marks as removed. */
 function listOusted(own: MemberReply, replies: Replies): readonly MemberReply[] {
   return repliesOfCluster(own, replies).filter(({ from }) =>
     own.membership.removed.some(({ id }) => id === from?.id),

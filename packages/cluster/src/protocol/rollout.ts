@@ -1,6 +1,6 @@
 /**
- * What a member must wait for before it completes its start or its close. Until then the cluster
- * tolerates fewer failures than it could, so a rollout must not continue.
+ * Conditions that block a member's startup or shutdown. They pause a rolling restart while fault
+ * tolerance is reduced.
  */
 import type { NodeId } from '@coracle/raft-core'
 import { DEFAULT_VOTERS } from '../options.ts'
@@ -16,7 +16,7 @@ import {
   listVoters,
 } from './standing.ts'
 
-/** The hand-over is under way: a successor is catching up, or is about to be promoted. */
+/** A vote transfer is in progress: the successor is catching up or about to be promoted. */
 export const SUCCESSOR = 'another member to take its vote'
 
 export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
@@ -29,8 +29,8 @@ function awaitedByClose(member: Standing, roster: Roster, policy: Policy): strin
   if (!member.isVoter) return undefined
   if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
   const voters = listVoters(roster)
-  // A leader that was just elected does not know yet which learners run, and which voters are gone. One that
-  // hears no majority may be cut off itself.
+  // Liveness is uncertain just after an election, or when the leader has no quorum and may itself
+  // be partitioned.
   const mayRun = (each: Standing): boolean =>
     !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))

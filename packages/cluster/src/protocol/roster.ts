@@ -1,44 +1,54 @@
-/** What a leader knows of each member: its progress in Raft, and what its process has said. */
+/** The leader's view of each member: replication progress and advertised state. */
 import type { NodeId, NodeStatus, Peer } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
 import type { Phase, Progress, Sender } from './messages.ts'
 
-/** The latest word of a member. Null if it was asked and said nothing, as release 0.2 does. */
+/**
+ * A member's last advertised state. `sender` is null if a probe returned none, as with release 0.2.
+ */
 export interface Statement {
   readonly sender: Sender | null
-  /** When its process was first seen in this phase. */
+  /** When the process was first seen in its current phase. */
   readonly sinceMs: number
 }
 
-/** What the status of a leader does not tell of a member. */
+/** Failure detector state that supplements `NodeStatus`. */
 export interface History {
-  /** For how long it had been silent when this leader was elected; 0 once it has answered. */
+  /** Downtime before this leader's election. Reset to 0 when the member responds. */
   readonly earlierSilentMs: number
-  /** For how long it has lacked entries, and has stored none of them. */
+  /** How long the member has been lagging without progress. */
   readonly stalledMs: number
 }
 
 export interface Standing extends Peer, Omit<Progress, 'isStalled'> {
   readonly isLeader: boolean
   readonly isVoter: boolean
-  /** It answers every heartbeat. A responsive member may have ended an election timeout ago. */
+  /**
+   * True if recent heartbeats were acknowledged. Stricter than `isResponsive`, which can be an
+   * election timeout out of date.
+   */
   readonly isPrompt: boolean
-  /** Its log is nearly that of the leader (thesis 4.2.1). */
+  /** True if the replication lag is small enough for promotion (thesis 4.2.1). */
   readonly isCaughtUp: boolean
   readonly isReceivingSnapshot: boolean
-  /** 0 unless it is stalled, as a member is whose disk hangs or is full. */
+  /**
+   * How long replication has been stalled, for example by a hung or full disk. 0 if not stalled.
+   */
   readonly stalledMs: number
-  /** Undefined if it has not been asked yet. */
+  /** Undefined until the member has been probed. */
   readonly sender: Sender | null | undefined
   readonly phase: Phase | undefined
   readonly phaseMs: number
 }
 
-/** All members, the leader included. */
+/** All members, including the leader. */
 export type Roster = readonly Standing[]
 
 const MAX_MISSED_HEARTBEATS = 2
-/** A member may have just returned, so a leader waits this many election timeouts for it. */
+/**
+ * Grace period in election timeouts before inherited downtime counts, since the member may have
+ * just restarted.
+ */
 const CONFIRMING_TIMEOUTS = 4
 
 export function toRoster(
@@ -59,7 +69,7 @@ export function toRoster(
     const isConfirmed = ownSilentMs >= CONFIRMING_TIMEOUTS * electionMs
     const silentMs = Math.round(ownSilentMs + (isConfirmed ? history.earlierSilentMs : 0))
     const stalledMs = history.stalledMs >= stallMs ? history.stalledMs : 0
-    // A new leader counts silence from its election, so only an acknowledged entry proves a reply.
+    // `silentTicks` resets at an election, so also require an acknowledged entry.
     const isResponsive = matchIndex > 0 && silentMs < electionMs && stalledMs === 0
     return {
       id,

@@ -1,4 +1,4 @@
-/** The questions that the rules of healing and of rollouts ask of a roster. */
+/** Roster predicates shared by the repair and rollout rules. */
 import type { Settings } from '../options.ts'
 import type { Roster, Standing } from './roster.ts'
 
@@ -8,7 +8,10 @@ export function listVoters(roster: Roster): Roster {
   return roster.filter(({ isVoter }) => isVoter)
 }
 
-/** The learners that could vote. One at the address of a voter replaces it: two votes there would count as one. */
+/**
+ * Lists learners eligible for promotion. A learner that shares a voter's address is excluded,
+ * because it must replace that voter.
+ */
 export function listCandidates(roster: Roster): Roster {
   return roster.filter(
     (member) =>
@@ -27,7 +30,9 @@ export function isReady(member: Standing): boolean {
   return !member.isVoter && member.isPrompt && member.isCaughtUp && !isClosing(member)
 }
 
-/** It has been silent for `ms`, or another member replies at its address. */
+/**
+ * True if the member has been unresponsive for `ms`, or another member has taken over its address.
+ */
 export function isGone(member: Standing, ms: number, roster: Roster, timing: Timing): boolean {
   if (isSilent(member, ms)) return true
   return (
@@ -37,8 +42,8 @@ export function isGone(member: Standing, ms: number, roster: Roster, timing: Tim
 }
 
 /**
- * The voter has answered since the member began to start, serve or close. One that ended just before
- * that still looks responsive.
+ * Whether the voter has responded since the member entered its current phase. `isResponsive` alone
+ * would include a voter that exited just before.
  */
 export function hasOutlasted(voter: Standing, { phaseMs }: Standing, { node }: Timing): boolean {
   return voter.isResponsive && voter.silentMs + node.tickMs <= phaseMs

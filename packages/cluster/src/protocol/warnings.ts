@@ -1,4 +1,4 @@
-/** What an operator should know of the report of a leader. */
+/** Derives operator warnings from the leader's report. */
 import type { Membership } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
 import { describePeer } from './describe.ts'

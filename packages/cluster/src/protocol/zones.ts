@@ -1,18 +1,18 @@
-/** A zone is what fails together. A member that names none is a zone of its own. */
+/** A zone is a failure domain. A member without a zone is its own failure domain. */
 import type { Membership } from '@coracle/raft-core'
 import type { Progress } from './messages.ts'
 
 type Placed = Pick<Progress, 'id' | 'zone'>
 
-/** How many others of these members are in the zone of this one. */
+/** Counts the other members in the same zone. */
 export function countNeighbours({ id, zone }: Placed, members: readonly Placed[]): number {
   if (zone === undefined) return 0
   return members.filter((other) => other.zone === zone && other.id !== id).length
 }
 
 /**
- * How many zones can be lost, whichever they are, before the cluster stops. During joint consensus,
- * both sets of voters need their majority (§6).
+ * Returns how many zone failures the cluster tolerates in the worst case. Joint consensus requires
+ * a majority of both voter sets (§6).
  */
 export function countTolerance(
   { voters, outgoing }: Pick<Membership, 'voters' | 'outgoing'>,
@@ -27,7 +27,7 @@ export function countTolerance(
   return Math.min(...tolerances)
 }
 
-/** The zone with the most votes is lost first. */
+/** Assumes the worst case, in which the zone with the most voters fails first. */
 function countLosses(voters: readonly Placed[], majority: number): number {
   const [lost] = voters.toSorted((a, b) => countNeighbours(b, voters) - countNeighbours(a, voters))
   const left = voters.filter(
