@@ -6,7 +6,7 @@ import { newBackedUp, saved } from './support.ts'
 const CATALOG = JSON.stringify({ format: 1, indexes: [{ table: 'users', name: 'byMail' }] })
 const CLOSED = '{"format":"put-back"}'
 
-/** Saves these keys. `plan` then compares the cluster with that state. */
+/** Backs up the given keys. The returned `plan` diffs the cluster against that backup. */
 async function withSaved(
   pairs: Record<string, string>,
   prepare?: (client: EtcdClient) => Promise<unknown>,
@@ -15,7 +15,7 @@ async function withSaved(
   await Promise.all(Object.entries(pairs).map(([key, value]) => client.put(key, value)))
   await prepare?.(client)
   const revision = await saved(client)
-  // Its status would take revisions between those that the tests count.
+  // Stop the agent, because its status writes would shift the expected revisions.
   await runner.close()
   const plan = async (prefix: string): Promise<PutBack> => {
     await using state = await openBackup({ from, revision })
@@ -100,13 +100,13 @@ test.for([
     expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
     await client.put('db/users/1', 'newer')
     const { revision } = await client.put('db/users/2', 'row')
-    // A request that was under way arrives while the database is closed.
+    // Simulate an in-flight request that arrives while the database is closed.
     const txn = client.txn.bind(client)
     vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
       await client.put('db/jobs/1', 'late')
       return await txn(request)
     })
-    // The key that tells of the put-back takes one revision.
+    // Writing the restore marker consumes one revision.
     expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
     expect(await read('db/')).toEqual(before)
   },

@@ -16,7 +16,7 @@ import {
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
-/** What both archives of a sample hold, at the end and at a revision. */
+/** Summarises both sample archives at their latest state and at `revision`. */
 async function takeInventory(directory: string, revision: number) {
   const read = async (name: string, keyFile?: string) => {
     const options = { from: join(directory, name), keyFile }

@@ -89,7 +89,7 @@ test('a compaction during the first upload leaves no gap', async () => {
   using applying = vi.spyOn(Journal.prototype, 'apply')
   await (await newRunner(client, { to })).logged('backup-working')
   let revision = 0
-  // More than the journal buffers.
+  // Write enough to overflow the journal's buffer.
   for (let count = 0; count < 12; count++)
     ({ revision } = await client.put('k', 'v'.repeat(1 << 20)))
   await until(() =>

@@ -34,7 +34,7 @@ import {
   saved,
 } from './support.ts'
 
-/** An archive without a runner, in which three revisions have a file each. */
+/** Creates an archive with three revisions in separate files, then stops the agent. */
 async function newArchive() {
   const { client, to, runner } = await newBackedUp()
   const revisions = [
@@ -58,7 +58,7 @@ function failureOf(options: MomentOptions): Promise<BackupError> {
   )
 }
 
-/** Without the short lease of the runner. */
+/** Lists lease TTLs, excluding the agent's own short lease. */
 function listTtls(state: KvStateMachine): number[] {
   const ttls = state.leases().map(({ ttl }) => ttl)
   return ttls.filter((ttl) => ttl > 60).sort((a, b) => a - b)
@@ -188,7 +188,10 @@ test('the changes lead past a damaged full backup, which is named', async () => 
   expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining(newest)])
 })
 
-/** Saves the revisions of some files again as one, as a runner does that was paused. It has nothing else. */
+/**
+ * Writes a file that duplicates only the revisions of existing files, as an agent might after a
+ * pause.
+ */
 async function writeOverlap(
   from: string,
   { first, count }: { first: string; count: number },

@@ -27,7 +27,9 @@ import {
 
 const HOUR = 3_600_000
 
-/** Puts a file where the archive is. Resolves with the function that brings it back. */
+/**
+ * Makes the archive unavailable by replacing it with a file. Returns a function that undoes this.
+ */
 async function takeAway(to: string): Promise<() => Promise<void>> {
   const aside = join(await newDirectory(), 'archive')
   await rename(to, aside)
@@ -245,7 +247,10 @@ test.for(['a runner works', 'none works'])(
   },
 )
 
-/** `saveAt` sets the clock to an hour, and resolves with a revision when a full backup has it. */
+/**
+ * The returned `saveAt` sets the clock to the given hour, writes a key and returns its revision
+ * once it is in a full backup.
+ */
 async function newWithRetention(keepHours: number) {
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
   onTestFinished(() => void vi.useRealTimers())
@@ -277,7 +282,7 @@ test('old files are removed, and each moment within the retention stays', async 
   await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
     code: 'NOT_FOUND',
   })
-  // A restore that began before the last full backup may still read this moment.
+  // A restore that started before the last full backup may still need this restore point.
   const { revision } = await restore({ from: to, at: toDate(2.5) })
   expect([revision >= revisions[1]!, revision < revisions[2]!]).toEqual([true, true])
 })
@@ -287,7 +292,7 @@ test.for([-10_000, 10_000])(
   async (hours) => {
     const { client, to, saveAt } = await newWithRetention(100)
     const revision = await saved(client)
-    // A full backup shows that the removal after the one before it has ended.
+    // Each full backup proves that the previous retention pass has finished.
     for (const hour of [1, hours, 2, 3, 4]) await saveAt(hour)
     expect((await restore({ from: to, revision })).revision).toBe(revision)
   },

@@ -34,7 +34,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     return store
   }
 
-  /** The next requests meet these faults. Returns those that are left. */
+  /** Injects these faults into the next requests. Returns the live list of unused faults. */
   function inject(...faults: (BucketFault | null)[]): readonly unknown[] {
     bucket.fault = () => faults.shift() ?? null
     return faults

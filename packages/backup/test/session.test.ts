@@ -18,7 +18,10 @@ import {
   untilIdle,
 } from './support.ts'
 
-/** A runner that has taken its first snapshot, and leads while the key `rival` is missing. */
+/**
+ * Creates an agent that has taken its first snapshot. It is the leader until the key `rival` is
+ * created.
+ */
 async function newLeader() {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const archive = await openArchive(to, {})

@@ -45,7 +45,7 @@ export async function newServer(): Promise<EmbeddedServer> {
   return server
 }
 
-/** A cluster that is restored from an archive. */
+/** Starts a cluster restored from an archive. */
 export async function newRestored(options: MomentOptions): Promise<EtcdClient> {
   await using state = await openBackup(options)
   return await newServerWith(state.toFirstContents())
@@ -79,7 +79,7 @@ export interface TestRunner extends RunningBackup {
   logged(type: string): Promise<LogEvent>
 }
 
-/** Starts a runner that ends with the test. */
+/** Starts a backup agent and closes it when the test finishes. */
 export async function newRunner(client: EtcdClient, options: BackupOptions): Promise<TestRunner> {
   const events: LogEvent[] = []
   const log = (event: LogEvent): void => void events.push(event)
@@ -90,7 +90,7 @@ export async function newRunner(client: EtcdClient, options: BackupOptions): Pro
   return { ...backup, events, logged }
 }
 
-/** A cluster whose first full backup is in a directory. */
+/** Starts a cluster and an agent, and waits for the first full backup. */
 export async function newBackedUp(
   options: Partial<BackupOptions> = {},
 ): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; runner: TestRunner }> {
@@ -104,7 +104,7 @@ export async function fetchStatus(client: EtcdClient): Promise<BackupStatus | nu
   return parseBackupStatus((await client.get(BACKUP_KEYS.status))?.text ?? '')
 }
 
-/** Writes a key, and resolves with its revision when the archive has it. */
+/** Writes a key and returns its revision once it is backed up. */
 export async function saved(client: EtcdClient, key = 'mark', value = ''): Promise<number> {
   const { revision } = await client.put(key, value)
   await until(
@@ -114,7 +114,7 @@ export async function saved(client: EtcdClient, key = 'mark', value = ''): Promi
   return revision
 }
 
-/** Waits for ten surveys in a row during which neither the cluster nor the archive changes. */
+/** Waits until the cluster and archive are unchanged for ten consecutive polls. */
 export async function untilIdle(client: EtcdClient, lookAtArchive: () => unknown): Promise<void> {
   const surveys = vi.spyOn(client.leases, 'list').mock.calls
   const look = async () => [(await client.status()).revision, await lookAtArchive()]
@@ -125,7 +125,7 @@ export async function untilIdle(client: EtcdClient, lookAtArchive: () => unknown
   })
 }
 
-/** The state as a member would load it. */
+/** Restores the backup into a state machine, as a member would. */
 export async function restore(options: MomentOptions): Promise<KvStateMachine> {
   await using state = await openBackup(options)
   const machine = kvStateMachine()
@@ -133,7 +133,7 @@ export async function restore(options: MomentOptions): Promise<KvStateMachine> {
   return machine
 }
 
-/** Asserts that a restore of the latest state has a new write, and equals the cluster. */
+/** Writes a key, then asserts that the latest backup includes it and matches the cluster. */
 export async function expectRestorable(client: EtcdClient, options: MomentOptions): Promise<void> {
   const revision = await saved(client)
   const state = await restore(options)
@@ -158,7 +158,7 @@ export function intercept(
   onTestFinished(() => spy.mockRestore())
 }
 
-/** The error of the S3 store for a response with this code. */
+/** Builds the error that the S3 store throws for this response code. */
 export function s3Error(code: string): BackupError {
   return new BackupError('UNAVAILABLE', code, { cause: { name: code } })
 }
@@ -177,13 +177,13 @@ function formatPair(pair: KeyValue): string {
   return [Buffer.from(key), Buffer.from(value), createRevision, modRevision, version, lease].join()
 }
 
-/** The names of the files of an archive, in order. */
+/** Lists the archive's file names in sorted order. */
 export async function listFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory, { recursive: true })
   return names.filter((name) => /\.(?:full|changes)$/.test(name)).sort()
 }
 
-/** The file of changes that has this revision. */
+/** Finds the change file that contains this revision. */
 export async function findFile(directory: string, revision: number): Promise<string> {
   return (await listFiles(directory)).find((name) => {
     const [, last, after] = /\/(\d+)-.*-after-(\d+)/.exec(name) ?? []
