@@ -16,7 +16,7 @@ async function startThree(options: Partial<MemberOptions<number>> = {}) {
   return { leader, follower: members.find((member) => member !== leader)! }
 }
 
-test('log has the context of the start, and the work of a leader that of lead', async () => {
+test('log and lead callbacks run in the async context that registered them', async () => {
   const seen = new Set<unknown>()
   const { leader, follower } = await startThree({ log: () => seen.add(user.getStore()) })
   await user.run('ada', () => leader.lead(() => expect(user.getStore()).toBe('ada')))
@@ -24,7 +24,7 @@ test('log has the context of the start, and the work of a leader that of lead', 
   expect([...seen]).toEqual(['service'])
 })
 
-test('the request that callers of fetchHealth share belongs to none of them', async () => {
+test('a shared fetchHealth request does not inherit the async context of a caller', async () => {
   const seen = new Set<unknown>()
   const wrapNetwork = (network: Network): Network => ({
     attach(endpoint) {

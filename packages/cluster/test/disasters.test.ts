@@ -31,7 +31,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('founders that were founded anew learn of a survivor that starts last', async () => {
+test('a re-bootstrapped cluster detects a recovered member that starts later', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -48,7 +48,7 @@ test('founders that were founded anew learn of a survivor that starts last', asy
   expect(await count(a)).toBe(21)
 })
 
-test('the directory of a survivor is recovered at a founder, which may start last', async () => {
+test('recovered data can start last when moved to an initial member', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   await recoverMember({ storage: d.open() })
@@ -60,7 +60,7 @@ test('the directory of a survivor is recovered at a founder, which may start las
   expect(await count(d)).toBe(21)
 })
 
-test('a survivor that starts first is heard by founders whose machines come up later', async () => {
+test('initial members that start later join the recovered member', async () => {
   const { a, b, c, d, e, network } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -71,7 +71,7 @@ test('a survivor that starts first is heard by founders whose machines come up l
   expect(await count(a)).toBe(21)
 })
 
-test('a survivor that was given up does not take a restored cluster out of service', async () => {
+test('a stale recovered member does not make a restored cluster unready', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (let calls = 0; calls < 20; calls += 1) await count(a)
@@ -88,7 +88,7 @@ test('a survivor that was given up does not take a restored cluster out of servi
   expect(b.member.health().warnings).toEqual([])
 })
 
-test('a restored founder names the machines that still run the original', async () => {
+test('a restored member reports peers that still run the original cluster', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (const founder of [a, b, c]) {
@@ -106,7 +106,7 @@ test('a restored founder names the machines that still run the original', async 
   expect(await count(b)).toBe(21)
 })
 
-test('two restored members that are no founders hear of each other', async () => {
+test('two separately restored non-initial members detect the conflict', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   await closeAll([a, b, c, d, e])
@@ -117,7 +117,7 @@ test('two restored members that are no founders hear of each other', async () =>
   expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
 })
 
-test('a recovered member names a machine with a longer log', async () => {
+test('a recovered member reports a peer with a longer log', async () => {
   const { a, b, c, d, e } = await startFive()
   await e.member.close()
   await count(a)

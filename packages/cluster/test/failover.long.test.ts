@@ -9,30 +9,33 @@ import { COMMAND, startInRealTime } from './support.ts'
 test.each([
   ['TCP', tcpTransport],
   ['gRPC', grpcTransport],
-])('over %s, proposals outlive the leader without an election timeout', async (_, open) => {
-  const founders = await freeAddresses(3)
-  const transports = new Map<string, Transport>()
-  const transport: ClusterOptions['transport'] = (options) => {
-    const opened = open(options)
-    transports.set(options.id, opened)
-    return opened
-  }
-  // Each peer request needs a TLS handshake, so shorter ticks would overload a busy machine.
-  const members = await Promise.all(
-    founders.map((address) =>
-      startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
-    ),
-  )
-  const nodes = members.map(({ node }) => node)
-  for (const node of nodes) await node.read()
-  // Prevent election timeouts during the test.
-  for (const node of nodes) await node.reconfigure({ electionTicks: 1_000 })
-  const leader = nodes.find((node) => node.status().role === 'leader')!
-  const survivors = nodes.filter((node) => node !== leader)
+])(
+  'proposals survive a leader failure without waiting for an election timeout (%s)',
+  async (_, open) => {
+    const founders = await freeAddresses(3)
+    const transports = new Map<string, Transport>()
+    const transport: ClusterOptions['transport'] = (options) => {
+      const opened = open(options)
+      transports.set(options.id, opened)
+      return opened
+    }
+    // Each peer request needs a TLS handshake, so shorter ticks would overload a busy machine.
+    const members = await Promise.all(
+      founders.map((address) =>
+        startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
+      ),
+    )
+    const nodes = members.map(({ node }) => node)
+    for (const node of nodes) await node.read()
+    // Prevent election timeouts during the test.
+    for (const node of nodes) await node.reconfigure({ electionTicks: 1_000 })
+    const leader = nodes.find((node) => node.status().role === 'leader')!
+    const survivors = nodes.filter((node) => node !== leader)
 
-  const proposeEverywhere = () => survivors.map((node) => node.propose(COMMAND))
-  const before = proposeEverywhere()
-  await transports.get(leader.id)![Symbol.asyncDispose]()
-  const applied = await Promise.all([...before, ...proposeEverywhere()])
-  expect(applied.map(({ result }) => result).toSorted((a, b) => a - b)).toEqual([1, 2, 3, 4])
-})
+    const proposeEverywhere = () => survivors.map((node) => node.propose(COMMAND))
+    const before = proposeEverywhere()
+    await transports.get(leader.id)![Symbol.asyncDispose]()
+    const applied = await Promise.all([...before, ...proposeEverywhere()])
+    expect(applied.map(({ result }) => result).toSorted((a, b) => a - b)).toEqual([1, 2, 3, 4])
+  },
+)

@@ -24,7 +24,7 @@ async function threeFounders(options: ClusterOptions = {}) {
 const votersOf = ({ node }: Member) => node.status().membership.voters
 const idsOf = (...members: Member[]) => members.map(({ node }) => node.id).sort()
 
-test('founders wait for all of them, and name the missing and the misconfigured', async () => {
+test('bootstrap waits for all initial members and reports missing or misconfigured peers', async () => {
   const network = virtualNetwork()
   await Promise.all([
     waitsFor(/all founders: c is unreachable .*; b has other founders \(a, b\)/, {
@@ -38,7 +38,7 @@ test('founders wait for all of them, and name the missing and the misconfigured'
   ])
 })
 
-test('a founder that lost its disk is a voter again, with a new id, when its start resolves', async () => {
+test('an initial member that lost its disk rejoins as a voter with a new ID', async () => {
   const { shared, a, b, c } = await threeFounders()
   await a.close()
   const successor = await start({ ...shared, address: 'a' })
@@ -46,7 +46,7 @@ test('a founder that lost its disk is a voter again, with a new id, when its sta
   expect(votersOf(successor)).toEqual(idsOf(successor, b, c))
 })
 
-test('empty founders leave a survivor alone until an operator recovers it', async () => {
+test('wiped initial members wait until the surviving member is recovered', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders()
   const { result } = await eventually(() => c.node.propose(COMMAND))
   await Promise.all([a.close(), b.close(), c.close()])
@@ -67,7 +67,7 @@ test('empty founders leave a survivor alone until an operator recovers it', asyn
   expect((await eventually(() => survivor.node.propose(COMMAND))).result).toBeGreaterThan(result)
 })
 
-test('a learner replaces a dead voter, which returns as a learner, even at another address', async () => {
+test('a learner replaces a failed voter, which can rejoin at a new address', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders({
     replaceAfterMs: 2_000,
     handOver: false,
@@ -79,7 +79,7 @@ test('a learner replaces a dead voter, which returns as a learner, even at anoth
   expect(node.status().membership.peers).toContainEqual({ id: c.node.id, address: 'e' })
 })
 
-test('members are removed and leave for good, except for the last', async () => {
+test('remove and leave are permanent, and are rejected for the last member', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders()
   await c.close()
   await eventually(() => b.remove(c.node.id))
@@ -94,7 +94,7 @@ test('members are removed and leave for good, except for the last', async () => 
   await expect(a.remove('b')).rejects.toThrow('no member has the id b')
 })
 
-test('a voter does not leave if the others would lose their majority', async () => {
+test('a voter cannot leave if the cluster would lose its quorum', async () => {
   const { a, b, c } = await threeFounders({ requestTimeoutTicks: 20 })
   await c.close()
   const isNoticed = () =>
@@ -106,7 +106,7 @@ test('a voter does not leave if the others would lose their majority', async () 
   expect(votersOf(a)).toEqual(idsOf(a, b, c))
 })
 
-test('a member that ran alone gets an address, and grows into a cluster', async () => {
+test('a standalone member can be expanded into a cluster', async () => {
   const disk = memoryDisk()
   const alone = await start({ storage: disk.open() })
   await alone.close()
@@ -123,7 +123,7 @@ test('a member that ran alone gets an address, and grows into a cluster', async 
   await expect(start({ network, address: 'a' })).rejects.toThrow('requires founders or join')
 })
 
-test('the only founder returns to its cluster after the loss of its disk', async () => {
+test('a sole initial member rejoins its cluster after disk loss', async () => {
   const shared = { network: virtualNetwork(), founders: ['a'] }
   const [a, b, c] = await Promise.all(founders.map((address) => start({ ...shared, address })))
   await a!.close()

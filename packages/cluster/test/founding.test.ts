@@ -32,7 +32,7 @@ function startFirstFounder(
     JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
 }
 
-test('founding starts over if a founder has another id in the second round', async () => {
+test('bootstrap restarts if a member ID changes between rounds', async () => {
   // Count only second rounds, because the first round repeats during the bootstrap delay.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
@@ -43,7 +43,7 @@ test('founding starts over if a founder has another id in the second round', asy
   expect(await ask()).toMatchObject({ membership: { voters: expect.arrayContaining(['third']) } })
 })
 
-test('a founder tells of the founding only when it is durable', async () => {
+test('the initial membership is advertised only after it is durable', async () => {
   const states: string[] = []
   let isAsked = false
   const sync = async (): Promise<void> => {
@@ -65,13 +65,13 @@ const [a, b] = [
 const EMPTY: Reply = { state: 'empty', id: 'b', founders }
 const byAddress = (replies: Record<string, Reply>) => new Map(Object.entries(replies))
 
-test('no cluster is founded with a founder that has another list', () => {
+test('does not bootstrap if the founders lists differ', () => {
   expect(foundingMembership(a, founders, byAddress({ b: EMPTY }))).not.toBeNull()
   const other = { ...EMPTY, founders: ['b', 'c'] }
   expect(foundingMembership(a, founders, byAddress({ b: other }))).toBeNull()
 })
 
-test('no cluster is founded while a contact that is no founder has one', () => {
+test('does not bootstrap if another contact already belongs to a cluster', () => {
   const replies = byAddress({ b: EMPTY, c: { state: 'starting' } })
   expect(foundingMembership(a, founders, replies)).toBeNull()
 })

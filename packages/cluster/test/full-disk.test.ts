@@ -25,7 +25,7 @@ async function startWithout(code: string) {
 test.each([
   ['ENOSPC', 'the disk is full'],
   ['EMFILE', 'the process has run out of file descriptors'],
-])('a member outlasts %s, and tells of it', async (code, warning) => {
+])('a member reports %s and recovers from it', async (code, warning) => {
   const { member, events, snapshot } = await startWithout(code)
   expect(member.health().warnings).toEqual([warning])
   expect(member.health().isReady).toBe(code === 'EMFILE')
@@ -39,7 +39,7 @@ test.each([
   ])
 })
 
-test('a member with a full disk closes', async () => {
+test('a member can close while its disk is full', async () => {
   const { member, snapshot } = await startWithout('ENOSPC')
   await Promise.allSettled([snapshot, member.close()])
   expect(await member.stopped).toBeNull()

@@ -6,7 +6,7 @@ import { COMMAND } from './support.ts'
 const JOIN = { founders: [], join: ['a', 'b', 'c'] }
 const pass = (ms: number) => virtualWorld().clock.sleep(ms)
 
-test('old machines that close at once leave all votes to the new ones', async () => {
+test('voters that close concurrently transfer all votes to the new members', async () => {
   const [a, b, c, d, e, f] = (await startFleet()).machines
   await startAll([d, e, f], JOIN)
   await closeAll([a, b, c])
@@ -15,7 +15,7 @@ test('old machines that close at once leave all votes to the new ones', async ()
 })
 
 test.for(['leader', 'follower'])(
-  'a %s that has heard nobody for a while still hands its vote over',
+  'a %s transfers its vote after a brief partition',
   async (role) => {
     const { machines, transports } = await startFleet()
     const [a, b, c, d] = machines
@@ -36,7 +36,7 @@ test.for(['leader', 'follower'])(
   },
 )
 
-test('a hand-over waits for a successor that catches up slowly', async () => {
+test('a vote transfer waits for a slow successor to catch up', async () => {
   const { machines, transports } = await startFleet({ maxPromotionLag: 1, maxMessageBytes: 1 })
   const [a, b, c, d] = machines
   await d.start(JOIN)
@@ -52,7 +52,7 @@ test('a hand-over waits for a successor that catches up slowly', async () => {
   expect(votersAt(leader)).toContain('d')
 })
 
-test('a hand-over that fails says so', async () => {
+test('a failed vote transfer is logged', async () => {
   const [a, b, c, d] = (await startFleet()).machines
   await d.start(JOIN)
   let resume = (): void => {}
@@ -67,7 +67,7 @@ test('a hand-over that fails says so', async () => {
   expect(votersAt(c)).toBe('abc')
 })
 
-test('no vote goes to a learner whose signal comes a little later', async () => {
+test('learners are not promoted during a staggered full shutdown', async () => {
   const [a, b, c, d, e] = (await startFleet()).machines
   await startAll([d, e])
   await Promise.all([closeAll([a, b, c]), pass(700).then(() => closeAll([d, e]))])

@@ -37,7 +37,7 @@ const repair = (roster: Standing[], more: Partial<Policy> = {}) =>
 const asking = (ids: string, ...voters: (number | undefined)[]) =>
   ids.split('').map((id, at) => member(id, {}, voters[at]))
 
-test('a learner at the address of a voter gets its vote, never a second one', () => {
+test('a learner that shares an address with a voter is promoted only as its replacement', () => {
   const beside = member('C', { address: 'b' })
   expect(repair(asking('abC'))).toEqual(['promote-learner C'])
   expect(repair([member('a'), member('b'), beside])).toEqual([])
@@ -47,7 +47,7 @@ test('a learner at the address of a voter gets its vote, never a second one', ()
   ])
 })
 
-test('the number of voters changes only when no running member asks for it any more', () => {
+test('the voter count changes only when it is outside the configured range', () => {
   expect(repair(asking('abcDE', 5, 5, 3, 5, 5))).toEqual([])
   expect(repair(asking('abcDE', 5, 5, 5))).toEqual(['promote-learner D', 'promote-learner E'])
   expect(repair(asking('abcde', 3, 3, 3, 3, 5))).toEqual([])
@@ -57,7 +57,7 @@ test('the number of voters changes only when no running member asks for it any m
   expect(repair([...asking('abcd', 3, 3, 3, 3), member('e', { sender: undefined })])).toEqual([])
 })
 
-test('a preferred newcomer takes no vote from a running member while another may have ended', () => {
+test('a preferred learner does not replace a healthy voter while another voter may be down', () => {
   const preferred = { sender: { isPreferred: true } as Sender }
   const newcomer = member('D', { ...preferred, phase: 'starting', phaseMs: 150 })
   const roster = (silentMs: number) => [
@@ -70,7 +70,7 @@ test('a preferred newcomer takes no vote from a running member while another may
   expect(repair(roster(0))).toEqual(['promote-learner D', 'demote-voter c'])
 })
 
-test('a cluster does not rest at two voters, unless it is told to', () => {
+test('avoids a two-voter membership unless it is configured', () => {
   const rested = { twoVotersMs: policy.replaceAfterMs }
   expect(repair(asking('aB'))).toEqual([])
   expect(repair(asking('aBC'))).toEqual(['promote-learner B', 'promote-learner C'])
@@ -80,7 +80,7 @@ test('a cluster does not rest at two voters, unless it is told to', () => {
   expect(repair(asking('aB', 2, 2))).toEqual(['promote-learner B'])
 })
 
-test('one of five voters closes only when a majority of the others has answered since', () => {
+test('a closing voter waits until a quorum of the other voters has responded', () => {
   const closing = member('a', { phase: 'closing', phaseMs: 200 })
   const awaited = (more: Partial<Standing>) =>
     awaitedInRollout('a', [closing, ...asking('bc'), member('d', more), member('e', more)], policy)
@@ -88,14 +88,14 @@ test('one of five voters closes only when a majority of the others has answered 
   expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')
 })
 
-test('voters that close together are not just demoted while a learner is catching up', () => {
+test('closing voters are not demoted while a learner is catching up', () => {
   const closing = ['a', 'b', 'c'].map((id) => member(id, { phase: 'closing', phaseMs: 1_000 }))
   const voters = [...closing, ...asking('de')]
   expect(repair(voters)).toEqual(['demote-voter b', 'demote-voter c'])
   expect(repair([...voters, member('F', { isCaughtUp: false })])).toEqual([])
 })
 
-test('a second member of release 0.2 gets the vote for which its start waits', () => {
+test('promotes a second member running release 0.2 so that it can finish starting', () => {
   expect(repair([member('a'), member('B', { sender: null })])).toEqual(['promote-learner B'])
 })
 
@@ -110,7 +110,7 @@ test('zone placement keeps and promotes the members with the highest priority', 
   ])
 })
 
-test('the learner with the highest priority replaces the voter in its zone, unless that is preferred', () => {
+test('the highest-priority learner replaces a non-preferred voter in its zone', () => {
   const others = [placed('a', 'x'), placed('b', 'y'), placed('D', 'z', 5)]
   expect(repair([...others, placed('c', 'z')])).toEqual(['promote-learner D', 'demote-voter c'])
   expect(repair([...others, placed('c', 'z', 5)])).toEqual([])

@@ -33,23 +33,23 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     replies: new Map(Object.entries(replies)),
   })
 
-test('one contact of another cluster does not keep a member from its own', () => {
+test('a single contact from another cluster does not block a rejoin', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
   expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 
-test('a member that has moved and reaches nobody waits, and says why', () => {
+test('a member with a new address waits until it can reach a peer', () => {
   expect(awaited('a', { b: DOWN, c: DOWN })).toBeNull()
   expect(awaited('x', { a: DOWN, b: DOWN, c: DOWN })).toMatch(/moved from a.*new addresses/)
   expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
 })
 
-test('the copy of a member of release 0.2 is refused', () => {
+test('rejects a clone of a member running release 0.2', () => {
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
-test('a request to join that is meant for another cluster adds nobody', async () => {
+test('ignores a join request with a different cluster ID', async () => {
   const network = virtualNetwork()
   const { node, health } = await start({ network, address: 'a', founders: ['a'] })
   const peer = { id: 'b', address: 'b' }
@@ -62,7 +62,7 @@ test('a request to join that is meant for another cluster adds nobody', async ()
   expect(await join(health().clusterId)).toEqual(['b'])
 })
 
-test('a founder that has seen a survivor does not found when it falls silent', async () => {
+test('does not bootstrap after a discovered cluster member becomes unreachable', async () => {
   const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false
@@ -80,7 +80,7 @@ test('a founder that has seen a survivor does not found when it falls silent', a
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('two clusters among the contacts are reported, and admit nobody', async () => {
+test('contacts from two different clusters are reported and block joining', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)

@@ -68,7 +68,7 @@ function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableSt
   }
 }
 
-test('health tells every member of a dead voter, and elections are logged with fields', async () => {
+test('every member reports a failed voter, and elections are logged with structured fields', async () => {
   const events: LogEvent[] = []
   const { members } = await startThree({ log: (event) => events.push(event) })
   const [a, b, c] = members as [RunningMember, RunningMember, RunningMember]
@@ -92,7 +92,7 @@ test('health tells every member of a dead voter, and elections are logged with f
   await eventually(() => expect(a.health()).toMatchObject({ isReady: false, leader: null }))
 })
 
-test('work runs in each term of a leader, and ends with the term or the member', async () => {
+test('the lead callback runs on each new leader and aborts on leadership loss or close', async () => {
   const { members, transports } = await startThree()
   const runs: { member: RunningMember<number>; term: number; signal: AbortSignal }[] = []
   const leading = members.map((member) =>
@@ -120,7 +120,7 @@ test('work runs in each term of a leader, and ends with the term or the member',
   expect(runs.filter(({ signal }) => !signal.aborted)).toEqual([])
 })
 
-test('lead ends as its work does while the member leads, or by its signal', async () => {
+test('lead settles when its callback settles or its signal aborts', async () => {
   const { lead } = await start({})
   await lead(() => {})
   await expect(lead(() => Promise.reject(new Error('no mail')))).rejects.toThrow('no mail')
@@ -133,7 +133,7 @@ test('lead ends as its work does while the member leads, or by its signal', asyn
   expect(work).toHaveBeenCalledOnce()
 })
 
-test('lead waits while the reads of others fill the queue', async () => {
+test('lead waits while the read queue is full', async () => {
   const { node, lead } = await start({ maxPendingReads: 1 })
   const { index } = await node.propose(COMMAND)
   const reading = node.read({ consistency: { atLeast: index + 1 } })
@@ -145,7 +145,7 @@ test('lead waits while the reads of others fill the queue', async () => {
   expect(work).toHaveBeenCalledOnce()
 })
 
-test('a backup has the acknowledged writes, and founds another cluster', async () => {
+test('a backup contains all acknowledged writes and restores as a new cluster', async () => {
   const { members } = await startThree()
   const { result } = await eventually(() => members[0]!.node.propose(COMMAND))
   const backup = await eventually(() => buffer(members[1]!.backup()))
@@ -168,7 +168,7 @@ test('a backup has the acknowledged writes, and founds another cluster', async (
   expect(restored.health().clusterId).not.toBe(info.clusterId)
 })
 
-test('a backup with any byte changed, missing or added is refused', async () => {
+test('rejects a corrupt, truncated or extended backup', async () => {
   const backup = await buffer((await start({})).backup())
   await readBackup([...backup].map((byte) => Uint8Array.of(byte)))
   const damaged = [...backup.keys()].flatMap((at) => [
@@ -179,7 +179,7 @@ test('a backup with any byte changed, missing or added is refused', async () => 
     await expect(readBackup(bytes, { async restore() {} })).rejects.toThrow(RangeError)
 })
 
-test('a backup that outlives its member gets no checksum', async () => {
+test('a backup stream fails if the member closes', async () => {
   const member = await startInRealTime({ location: await directory() })
   const chunks = member.backup()[Symbol.asyncIterator]()
   await chunks.next()
@@ -187,7 +187,7 @@ test('a backup that outlives its member gets no checksum', async () => {
   await expect(chunks.next()).rejects.toMatchObject({ code: 'STOPPED' })
 })
 
-test('a restore takes its term from the clock, unless that is behind or a bump is given', async () => {
+test('a restore derives its term from the clock unless the clock is behind or bumpTerm is set', async () => {
   const backup = await buffer((await start({})).backup())
   const { term } = await readBackup(backup)
   const restoreAt = async (time: string, options = {}): Promise<number> => {
@@ -204,13 +204,13 @@ test('a restore takes its term from the clock, unless that is behind or a bump i
   await expect(restoreAt('2030-01-01', { bumpTerm: -1 })).rejects.toThrow('bumpTerm')
 })
 
-test('a backup that has read ahead is iterated from its beginning', async () => {
+test('iterating a backup stream includes already buffered chunks', async () => {
   const backup = (await startInRealTime({})).backup() as Readable
   await once(backup, 'readable')
   expect(await readBackup(backup)).toMatchObject({ name: 'coracle' })
 })
 
-test('a backup is a stream, which gives its snapshot back when its reader hangs up', async () => {
+test('a backup stream releases its snapshot when the consumer disconnects', async () => {
   let readers = 0
   const stateMachine = durableCounter({ count: 0 })
   const { readSnapshot } = stateMachine
@@ -253,7 +253,7 @@ test('a durable state machine is backed up, restored and recovered', async () =>
 })
 
 test.each([0, 1])(
-  'a restored member refuses the durable state of the original, %i snapshots later',
+  'a restored member rejects durable state from the original cluster (%i later snapshots)',
   async (later) => {
     const state = { count: 0 }
     const original = await startInRealTime({ stateMachine: durableCounter(state) })
@@ -292,7 +292,7 @@ test('without a majority, a member can start, serve local reads and be backed up
   await until('it is ready', () => a.health().isReady)
 })
 
-test('a start waits for the lock of its directory, if it is told to', async () => {
+test('startup waits up to lockTimeoutMs for the directory lock', async () => {
   const location = await directory()
   const first = await startInRealTime({ location })
   await expect(startInRealTime({ location })).rejects.toMatchObject({ code: 'LOCKED' })
@@ -308,7 +308,7 @@ test('a start waits for the lock of its directory, if it is told to', async () =
   expect(second.node.id).toBe(first.node.id)
 })
 
-test('a misspelt option is a TypeError', async () => {
+test('rejects an unknown option with a TypeError', async () => {
   await expect(start({ founder: ['a'] } as ClusterOptions)).rejects.toThrow(
     new TypeError('unknown option founder: did you mean founders?'),
   )
@@ -316,7 +316,7 @@ test('a misspelt option is a TypeError', async () => {
   await expect(recoverMember({ storage: memoryStorage() })).rejects.toThrow('has no data')
 })
 
-test('a log that throws ends nothing, and is reported once', async () => {
+test('an exception in the log callback is reported once and does not stop the member', async () => {
   const printed = vi.spyOn(console, 'error').mockImplementation(() => {})
   onTestFinished(() => printed.mockRestore())
   const { node } = await start({
@@ -328,7 +328,7 @@ test('a log that throws ends nothing, and is reported once', async () => {
   expect(printed.mock.calls).toEqual([['coracle: log has thrown Error: disk full']])
 })
 
-test.each(founders)('%s leads if it has the highest leaderPriority', async (preferred) => {
+test.each(founders)('%s becomes leader if it has the highest leaderPriority', async (preferred) => {
   const network = virtualNetwork()
   const members = await Promise.all(
     founders.map((address) => {

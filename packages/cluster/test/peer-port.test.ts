@@ -53,7 +53,7 @@ const malformed = fc.oneof(
     .map((change) => JSON.stringify({ ...JOIN, ...change })),
 )
 
-test('a malformed request gets a short refusal, and writes nothing', async () => {
+test('a malformed request gets a short 400 response and appends no entry', async () => {
   const { address, member } = await startAlone({ insecure: true })
   const { lastIndex } = member.node.status()
   await fc.assert(
@@ -71,7 +71,7 @@ test('a malformed request gets a short refusal, and writes nothing', async () =>
   expect((await member.node.propose(COMMAND)).result).toBe(1)
 })
 
-test('a body that is too large, or comes from a web page, is refused unread', async () => {
+test('rejects oversized and browser requests without reading the body', async () => {
   const { address } = await startAlone({ insecure: true })
   expect(await send(address, 'content-length: 20000', '')).toMatch(/^HTTP\/1.1 413/)
   expect(await send(address, 'content-length: 9\r\norigin: null', '')).toMatch(/^HTTP\/1.1 403/)
@@ -84,13 +84,13 @@ test('a body that is too large, or comes from a web page, is refused unread', as
   expect(chunked).not.toContain('"member"')
 })
 
-test('a caller without the secret gets no reply, and is not added', async () => {
+test('a client without the secret gets no response and cannot join', async () => {
   const { address, member } = await startAlone({ secret: 's'.repeat(32) })
   expect(await post(address, JSON.stringify(JOIN))).not.toContain('HTTP')
   expect(member.node.status().membership.peers).toHaveLength(1)
 })
 
-test('a server without the secret is asked nothing, whatever NODE_TLS_REJECT_UNAUTHORIZED says', async () => {
+test('rejects a server with the wrong secret even if NODE_TLS_REJECT_UNAUTHORIZED=0', async () => {
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
   // This server accepts the second secret but authenticates with the first.
@@ -103,7 +103,7 @@ test('a server without the secret is asked nothing, whatever NODE_TLS_REJECT_UNA
   expect(member.node.status().membership.peers).toHaveLength(1)
 })
 
-test('a malformed reply is refused by name', () => {
+test('the error for a malformed reply identifies the invalid field', () => {
   expect(() => parseReply('{"state":"member","membership":{"voters":7}}')).toThrow(
     'reply.membership.voters must be a list',
   )

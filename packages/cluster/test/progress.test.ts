@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { findLeader, type Machine, startAll, startFleet, votersAt } from './machines.ts'
 import { COMMAND } from './support.ts'
 
-test('a voter whose disk hangs is not ready, is reported, and yields to a learner', async () => {
+test('a voter with a hung disk is reported as not ready and replaced by a learner', async () => {
   const [a, b, c, d] = (await startFleet({ replaceAfterMs: 10_000 })).machines
   await d.start()
   const leader = await findLeader([a, b, c])
@@ -23,7 +23,7 @@ test('a voter whose disk hangs is not ready, is reported, and yields to a learne
   await until('it votes again', () => votersAt(leader) === 'abc' && stuck.member.health().isReady)
 })
 
-test('no member is ready while the disks of a majority hang', async () => {
+test('the leader is not ready while a majority of disks are hung', async () => {
   const [a, b, c] = (await startFleet()).machines
   const leader = await findLeader([a, b, c])
   let resume = (): void => {}
@@ -49,7 +49,7 @@ test('a member that gets heartbeats but no entries is not ready', async () => {
   await until('it is ready', () => d.member.health().isReady)
 })
 
-test('the absence of a learner adds up over the terms of several leaders', async () => {
+test('learner downtime accumulates across leader changes', async () => {
   const [a, b, c, d] = (await startFleet({ removeAfterMs: 45_000 })).machines
   await (await d.start()).close()
   const listed = () => a.member.health().members.length
@@ -62,7 +62,7 @@ test('the absence of a learner adds up over the terms of several leaders', async
   }
 })
 
-test('votes spread over the zones, and the tolerance counts zones', async () => {
+test('voters are spread across zones, and tolerance counts zone failures', async () => {
   const [a, b, c, d, e] = (await startFleet({ zone: 'north' })).machines
   const healthOf = async ({ member }: Machine) => await member.fetchHealth()
   const warnings = [expect.stringContaining('the loss of the zone north would stop')]
@@ -75,7 +75,7 @@ test('votes spread over the zones, and the tolerance counts zones', async () => 
   expect(votersAt(await findLeader([a, b, c, d, e]))).toMatch(/^[abc]de$/)
 })
 
-test('a learner starts although each request takes longer than an election timeout', async () => {
+test('a learner starts even if request latency exceeds the election timeout', async () => {
   const { machines, network } = await startFleet()
   const distant: typeof network = {
     attach(endpoint) {

@@ -7,18 +7,18 @@ const restore = (date: string, last = 1, bump?: number) =>
 /** The revision after a restore with release 0.4. */
 const released = (date: string) => (Date.parse(date) - Date.parse('2025')) * 1_000
 
-test('revisions increase with each restore of one backup, and have 14 digits until 2061', () => {
+test('repeated restores produce increasing revisions that stay below 10^14 until 2061', () => {
   for (let year = 2026; year < 2061; year++)
     expect(restore(`${year + 1}`) - restore(`${year}`)).toBeGreaterThan(6e11)
   expect(restore('2061')).toBeLessThan(1e14)
 })
 
-test('revisions exceed those of a restore with an earlier release', () => {
+test('restored revisions exceed revisions restored by an earlier release', () => {
   expect(restore('2027-07-02')).toBeGreaterThan(released('2027-07-01'))
   expect(restore('2027-10', released('2027-08'))).toBeGreaterThan(released('2027-09'))
 })
 
-test('a backup slightly ahead of the clock is raised by a step, or by the given bump', () => {
+test('a revision slightly ahead of the clock is raised by the default step or the given bump', () => {
   const last = restore('2040') + 1e9
   expect(restore('2040', last)).toBe(last + 1e9)
   expect(restore('2040', last, 5)).toBe(last + 5)

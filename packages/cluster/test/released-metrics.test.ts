@@ -5,7 +5,7 @@ import { start, virtualNetwork } from './support.ts'
 
 const released = new ReleasedNames(new URL('released/metrics.txt', import.meta.url))
 
-test('every metric of a release exists, with its type', async () => {
+test('every released metric keeps its name and type', async () => {
   const member = await start({ network: virtualNetwork(), address: 'a', founders: ['a'] })
   const present = toMetrics(member.health()).map(({ name, type }) => `${name} ${type}`)
   released.maybeRecord(present)

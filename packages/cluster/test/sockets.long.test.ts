@@ -21,7 +21,7 @@ describe.each([
     ['a secret in rotation', { secret: [OLD, NEW] }, { secret: [NEW, Buffer.from(OLD)] }],
     ['certificates', { tls }, { tls }],
     ['insecure', { insecure: true }, { insecure: true }],
-  ])('founders meet with %s', async (_, ...options) => {
+  ])('bootstraps a cluster with %s', async (_, ...options) => {
     const founders = await freeAddresses(2)
     const [member] = await Promise.all(
       founders.map((address, at) =>
@@ -31,7 +31,7 @@ describe.each([
     expect(member!.node.status().membership.voters).toHaveLength(2)
   })
 
-  test('only a newcomer with the secret joins, here by a DNS name', async () => {
+  test('joining through a DNS name succeeds only with the correct secret', async () => {
     const [join = '', address = '', ...others] = await freeAddresses(5)
     const { node } = await startInRealTime({
       address: join,
@@ -59,7 +59,7 @@ describe.each([
   })
 })
 
-test('a newcomer joins through another name of a founder', async () => {
+test('a new member can join through an alias of an initial member', async () => {
   const [founder = '', address = ''] = await freeAddresses(2)
   const { node } = await startInRealTime({ address: founder, founders: [founder], secret: OLD })
   await startInRealTime({
@@ -70,13 +70,13 @@ test('a newcomer joins through another name of a founder', async () => {
   expect(node.status().membership.peers).toHaveLength(2)
 })
 
-test('a secret gives the same certificate in every release', () => {
+test('the certificate derived from a secret is stable across releases', () => {
   expect(
     new X509Certificate(tlsFromSecrets([OLD]).cert as string).fingerprint,
   ).toMatchInlineSnapshot(`"14:E2:FB:F1:38:99:D4:B3:3A:0F:25:05:EF:21:45:BD:96:D0:FD:93"`)
 })
 
-test('an aborted start releases its port', async () => {
+test('aborting startup releases the port', async () => {
   const [address = '', absent = ''] = await freeAddresses(2)
   const stop = new AbortController()
   const log = () => stop.abort(new Error('enough'))
@@ -105,7 +105,7 @@ test.each<[ClusterOptions, string]>([
   [{ founders: 'a:1,b:1' as never }, 'must be a list'],
   [{ founders: ['a:1', 'a:1'] }, 'twice'],
   [{ voters: 0 }, 'voters must be'],
-])('invalid options are refused: %#', async (options, message) => {
+])('rejects invalid options: %#', async (options, message) => {
   await expect(
     startInRealTime({ address: '127.0.0.1:1', secret: OLD, ...options }),
   ).rejects.toThrow(message)

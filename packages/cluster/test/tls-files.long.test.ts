@@ -78,7 +78,7 @@ test.each<[string, () => ClusterOptions]>([
   ['not its content', () => ({ tlsFiles: OLD })],
   ['conflicts with tlsFiles', () => ({ tlsFiles: createFiles(), tls: OLD })],
   ['exactly one of', () => ({ tlsFiles: createFiles(), insecure: true })],
-])('a start with invalid tlsFiles fails with "%s"', async (message, options) => {
+])('startup with invalid tlsFiles fails with "%s"', async (message, options) => {
   const founders = await freeAddresses(1)
   await expect(startInRealTime({ address: founders[0]!, founders, ...options() })).rejects.toThrow(
     message,
