@@ -36,7 +36,7 @@ function manyRows(): Record<string, string> {
   return Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`db/users/${at}`, 'row']))
 }
 
-test('the plan changes nothing, and applying it touches only the prefix', async () => {
+test('planning is read-only, and applying changes only keys under the prefix', async () => {
   const before = { 'a/gone': '1', 'a/changed': '2', 'a/same': '3' }
   const { client, plan, read } = await withSaved({ ...before, b: 'old' })
   await client.delete('a/gone')
@@ -49,7 +49,7 @@ test('the plan changes nothing, and applying it touches only the prefix', async 
   expect(summarize(await plan(''))).toEqual(['change b'])
 })
 
-test('keys with leases are left to their holders', async () => {
+test('skips keys attached to leases', async () => {
   const { client, plan } = await withSaved({}, async (etcd) =>
     etcd.put('a/old', '', { lease: await etcd.leases.grant(600) }),
   )
@@ -67,7 +67,7 @@ test('a write after the preview is not overwritten', async () => {
   expect(await read('a')).toEqual({ a: 'newer' })
 })
 
-test('after a stop in the middle a database stays closed, and a new plan does the rest', async () => {
+test('an interrupted restore leaves the database closed until a new plan completes it', async () => {
   const before = { ...manyRows(), 'db/.catalog': CATALOG }
   const { client, plan, read } = await withSaved(before)
   await client.delete({ prefix: 'db/users/' })
@@ -89,30 +89,27 @@ test('after a stop in the middle a database stays closed, and a new plan does th
 test.for([
   ['a catalog', { 'db/.catalog': CATALOG }],
   ['only a session', { 'db/.sessions/1f': '1' }],
-] as const)(
-  'what is written since the preview to a database with %s is undone too',
-  async ([, own]) => {
-    const before = { 'db/users/1': 'row', ...own }
-    const { client, plan, read } = await withSaved(before)
-    await client.delete('db/users/1')
-    await client.put('db/.deleted/users', '')
-    const planned = await plan('d')
-    expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
-    await client.put('db/users/1', 'newer')
-    const { revision } = await client.put('db/users/2', 'row')
-    // Simulate an in-flight request that arrives while the database is closed.
-    const txn = client.txn.bind(client)
-    vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
-      await client.put('db/jobs/1', 'late')
-      return await txn(request)
-    })
-    // Writing the restore marker consumes one revision.
-    expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
-    expect(await read('db/')).toEqual(before)
-  },
-)
+] as const)('reverts writes made after the preview to a database with %s', async ([, own]) => {
+  const before = { 'db/users/1': 'row', ...own }
+  const { client, plan, read } = await withSaved(before)
+  await client.delete('db/users/1')
+  await client.put('db/.deleted/users', '')
+  const planned = await plan('d')
+  expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
+  await client.put('db/users/1', 'newer')
+  const { revision } = await client.put('db/users/2', 'row')
+  // Simulate an in-flight request that arrives while the database is closed.
+  const txn = client.txn.bind(client)
+  vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
+    await client.put('db/jobs/1', 'late')
+    return await txn(request)
+  })
+  // Writing the restore marker consumes one revision.
+  expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
+  expect(await read('db/')).toEqual(before)
+})
 
-test('a database is opened again if the put-back fails before it has changed a row', async () => {
+test('reopens the database if the restore fails before changing a row', async () => {
   const { client, plan, read } = await withSaved({ 'db/users/1': 'row', 'db/.catalog': CATALOG })
   await client.delete('db/users/1')
   const planned = await plan('db/')
@@ -123,7 +120,7 @@ test('a database is opened again if the put-back fails before it has changed a r
   expect(await read('db/')).toEqual({ 'db/.catalog': CATALOG })
 })
 
-test('a put-back stops when another has taken its database over, and leaves it closed', async () => {
+test('a restore superseded by another restore stops and leaves the database closed', async () => {
   const { client, plan } = await withSaved({ ...manyRows(), 'db/.catalog': CATALOG })
   await client.delete({ prefix: 'db/users/' })
   const count = () => void client.put('db/.catalog', CLOSED)
@@ -136,18 +133,18 @@ test('a put-back stops when another has taken its database over, and leaves it c
   await expect(again.apply()).rejects.toThrow('Calls of the database db/ may wait')
 })
 
-test('a moment in the middle of another put-back is refused', async () => {
+test('rejects a restore point inside another in-place restore', async () => {
   const { plan } = await withSaved({ 'db/.catalog': CLOSED })
   await expect(plan('db/')).rejects.toThrow('another put-back')
 })
 
-test('a queue is refused as a part if jobs have keys or groups', async () => {
+test('rejects restoring a single queue if jobs have keys or groups', async () => {
   const catalog = JSON.stringify({ format: 2, indexes: [], features: ['job-keys-and-groups'] })
   const { plan } = await withSaved({ 'db/.catalog': catalog })
   await expect(plan('db/jobs/')).rejects.toMatchObject({ code: 'PART_OF_DATABASE' })
 })
 
-test('a part of a database is refused if it concerns an index, also if the catalog is gone', async () => {
+test('rejects a partial database restore that affects an index, even if the catalog was deleted', async () => {
   const { client, plan } = await withSaved({ 'db/.catalog': CATALOG, 'db/notes/1': 'row' })
   await client.delete({ prefix: 'db/' })
   for (const part of ['users/', 'users/1', 'u', 'users.byMail/', '.'])
@@ -156,7 +153,7 @@ test('a part of a database is refused if it concerns an index, also if the catal
   expect(summarize(await plan('d'))).toEqual(['create db/.catalog', 'create db/notes/1'])
 })
 
-test('large values are split into requests that a member takes', async () => {
+test('batches large values to stay within the request size limit', async () => {
   const value = 'x'.repeat(900_000)
   const { client, plan } = await withSaved({ 'a/1': value, 'a/2': value, 'a/3': value })
   await client.delete({ prefix: 'a/' })

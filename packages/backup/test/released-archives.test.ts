@@ -35,7 +35,7 @@ async function takeInventory(directory: string, revision: number) {
   }
 }
 
-test('an archive of this version has keys, leases, users and roles', async () => {
+test('a newly written archive contains keys, leases, users and roles', async () => {
   const directory = await newDirectory()
   await writeFile(join(directory, 'key'), '5a'.repeat(32))
   let revision = 0
@@ -67,7 +67,7 @@ test('an archive of this version has keys, leases, users and roles', async () =>
   await released.maybeRecord(directory, inventory)
 })
 
-test.for(released.releases())('the archives of %s are restored whole', async (release) => {
+test.for(released.releases())('restores archives written by %s intact', async (release) => {
   const into = await newDirectory()
   const inventory = (await released.unpack(release, { into })) as { revision: number }
   expect(await takeInventory(into, inventory.revision)).toEqual(inventory)

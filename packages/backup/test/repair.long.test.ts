@@ -68,7 +68,7 @@ test.for([
   expect((await fetchStatus(client))?.problem).toBeNull()
 })
 
-test('an emptied archive of an idle cluster gets a new full backup', async () => {
+test('takes a new full backup if the archive is wiped while the cluster is idle', async () => {
   const { client, to } = await newBackedUp(FAST)
   await rename(to, join(await newDirectory(), 'moved'))
   await until(async () => (await fetchStatus(client))!.gapTime > 0)
@@ -116,7 +116,7 @@ test('a cluster restored from an archive with a corrupt last file is backed up',
   await expectRestorable(restored, { from: to })
 })
 
-test('a requested full backup is taken, by the next agent if none is running', async () => {
+test('a full backup request is served by the active agent or the next agent to start', async () => {
   const { client, to, runner } = await newBackedUp()
   const before = await saved(client)
   const { revision } = await requestFullBackup(client)
@@ -152,7 +152,7 @@ test('a standby with its own directory causes a warning for as long as it runs',
   await until(async () => (await fetchStatus(client))?.warnings === undefined)
 })
 
-test('failed deletions are a warning in the status until they succeed', async () => {
+test('the status warns about failed deletions until a retry succeeds', async () => {
   let isDenied = true
   intercept('remove', () => isDenied && Promise.reject(s3Error('AccessDenied')))
   const { client } = await newBackedUp({ keepMs: 1 })
@@ -177,7 +177,7 @@ test('an agent that is closed immediately saves the earlier writes, or warns', a
   )
 })
 
-test('an agent that is closed while a dead agent holds the election warns', async () => {
+test('an agent warns if it closes while a dead agent is still the leader', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
   const runner = await newRunner(client, { to })
@@ -189,7 +189,7 @@ test.for([
   [360_000, 'warn', 'for 6 minutes;'],
   [86_400_000, 'info', 'for 1 day'],
   [Infinity, 'info', 'indefinitely'],
-] as const)('a retention of %d ms is logged in words', async ([keepMs, level, words]) => {
+] as const)('logs a retention of %d ms in human-readable form', async ([keepMs, level, words]) => {
   const { runner } = await newBackedUp({ keepMs })
   expect(await runner.logged('backup-retention')).toMatchObject({
     level,
@@ -197,7 +197,7 @@ test.for([
   })
 })
 
-test('retention keeps the files that make up for a truncated full backup', async () => {
+test('retention keeps the files needed to bypass a truncated full backup', async () => {
   const { client, to, runner } = await newBackedUp()
   await requestFullBackup(client)
   await requestFullBackup(client)

@@ -74,7 +74,7 @@ function at(time: string): Date {
   return new Date(`2030-01-01T${time}Z`)
 }
 
-test('a time gives the writes up to it, and none after', async () => {
+test('a point-in-time restore includes only writes up to that time', async () => {
   const setTime = useFakeDate()
   const { client, to: from } = await newBackedUp()
   setTime('10:00:01')
@@ -91,7 +91,7 @@ test('a time gives the writes up to it, and none after', async () => {
   expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
 })
 
-test('a time at which no runner worked gives the state before, with a warning', async () => {
+test('restoring to a time when no agent was running returns the earlier state with a warning', async () => {
   const setTime = useFakeDate()
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
@@ -104,7 +104,7 @@ test('a time at which no runner worked gives the state before, with a warning', 
   expect(state.warnings).toEqual([expect.stringContaining('was behind')])
 })
 
-test('a time that the clock of the runner has shown twice gives a warning', async () => {
+test('warns if the target time is ambiguous because the clock moved backwards', async () => {
   const setTime = useFakeDate()
   const { client, to: from } = await newBackedUp()
   for (const time of ['10:10', '10:30', '10:15', '10:40']) {
@@ -142,7 +142,7 @@ test.for<[string, (path: string) => Promise<void>]>([
     async (path) =>
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],
-])('a file that is %s is named, and the last whole moment is offered', async ([problem, harm]) => {
+])('reports a %s file and the last intact restore point', async ([problem, harm]) => {
   const { client, from, revisions, middle } = await newArchive()
   await harm(join(from, middle))
   const message = expect.stringContaining(`${middle} is ${problem}`)
@@ -157,7 +157,7 @@ test.for<[string, (path: string) => Promise<void>]>([
   })
 })
 
-test('a missing file with users but no revision is noticed', async () => {
+test('detects a missing change file that contains no revisions', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const revision = await saved(client)
   await runner.close()
@@ -177,7 +177,7 @@ test('a missing file with users but no revision is noticed', async () => {
   expect((await describeState({ from, revision })).revision).toBe(revision)
 })
 
-test('the changes lead past a damaged full backup, which is named', async () => {
+test('reports a corrupt full backup and falls back to replaying change files', async () => {
   const { client, to: from, runner } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
   const revision = await saved(client)
   await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
@@ -213,7 +213,7 @@ async function writeOverlap(
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
 }
 
-test('users and leases count although another runner has overtaken their revisions', async () => {
+test('applies user and lease changes from files whose revisions were already replayed', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
@@ -235,7 +235,7 @@ test('users and leases count although another runner has overtaken their revisio
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('a lease that has got a key stays, although a record from before says that its id has ended', () => {
+test('a stale revocation record does not remove a lease with a newer key', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
   const ledger = new Ledger({} as AuthState, [])
   ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
@@ -245,27 +245,32 @@ test('a lease that has got a key stays, although a record from before says that 
   expect(ledger.leases()).toEqual([])
 })
 
-test.for(['agree', 'disagree'])('files of two runners overlap, and %s', async (how) => {
-  const { client, from, revisions, middle } = await newArchive()
-  await writeOverlap(from, { first: middle, count: 2 }, (event) => {
-    if (how === 'disagree' && revisionOf(event) === revisions[1])
-      Object.assign(event.kv!, { value: Buffer.from('x') })
-  })
-  const revision = revisions[2]
-  if (how === 'disagree') {
-    expect(await failureOf({ from })).toMatchObject({
-      code: 'DAMAGED',
-      lastWhole: { revision: revisions[1] - 1 },
+test.for(['agree', 'disagree'])(
+  'handles overlapping files from two agents that %s',
+  async (how) => {
+    const { client, from, revisions, middle } = await newArchive()
+    await writeOverlap(from, { first: middle, count: 2 }, (event) => {
+      if (how === 'disagree' && revisionOf(event) === revisions[1])
+        Object.assign(event.kv!, { value: Buffer.from('x') })
     })
-    expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining('disagree')])
-    return
-  }
-  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
-  await flipByte(join(from, middle))
-  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
-})
+    const revision = revisions[2]
+    if (how === 'disagree') {
+      expect(await failureOf({ from })).toMatchObject({
+        code: 'DAMAGED',
+        lastWhole: { revision: revisions[1] - 1 },
+      })
+      expect((await verifyBackups({ from })).problems).toEqual([
+        expect.stringContaining('disagree'),
+      ])
+      return
+    }
+    expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+    await flipByte(join(from, middle))
+    expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+  },
+)
 
-test('foreign files are named, and the timeline of another cluster is not taken for the latest', async () => {
+test('reports unrecognised files and never defaults to a timeline from another cluster', async () => {
   const [own, other] = [await newArchive(), await newArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')
@@ -278,7 +283,7 @@ test('foreign files are named, and the timeline of another cluster is not taken 
   expect(await describeState({ from: own.from, timeline })).toMatchObject({ timeline })
 })
 
-test('an encrypted archive shows no value, and needs its key', async () => {
+test('an encrypted archive is unreadable without the correct key', async () => {
   const keys = await newDirectory()
   const [keyFile, otherKey] = [join(keys, 'a'), join(keys, 'b')]
   await Promise.all([writeFile(keyFile, 'ab'.repeat(32)), writeFile(otherKey, 'cd'.repeat(32))])
@@ -301,7 +306,7 @@ test('an encrypted archive shows no value, and needs its key', async () => {
   expect((await failureOf({ from, keyFile })).message).toContain('fails authentication')
 })
 
-test('a restored cluster goes on above all revisions of the archive, and equally on every member', async () => {
+test('a restored cluster starts at a deterministic revision above all archived revisions', async () => {
   const { from, revisions } = await newArchive()
   await using state = await openBackup({ from, revision: revisions[0] })
   expect(state.toFirstContents()).toMatchObject({ revision: 2e9, compactRevision: 2e9 })
@@ -311,7 +316,7 @@ test('a restored cluster goes on above all revisions of the archive, and equally
   })
 })
 
-test('what the archive does not have is refused', async () => {
+test('rejects invalid or unavailable restore targets', async () => {
   const { from } = await newArchive()
   expect(await failureOf({ from, revision: 1_000 })).toMatchObject({
     code: 'NOT_FOUND',

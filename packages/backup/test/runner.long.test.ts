@@ -40,7 +40,7 @@ async function takeAway(to: string): Promise<() => Promise<void>> {
   }
 }
 
-test('every revision is restored as the cluster held it', async () => {
+test('the restored state matches the cluster at every revision', async () => {
   const { client, to } = await newBackedUp()
   const first = await saved(client)
   const lease = await client.leases.grant(600)
@@ -59,7 +59,7 @@ test('every revision is restored as the cluster held it', async () => {
     )
 })
 
-test('leases come and go, also those without keys, and those that end while no runner works', async () => {
+test('records lease grants and revocations, including unused leases and revocations during agent downtime', async () => {
   const { client, to, runner } = await newBackedUp()
   const leases = async () =>
     (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
@@ -76,7 +76,7 @@ test('leases come and go, also those without keys, and those that end while no r
   await eventually(async () => expect(await leases()).toHaveLength(1))
 })
 
-test('users, roles and new passwords are saved, with authentication', async () => {
+test('backs up users, roles and password changes with authentication enabled', async () => {
   const [{ client, connect }, to] = [await newServer(), await newDirectory()]
   const user = { name: 'root', password: 'secret' }
   await client.users.add(user)
@@ -98,14 +98,14 @@ test('users, roles and new passwords are saved, with authentication', async () =
   })
 })
 
-test('an idle cluster gets no write, and its archive no file', async () => {
+test('writes nothing to the cluster or archive while the cluster is idle', async () => {
   const { client, to } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const { pairs, revision } = await client.range(BACKUP_KEYS.status)
   expect(pairs[0]?.modRevision).toBe(revision)
 })
 
-test('one of two runners works, and the other goes on in the same chain', async () => {
+test('a standby agent continues the same backup chain after failover', async () => {
   const { client, to, runner } = await newBackedUp()
   const second = await newRunner(client, { to })
   await second.logged('backup-waiting')
@@ -119,7 +119,7 @@ test('one of two runners works, and the other goes on in the same chain', async 
   })
 })
 
-test('saved waits for the archive, also at a runner that only stands by, and ends with the runner', async () => {
+test('saved() on a standby waits for the backup, and rejects after close', async () => {
   const { client, to, runner } = await newBackedUp()
   const second = await newRunner(client, { to })
   const { revision } = await client.put('a', '')
@@ -129,7 +129,7 @@ test('saved waits for the archive, also at a runner that only stands by, and end
   await expect(second.saved()).rejects.toThrow('was closed')
 })
 
-test('close saves the last writes', async () => {
+test('close flushes pending writes to the archive', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const runner = await newRunner(client, { to, intervalMs: 60_000 })
   await until('the first file', async () => (await listFiles(to)).length === 2)
@@ -139,7 +139,7 @@ test('close saves the last writes', async () => {
   expect(await runner.stopped).toBeNull()
 })
 
-test('while the archive is away the status says so, and what was read outlasts a compaction', async () => {
+test('reports an archive outage and keeps buffered changes across a compaction', async () => {
   const { client, to, runner } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const bringBack = await takeAway(to)
@@ -155,7 +155,7 @@ test('while the archive is away the status says so, and what was read outlasts a
   expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
 })
 
-test('a compaction while no runner works is reported as a gap, and bridged by a full backup', async () => {
+test('a compaction during agent downtime is reported as a gap and triggers a full backup', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   const { revision } = await client.put('lost', '')
@@ -177,7 +177,7 @@ test('a compaction while no runner works is reported as a gap, and bridged by a 
   )
 })
 
-test('a runner saves a lost file again, while the cluster has its revisions', async () => {
+test('rewrites a lost change file if its revisions are not yet compacted', async () => {
   const { client, to, runner } = await newBackedUp()
   const lost = await saved(client)
   const last = await saved(client)
@@ -190,7 +190,7 @@ test('a runner saves a lost file again, while the cluster has its revisions', as
   )
 })
 
-test('a runner warns if the archive has lost the timeline, as a directory of another machine has', async () => {
+test('warns if the current timeline is missing from the archive', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   await rm(to, { recursive: true })
@@ -200,7 +200,7 @@ test('a runner warns if the archive has lost the timeline, as a directory of ano
   expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
 })
 
-test('an archive refuses another cluster, though it has the same id', async () => {
+test('rejects an archive from another cluster even if the cluster ID matches', async () => {
   const { to, runner } = await newBackedUp()
   await runner.close()
   const [files, { client }] = [await listFiles(to), await newServer()]
@@ -216,7 +216,7 @@ test.for([
   ['has given out the same revisions again', 30, false],
   ['has also compacted them', 30, true],
 ] as const)(
-  'a cluster that was restored from a file and %s begins a timeline',
+  'starts a new timeline for a snapshot-restored cluster that %s',
   async ([, writes, compacts]) => {
     const { client, to, runner } = await newBackedUp()
     const status = (await client.get(BACKUP_KEYS.status))!.text
@@ -233,7 +233,7 @@ test.for([
 )
 
 test.for(['a runner works', 'none works'])(
-  'a deletion of all keys while %s does not end the chain',
+  'deleting all keys does not break the backup chain (%s)',
   async (when) => {
     const { client, to, runner } = await newBackedUp()
     if (when === 'none works') await runner.close()
@@ -267,7 +267,7 @@ async function newWithRetention(keepHours: number) {
   return { ...backedUp, toDate, saveAt }
 }
 
-test('old files are removed, and each moment within the retention stays', async () => {
+test('deletes expired files and keeps every restore point in the retention period', async () => {
   const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
   const revisions: number[] = []
   for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
@@ -288,7 +288,7 @@ test('old files are removed, and each moment within the retention stays', async 
 })
 
 test.for([-10_000, 10_000])(
-  'a clock that is wrong by %i hours for a while removes nothing',
+  'a temporary clock error of %i hours does not delete backups',
   async (hours) => {
     const { client, to, saveAt } = await newWithRetention(100)
     const revision = await saved(client)
@@ -298,7 +298,7 @@ test.for([-10_000, 10_000])(
   },
 )
 
-test('a runner that cannot reach its archive leaves the work to one that can', async () => {
+test('an agent that cannot reach its archive does not block a healthy agent', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await mkdir(join(to, 'good'))
   await writeFile(join(to, 'bad'), '')
@@ -318,7 +318,7 @@ test.for<[Partial<BackupOptions> | object, RegExp]>([
   [{ keepMs: 0 }, /^keepMs/],
   [{ intervalMs: '5s' }, /^intervalMs/],
   [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],
-])('%j is refused', async ([options, message]) => {
+])('rejects the options %j', async ([options, message]) => {
   const client = { txn() {}, snapshot() {} } as never
   await expect(startBackup(client, { to: 'unused', ...options })).rejects.toThrow(message)
 })

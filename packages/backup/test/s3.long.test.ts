@@ -40,7 +40,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     return faults
   }
 
-  test('a listing has all pages, and nothing of a prefix that begins alike', async () => {
+  test('a listing includes all pages and excludes sibling prefixes', async () => {
     const [store, neighbour] = [await open('a b/ü'), await open('a b/ü2')]
     const names = Array.from({ length: 1_003 }, (_, at) => `t/${String(at).padStart(4, '0')}`)
     await inParallel(names, (name) => store.write(name, [], NEVER))
@@ -51,7 +51,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     await expect(buffer(store.read('t/1002', NEVER))).rejects.toMatchObject({ code: 'DAMAGED' })
   })
 
-  test('a large file is sent in parts, and outlasts failed, lost and cut requests', async () => {
+  test('a multipart upload and its download survive failed, lost and truncated requests', async () => {
     const [store, content] = [await open('parts'), randomBytes(9 << 20)]
     const left = inject('fail', null, 'lose', null, 'fail', null, 'lose')
     expect(await store.write('t/large', [content], NEVER)).toBe(content.length)
@@ -60,7 +60,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect((await buffer(store.read('t/large', NEVER))).equals(content)).toBe(true)
   })
 
-  test('a request that falls silent is made again', async () => {
+  test('retries a stalled request', async () => {
     const content = randomBytes(100_000)
     await (await open('silent')).write('t/file', [content], NEVER)
     const store = await open('silent', { silenceMs: 500 })
@@ -70,7 +70,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     await list(store).catch((error) => expect(error).toMatchObject({ code: 'UNAVAILABLE' }))
   })
 
-  test('a write whose source fails leaves no file and no parts', async () => {
+  test('aborts a multipart upload if its source fails', async () => {
     const store = await open('broken')
     function* chunks(): Generator<Uint8Array> {
       yield Buffer.alloc(9 << 20)
@@ -81,14 +81,14 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect(await list(store)).toEqual([])
   })
 
-  test('a refusal repeats no credentials', async () => {
+  test('an authentication error does not leak credentials', async () => {
     const variables = { AWS_SECRET_ACCESS_KEY: 'hush-secret', AWS_SESSION_TOKEN: 'hush-token' }
     const error = await list(await open('refused', { variables })).catch((each) => each)
     expect(error).toMatchObject({ code: 'UNAVAILABLE' })
     expect(inspect(error, { depth: 9 })).not.toMatch(/hush|of-the-test/)
   })
 
-  test('a runner outlasts an outage, is idle between verifications, and closes while the bucket hangs', async () => {
+  test('an agent survives an outage, is idle between verifications, and can close while S3 hangs', async () => {
     const [from, env] = [`${bucket.address}/runner`, bucket.variables]
     const { client, runner } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
     bucket.fault = () => 'lose'

@@ -32,19 +32,19 @@ async function newLeader() {
   return { client, to, runner, key, beginning, status: (await fetchStatus(client))! }
 }
 
-test('a runner that no longer leads does not write the status', async () => {
+test('an agent cannot write the status after losing leadership', async () => {
   const { client, key, status } = await newLeader()
   await client.put('rival', '')
   await expect(key.write(status, NEVER)).rejects.toThrow('taken over')
 })
 
-test('a runner does not write over the status of a cluster that was restored under it', async () => {
+test('an agent does not overwrite the status after the cluster is restored', async () => {
   const { client, key, status } = await newLeader()
   await client.put(BACKUP_KEYS.status, JSON.stringify({ ...status, timeline: null }))
   await expect(key.write(status, NEVER)).rejects.toThrow(HistoryError)
 })
 
-test('a session saves nothing of a cluster that contradicts its history', async () => {
+test('a session saves no changes if the cluster history has diverged', async () => {
   const { client, to, runner, key, beginning } = await newLeader()
   const { revision } = await client.put('k', 'of the restored cluster')
   const witnesses = [toWitness(Buffer.from('k'), revision, Buffer.from('of the old one'))]
