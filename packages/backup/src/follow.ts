@@ -1,5 +1,5 @@
 /**
- * The following of a cluster, which a backup shares with the live move of the server.
+ * Watch-based cluster replication, shared by backup and live migration.
  *
  * @internal
  * @packageDocumentation

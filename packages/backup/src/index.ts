@@ -1,5 +1,6 @@
 /**
- * Continuous backup of Coracle or etcd to a directory or an S3 bucket, and a restore to any second.
+ * Continuous backup and point-in-time recovery for Coracle and etcd, using a directory or an S3
+ * bucket.
  *
  * @packageDocumentation
  */

@@ -3,7 +3,7 @@ import { LeaseCopies } from '../src/follow/leases.ts'
 import type { Revision } from '../src/follow/revisions.ts'
 import type { Source } from '../src/follow/source.ts'
 
-/** A copy of lease 7 with a TTL of 5 s, whose id a client has since granted anew with 60 s. */
+/** Replicates lease 7 with a 5 s TTL, then simulates reuse of its ID with a 60 s TTL. */
 async function afterRegrant(list: () => Promise<bigint[]>): Promise<LeaseCopies> {
   const client = { leases: { list }, raw: { call: async () => ({ grantedTTL: 60, keys: [] }) } }
   const copies = new LeaseCopies({ client } as unknown as Source)

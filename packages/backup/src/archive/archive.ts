@@ -1,6 +1,6 @@
 /**
- * The files of an archive. Each is a header as a line of JSON, and a body; compressed with gzip, and then
- * perhaps encrypted. The body of a full backup is a snapshot of etcd. This is a stored format.
+ * Archive file format (persistent). Each file is a one-line JSON header followed by a body,
+ * gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
  */
 import type { KeyObject } from 'node:crypto'
 import { pipeline } from 'node:stream'
@@ -22,39 +22,41 @@ import {
   sharedMarkerName,
 } from './names.ts'
 
-/** The same in all files of a timeline. */
+/** Identifies the source cluster. Identical in every file of a timeline. */
 export interface Origin extends Pick<BackupStatus, 'parent'> {
   readonly lineage: string
-  /** In hexadecimal. */
+  /** Hex-encoded cluster ID. */
   readonly clusterId: string
 }
 
-/** A key in base64, a revision that changed it, and a digest of the result; empty for a deletion. */
+/**
+ * A sampled write: the base64 key, its revision and a digest of the value (empty for a deletion).
+ */
 export type Witness = readonly [key: string, revision: number, digest: string]
 
 export interface Header {
   readonly origin: Origin
-  /** The file that was written before, by which a restore names one that is missing. */
+  /** Name of the preceding file, used to detect and report missing files. */
   readonly previous: string | null
-  /** By these, the next runner tells whether the cluster still has this history, and these users. */
+  /** The next agent uses these two fields to detect history divergence and auth changes. */
   readonly witnesses: readonly Witness[]
   readonly usersMark: string
   /**
-   * A range with all times that the timeline has passed twice, because a clock went back. Null if there are
-   * none, and undefined if that is unknown because release 0.4 has written to the timeline.
+   * The range of timestamps that are ambiguous because a clock moved backwards. Null if there are
+   * none. Undefined if unknown, because release 0.4 wrote to the timeline.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
 }
 
 export interface OpenFile extends AsyncDisposable {
   readonly header: Header
-  /** Ends without an error only if the whole file is intact. */
+  /** The file contents. Iteration throws if any part of the file is corrupt. */
   readonly body: AsyncIterable<Uint8Array>
 }
 
 export interface Reading {
   readonly signal: AbortSignal
-  /** Is told of the bytes that have arrived from the store. */
+  /** Called with the size of each chunk read from the store. */
   readonly count?: (bytes: number) => void
 }
 
@@ -72,10 +74,10 @@ interface FileRange {
 }
 
 const FORMAT = 1
-/** Higher levels take several times the work from the cluster's machine, for a tenth of the size. */
+/** Higher levels use several times more CPU on the cluster host and save only about 10%. */
 const GZIP = { level: 1, chunkSize: 256 << 10 }
 
-/** Its methods reject as those of a store do, and with `DAMAGED` or `WRONG_KEY`. */
+/** Reads and writes archive files. Methods reject with `Store` errors, `DAMAGED` or `WRONG_KEY`. */
 export class Archive implements Disposable {
   readonly address: string
   /** Problems with the configured location. */
@@ -90,7 +92,7 @@ export class Archive implements Disposable {
     this.#key = key
   }
 
-  /** The names of the timeline directories, which may be empty, from oldest to newest. */
+  /** Lists timeline directories from oldest to newest, including empty ones. */
   async listTimelines(
     signal: AbortSignal,
     onForeign?: FileRange['onForeign'],
@@ -122,7 +124,7 @@ export class Archive implements Disposable {
     }
   }
 
-  /** Undefined if the file does not exist. */
+  /** Returns the file size, or undefined if the file does not exist. */
   async sizeOf(name: string, signal: AbortSignal): Promise<number | undefined> {
     const file = await this.#findFirst(name, signal)
     return file?.name === name ? file.bytes : undefined
@@ -166,7 +168,7 @@ export class Archive implements Disposable {
     return file.header
   }
 
-  /** Reads a file to its end, which verifies its checksum. */
+  /** Reads the entire file to verify its checksum. */
   async verify(name: string, signal: AbortSignal): Promise<Header> {
     await using file = await this.open(name, { signal })
     for await (const _ of file.body);
@@ -187,7 +189,7 @@ export class Archive implements Disposable {
   }
 }
 
-/** The header for a file of time `next` that follows a file of time `previous`. */
+/** Extends `repeatedTimes` if the clock moved backwards between two consecutive files. */
 export function trackClock(header: Header, previous: number, next: number): Header {
   if (next >= previous || header.repeatedTimes === undefined) return header
   const [earliest, latest] = header.repeatedTimes ?? [next, previous]
@@ -208,7 +210,10 @@ function parseHeader(name: string, line: string): Header {
   return { origin, previous, witnesses, usersMark, repeatedTimes }
 }
 
-/** The last stream of a pipeline fails with the error of any. Both work outside the event loop. */
+/**
+ * `pipeline` propagates errors to the last stream. zlib runs in the thread pool, off the event
+ * loop.
+ */
 async function* compress(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield* pipeline(chunks, createGzip(GZIP), () => {})
 }

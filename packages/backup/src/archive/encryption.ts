@@ -1,7 +1,7 @@
 /**
- * An encrypted file is a signature, the id of the key, a salt, and blocks in AES-256-GCM. Each file has a key of
- * its own, derived from the salt and its name. The nonce of a block is its number and whether it is the last,
- * so blocks can be neither moved nor cut off. This is a stored format.
+ * Encrypted file format (persistent): a signature, key ID and salt, followed by AES-256-GCM blocks.
+ * A per-file key is derived using the salt and file name. Each nonce encodes the block number and a
+ * final-block flag, so reordering and truncation are detected.
  */
 import {
   createCipheriv,
@@ -40,7 +40,10 @@ export async function* encrypt(
   }
 }
 
-/** With a key, a file without encryption is refused: anybody who can write to the store could have made it. */
+/**
+ * Rejects unencrypted files if a key is configured, because anyone with write access to the store
+ * could forge them.
+ */
 export async function* decrypt(
   name: string,
   chunks: Chunks,
@@ -81,7 +84,7 @@ function openBlock(
   }
 }
 
-/** Tells a wrong key from a damaged file. */
+/** The key ID distinguishes a wrong key from file corruption. */
 function toKeyId(key: KeyObject): Buffer {
   return createHmac('sha256', key).update('key id').digest().subarray(0, KEY_ID_BYTES)
 }

@@ -1,6 +1,7 @@
 /**
- * The one mutable file of a timeline. An idle cluster produces no change files, so without a heartbeat it would
- * be indistinguishable from a cluster that is down or has no agent. This is a stored format.
+ * Heartbeat file format (persistent). The heartbeat is a timeline's only mutable file. An idle
+ * cluster produces no change files, so it would otherwise be indistinguishable from a cluster that
+ * is down or has no agent.
  */
 import { json } from 'node:stream/consumers'
 import { hasStoreCode, isUnreadable } from '../base/error.ts'
@@ -8,11 +9,11 @@ import type { Archive, Header } from './archive.ts'
 import { heartbeatName, sharedMarkerName } from './names.ts'
 
 export interface Heartbeat {
-  /** The random ID of the agent. */
+  /** The agent's random ID. */
   readonly agent: string
-  /** Its fencing token in the election, which orders a cluster's agents regardless of their clocks. */
+  /** The agent's election fencing token, which orders agents independently of their clocks. */
   readonly token: number
-  /** When the cluster last confirmed that this agent is the active one, in milliseconds since 1970. */
+  /** When the agent last confirmed its leadership, in Unix milliseconds. */
   readonly time: number
   /** A running agent writes the next heartbeat within this time. 0 after a clean shutdown. */
   readonly ttlMs: number
@@ -31,7 +32,10 @@ interface Place {
   readonly header: Header
 }
 
-/** Null if it is missing, as in the timelines of release 0.4, or permanently unreadable. */
+/**
+ * Returns null if the heartbeat is permanently unreadable or missing. Release 0.4 did not write
+ * heartbeats.
+ */
 export async function readHeartbeat(
   archive: Archive,
   timeline: string,
@@ -40,7 +44,9 @@ export async function readHeartbeat(
   return (await readJson(archive, heartbeatName(timeline), signal)) as Heartbeat | null
 }
 
-/** Whether two clusters have written to this one timeline, so that its last files mix their histories. */
+/**
+ * Whether two clusters wrote to this timeline, in which case its last files mix their histories.
+ */
 export async function isShared(
   archive: Archive,
   timeline: string,
@@ -49,7 +55,9 @@ export async function isShared(
   return (await readJson(archive, sharedMarkerName(timeline), signal)) !== null
 }
 
-/** A separate file, because the other cluster would overwrite a flag in the heartbeat. */
+/**
+ * Writes a separate marker file, because the other cluster would overwrite a flag in the heartbeat.
+ */
 export async function markShared(
   archive: Archive,
   { timeline, header }: Place,
@@ -79,7 +87,7 @@ export async function writeHeartbeat(
   await archive.writeAs(heartbeatName(timeline), { header, body }, signal)
 }
 
-/** For how much longer the agent must be presumed to be running. A wrong clock cannot extend the TTL. */
+/** Returns the heartbeat's remaining TTL, capped so that clock skew cannot extend it. */
 export function remainingMs(heartbeat: Heartbeat | null, now: number): number {
   if (heartbeat === null) return 0
   return Math.max(0, heartbeat.ttlMs - Math.max(0, now - heartbeat.time))

@@ -1,4 +1,4 @@
-/** The file with the key of an archive. */
+/** Reads the archive encryption key file. */
 import { isUtf8 } from 'node:buffer'
 import { createSecretKey, type KeyObject } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -6,10 +6,13 @@ import { buffer } from 'node:stream/consumers'
 import { describe } from '../base/error.ts'
 
 const KEY_BYTES = 32
-/** Far more than any key takes. A backup that is named by mistake is not read whole. */
+/** Read limit, in case the path mistakenly points to a large file. */
 const MAX_FILE_BYTES = 4_096
 
-/** Rejects with a RangeError, which never repeats what is in the file. */
+/**
+ * Rejects with a RangeError if the key is unreadable or invalid. The error never includes the file
+ * contents.
+ */
 export async function readKey(path: string): Promise<KeyObject> {
   const content = await buffer(createReadStream(path, { end: MAX_FILE_BYTES })).catch(
     (cause: unknown) => {
@@ -24,7 +27,7 @@ export async function readKey(path: string): Promise<KeyObject> {
 }
 
 function parseKey(content: Buffer): Buffer | null {
-  // Editors and shells add byte order marks and line ends, and UTF-16 adds a zero to each letter.
+  // Strip byte order marks, line endings and UTF-16 zero bytes added by editors and shells.
   const text = content
     .toString('latin1')
     .replace(/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '')
@@ -32,6 +35,7 @@ function parseKey(content: Buffer): Buffer | null {
     .replaceAll(/[\t\n\r ]/g, '')
   if (/^[\da-f]{64}$/i.test(text)) return Buffer.from(text, 'hex')
   if (/^[\w+/-]{43}=?$/.test(text)) return Buffer.from(text, 'base64')
-  // A text of this length is a password, and would become another key with each line end.
+  // Reject 32 bytes of text: it is probably a password, and a different line ending would change
+  // the key.
   return content.length === KEY_BYTES && !isUtf8(content) ? content : null
 }

@@ -1,4 +1,7 @@
-/** Resolves an archive location. A typo must not create a directory on the disk that the backup should outlive. */
+/**
+ * Resolves an archive location. Detects typos that would otherwise put the backup in a directory on
+ * the local disk.
+ */
 import { homedir } from 'node:os'
 import { describe } from '../base/error.ts'
 import { directoryStore } from '../store/directory.ts'
@@ -33,8 +36,9 @@ const MISTAKES: readonly (readonly [pattern: RegExp, description: string])[] = [
 ]
 
 /**
- * Release 0.4 took every location literally, so an archive that exists at a mistyped location stays in use.
- * Rejects with a RangeError that does not repeat the location, which may contain credentials.
+ * Release 0.4 took every location literally, so an existing archive at a mistyped location stays in
+ * use. Invalid locations cause a RangeError that omits the location, since it may contain
+ * credentials.
  */
 export async function openLocation(address: string, options: StoreOptions): Promise<Location> {
   const mistake = findMistake(address)
@@ -48,7 +52,8 @@ export async function openLocation(address: string, options: StoreOptions): Prom
     }
     store[Symbol.dispose]()
   }
-  // A prefix is not corrected: otherwise, a failed lookup at a later start would switch archives.
+  // Never correct an S3 prefix, because a failed lookup on a later start would then switch
+  // archives.
   const corrected = isS3Address(address) ? address : correct(address)
   const remaining = corrected === '' ? 'is empty' : findMistake(corrected)
   if (remaining === undefined) return { store: await openStore(corrected, options), warnings: [] }
@@ -61,7 +66,9 @@ function findMistake(address: string): string | undefined {
   return MISTAKES.find(([pattern]) => pattern.test(address))?.[1]
 }
 
-/** Does what a shell would have done. Environment files and unit files are not read by a shell. */
+/**
+ * Removes quotes and expands `~`, because environment files and unit files get no shell expansion.
+ */
 function correct(address: string): string {
   return unquote(address).replace(/^~(?=$|[/\\])/, () => homedir())
 }

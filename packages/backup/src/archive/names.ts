@@ -1,14 +1,19 @@
-/** The names of the files, which tell enough to plan a restore from a listing. This is a stored format. */
+/**
+ * Archive file naming scheme (persistent). Names carry enough metadata to plan a restore from a
+ * listing alone.
+ */
 import type { StoredFile } from '../store/store.ts'
 
 export interface FileFacts {
   readonly timeline: string
   readonly kind: 'full' | 'changes'
-  /** A file of changes has the revisions after this one. For a full backup, it equals `revision`. */
+  /** Exclusive start revision of a change file. Equals `revision` for a full backup. */
   readonly after: number
-  /** The last revision. Changes of leases and users alone have no revision, so it may equal `after`. */
+  /**
+   * The last revision in the file. Equals `after` if the file contains only lease or auth changes.
+   */
   readonly revision: number
-  /** Of the last thing in the file, in milliseconds since 1970. */
+  /** Timestamp of the last record, in Unix milliseconds. */
   readonly time: number
 }
 
@@ -41,12 +46,12 @@ export function formatName({ timeline, kind, after, revision, time }: FileFacts)
   return `${nameBefore(timeline, revision)}-${formatTime(time)}${end}`
 }
 
-/** Sorts before the files of the timeline that reach this revision, and after its others. */
+/** Returns a listing cursor that sorts just before the files ending at or after `revision`. */
 export function nameBefore(timeline: string, revision: number): string {
   return `${timeline}/${pad(revision)}`
 }
 
-/** Null for a name that no runner gives. */
+/** Returns null if the name does not follow the naming scheme. */
 export function parseName(name: string): FileFacts | null {
   const [, timeline, revision, time = '', after] = NAME.exec(name) ?? []
   if (timeline === undefined || Number.isNaN(parseTime(time) + parseTime(timeline))) return null
@@ -59,7 +64,7 @@ export function parseName(name: string): FileFacts | null {
   }
 }
 
-/** The time with which the text begins, or NaN. */
+/** Parses the timestamp at the start of the string. Returns NaN if it is invalid. */
 export function parseTime(text: string): number {
   return Date.parse(text.replace(/(....)(..)(..T..)(..)(..)(...).*/, '$1-$2-$3:$4:$5.$6Z'))
 }

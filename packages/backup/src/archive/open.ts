@@ -1,4 +1,4 @@
-/** From an address to an archive. */
+/** Validates archive options and opens the archive. */
 import { tmpdir } from 'node:os'
 import { checkObject, checkString } from '@coracle/raft-core/checks'
 import { Archive } from './archive.ts'
@@ -7,13 +7,13 @@ import { openLocation } from './location.ts'
 
 export interface ArchiveOptions {
   /**
-   * The path of a file with 32 random bytes: raw, in hexadecimal or in base64. All files of the archive are
-   * encrypted with this key. Default: none is.
+   * Path to an encryption key of 32 random bytes (raw, hex or base64), used for all archive files.
+   * By default the archive is not encrypted.
    */
   readonly keyFile?: string | undefined
   /**
-   * Where a full backup is kept, without a name and unencrypted, while it is sent or restored. Default: the
-   * directory for temporary files.
+   * Directory for the unlinked, unencrypted temporary files that hold a full backup during upload
+   * or restore. Defaults to the system temporary directory.
    */
   readonly scratch?: string | undefined
   /**
@@ -23,7 +23,10 @@ export interface ArchiveOptions {
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
 }
 
-/** Throws a TypeError or RangeError. `names` are the caller's own options; the first is the address. */
+/**
+ * Throws a TypeError or RangeError for invalid options. `names` lists the caller's additional
+ * options, starting with the archive location.
+ */
 export function checkArchiveOptions(
   options: ArchiveOptions,
   names: readonly [string, ...string[]],
@@ -41,7 +44,7 @@ export function checkArchiveOptions(
   if (options.env !== undefined) checkObject('env', options.env)
 }
 
-/** Sends no request, unless the location looks mistyped. */
+/** Opens an archive. Does not access the store unless the location looks mistyped. */
 export async function openArchive(address: string, options: ArchiveOptions): Promise<Archive> {
   const { keyFile, env = process.env } = options
   const key = keyFile === undefined ? null : await readKey(keyFile)

@@ -1,6 +1,6 @@
 /**
- * The records in a file of changes. Each is the length of its data in four bytes, a byte for its type, two times
- * as doubles, and the data; all big-endian. This is a stored format.
+ * Change record format (persistent): a 4-byte payload length, a 1-byte type, two float64 timestamps
+ * and the payload. All numbers are big-endian.
  */
 import { setImmediate } from 'node:timers/promises'
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
@@ -8,17 +8,17 @@ import type { Event, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
 import type { Batch } from '../follow/copy.ts'
 
-/** In milliseconds since 1970. */
+/** Record timestamps, in Unix milliseconds. */
 export interface Times {
-  /** What the record says has happened between these two. They differ if the runner was behind. */
+  /** The change occurred between `since` and `time`. They differ if the agent was lagging. */
   readonly since: number
   readonly time: number
 }
 
-/** What a watch does not tell, and a batch has no place for. */
+/** Auth and lease state that is not available from a watch and cannot be expressed as a `Batch`. */
 export interface Note {
   readonly auth?: AuthState
-  /** The ids of all leases, in decimal. Others have ended. */
+  /** Decimal IDs of all live leases. Unlisted leases have expired or been revoked. */
   readonly leases?: readonly string[]
 }
 
@@ -27,7 +27,7 @@ export interface ChangeRecord extends Times, Note, Omit<ReplayRequest, 'fragment
 const BATCH = 1
 const NOTE = 2
 const HEAD_BYTES = 21
-/** The message with which a live move sends the same batch. */
+/** Batches use the same protobuf message as live migration. */
 const REPLAY = codecOf('coracle.ReplayRequest')
 const EVENTS_PER_TURN = 4_000
 const BYTE_FIELDS = ['key', 'rangeEnd']
@@ -42,7 +42,8 @@ export async function encodeBatch(
   }
   const parts = granted.length + ended.length > 0 ? [REPLAY.encode(leases)] : []
   const events = ([] as Event[]).concat(...revisions.map((revision) => revision.events))
-  // One deletion may have a million events. In protobuf, messages in a row are read as one.
+  // Encode in chunks, because a range deletion can have a million events. Concatenated protobuf
+  // messages decode as one.
   for (let at = 0; at < events.length; at += EVENTS_PER_TURN) {
     if (at > 0) await setImmediate()
     parts.push(REPLAY.encode({ events: events.slice(at, at + EVENTS_PER_TURN) }))
@@ -52,13 +53,13 @@ export async function encodeBatch(
 
 export function encodeNote(note: Note, times: Times): Uint8Array {
   const text = JSON.stringify(note, function (this: Record<string, Uint8Array>, field, value) {
-    // `value` has already been through the `toJSON` of a Buffer.
+    // Read the original field, because `Buffer.toJSON` has already converted `value`.
     return BYTE_FIELDS.includes(field) ? Buffer.from(this[field] ?? []).toString('base64') : value
   })
   return toRecord(NOTE, times, [Buffer.from(text)])
 }
 
-/** Throws if the bytes are not records. */
+/** Throws if a record is malformed. */
 export function* decodeRecords(body: Buffer): Generator<ChangeRecord> {
   for (let at = 0; at < body.length;) {
     const end = at + HEAD_BYTES + body.readUInt32BE(at)

@@ -1,4 +1,4 @@
-/** A snapshot of etcd in a file without a name. */
+/** An etcd snapshot spooled to an unlinked temporary file. */
 import { readEtcdDatabase, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
 import { readRange, spool } from '../base/spool.ts'

@@ -1,21 +1,24 @@
-/** Summarizes timelines from file names. A timeline may have millions of change files, so none are retained. */
+/**
+ * Summarises timelines from file names. Listings are streamed, because a timeline may have millions
+ * of change files.
+ */
 import { isUnreadable } from '../base/error.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Archive, Origin } from './archive.ts'
 import { type Heartbeat, readHeartbeat } from './heartbeat.ts'
 import { type ArchiveFile, parseTime } from './names.ts'
 
-/** The history of one cluster, until it is restored. It has at least one file. */
+/** A cluster's history between restores. Contains at least one file. */
 export interface Timeline {
   readonly name: string
-  /** When it began, in milliseconds since 1970. */
+  /** Start time, in Unix milliseconds. */
   readonly began: number
   readonly heartbeat: Heartbeat | null
-  /** If true, the following members describe only the recent files. */
+  /** If true, the fields below cover only recent files. */
   readonly isPartial: boolean
-  /** In revision order. */
+  /** Full backups in revision order. */
   readonly fulls: readonly ArchiveFile[]
-  /** In order. The revisions between two spans are missing. */
+  /** Restorable ranges in revision order. Revisions between spans are missing. */
   readonly spans: readonly Span[]
   /** The files with the lowest and the highest revision. */
   readonly first: ArchiveFile
@@ -26,21 +29,21 @@ export interface Timeline {
 }
 
 export interface Listing {
-  /** In the order in which they began. */
+  /** Sorted by start time. */
   readonly timelines: readonly Timeline[]
-  /** The timelines of which only the heartbeat remains. */
+  /** Timelines that have a heartbeat but no backup files. */
   readonly emptied: readonly string[]
-  /** The first few names that no agent writes. */
+  /** Unrecognised file names, up to `MAX_FOREIGN_NAMES`. */
   readonly foreign: readonly string[]
 }
 
-/** A full backup, and the last file that an unbroken chain leads to from there. */
+/** A contiguous chain of files that starts with a full backup. */
 interface Span {
   readonly first: ArchiveFile
   last: ArchiveFile
 }
 
-/** After revision `after`, the agent's clock went back from one time to another. */
+/** A backward jump of the agent's clock after revision `after`. */
 interface ClockReset {
   readonly after: number
   readonly from: number
@@ -49,7 +52,10 @@ interface ClockReset {
 
 interface ScanOptions {
   readonly signal: AbortSignal
-  /** Omits the files before the heartbeat's full backup, if a full backup remains. */
+  /**
+   * Skips files older than the full backup recorded in the heartbeat, unless that would leave no
+   * full backup.
+   */
   readonly recentOnly?: boolean
   readonly onForeign?: (name: string) => void
 }
@@ -75,7 +81,7 @@ export async function scanArchive(
   return { timelines, emptied, foreign: foreign.sort() }
 }
 
-/** Null if the timeline has no files. */
+/** Returns null if the timeline has no files. */
 export async function scanTimeline(
   archive: Archive,
   name: string,
@@ -91,12 +97,15 @@ export async function scanTimeline(
   )
 }
 
-/** The last time at which the timeline's cluster is known to have been running with an agent. */
+/** Returns the time of the last known agent activity on the timeline. */
 export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'heartbeat'>): number {
   return Math.max(last.time, heartbeat?.time ?? 0)
 }
 
-/** Every file has the origin, so several are tried. Null if they are corrupt or in cold storage. */
+/**
+ * Reads the origin from one of several file headers. Returns null if all are corrupt or in cold
+ * storage.
+ */
 export async function readOrigin(
   archive: Archive,
   { first, fulls, last }: Timeline,

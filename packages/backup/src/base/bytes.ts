@@ -1,6 +1,6 @@
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
-/** Reads a stream in pieces of the caller's sizes. Disposal ends the stream. */
+/** Buffered stream reader. Disposing it closes the stream. */
 export class ByteReader implements AsyncDisposable {
   readonly #source: AsyncGenerator<Uint8Array>
   #buffered: Uint8Array = new Uint8Array(0)
@@ -11,7 +11,7 @@ export class ByteReader implements AsyncDisposable {
     })()
   }
 
-  /** Fewer bytes only at the end. */
+  /** Reads `length` bytes, or fewer at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const parts: Uint8Array[] = []
     for (let missing = length; missing > 0 && (await this.#fill());) {
@@ -23,7 +23,7 @@ export class ByteReader implements AsyncDisposable {
     return Buffer.concat(parts)
   }
 
-  /** Up to the next line feed, which is dropped, or to the end. */
+  /** Reads one line and strips the trailing newline. */
   async takeLine(): Promise<string> {
     const parts: Uint8Array[] = []
     for (let end = -1; end < 0 && (await this.#fill());) {
@@ -42,7 +42,7 @@ export class ByteReader implements AsyncDisposable {
     await this.#source.return(undefined)
   }
 
-  /** False at the end of the stream. */
+  /** Refills the buffer. Returns false at the end of the stream. */
   async #fill(): Promise<boolean> {
     while (this.#buffered.length === 0) {
       const next = await this.#source.next()
@@ -58,7 +58,7 @@ export async function* concat(first: Uint8Array, rest: Chunks): AsyncGenerator<U
   yield* rest
 }
 
-/** One character for each byte, as the key of a Map. */
+/** Converts bytes losslessly to a string, for use as a Map key. */
 export function toLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 }

@@ -1,24 +1,25 @@
 import { recognizeCopies } from '@coracle/etcd-client'
 
-/** A state that an archive has. */
+/** A restore point in an archive. */
 export interface Moment {
   readonly timeline: string
   readonly revision: number
-  /** When the runner saw it. */
+  /** When the backup agent observed this revision. */
   readonly time: Date
 }
 
 /**
- * - `UNAVAILABLE`: the directory or the bucket has failed or refused, or cannot be used as it is set up.
- * - `DAMAGED`: a file is damaged, missing or foreign.
- * - `WRONG_KEY`: the key is missing, wrong, or given for an archive without encryption.
- * - `NOT_FOUND`: the archive does not have that moment.
- * - `AMBIGUOUS`: several timelines have it.
+ * - `UNAVAILABLE`: the directory or bucket failed, denied access or is misconfigured.
+ * - `DAMAGED`: a file is corrupt, missing or does not belong to the archive.
+ * - `WRONG_KEY`: the key is missing or wrong, or was given for an unencrypted archive.
+ * - `NOT_FOUND`: the archive does not contain the requested restore point.
+ * - `AMBIGUOUS`: several timelines contain the restore point.
  * - `OTHER_CLUSTER`: the archive belongs to another cluster.
- * - `PART_OF_DATABASE`: the prefix is inside a database of `@coracle/tables`, and concerns an index or a queue;
- *   or another put-back had changed a part of it at that moment.
- * - `CHANGED`: a key has changed since the preview of a put-back.
- * - `UNFINISHED`: a put-back has stopped, and may have changed some keys. Plan and apply it again.
+ * - `PART_OF_DATABASE`: the prefix covers only part of a `@coracle/tables` database and affects an
+ *   index or queue, or the restore point falls within another in-place restore.
+ * - `CHANGED`: a key changed after an in-place restore was planned.
+ * - `UNFINISHED`: an in-place restore was interrupted and may be partially applied. Plan and apply
+ *   it again.
  */
 export type BackupErrorCode =
   | 'UNAVAILABLE'
@@ -31,7 +32,9 @@ export type BackupErrorCode =
   | 'CHANGED'
   | 'UNFINISHED'
 
-/** Unless the code is `UNFINISHED`, the call has restored nothing, and has changed no key. */
+/**
+ * A backup or restore failure. No data was restored or modified unless the code is `UNFINISHED`.
+ */
 export class BackupError extends Error {
   static {
     recognizeCopies(this, 'BackupError')
@@ -39,7 +42,7 @@ export class BackupError extends Error {
 
   override readonly name = 'BackupError'
   readonly code: BackupErrorCode
-  /** The last moment before the requested one that can be restored, if there is any. */
+  /** The latest usable restore point before the requested target, if any. */
   readonly lastWhole: Moment | null
 
   constructor(
@@ -57,7 +60,7 @@ export function damaged(name: string, problem: string, cause?: unknown): BackupE
   return new BackupError('DAMAGED', `${name} ${problem}`, { cause })
 }
 
-/** Whether the error is about one file, so that others may still be read. */
+/** Whether the error affects only a single file. */
 export function isOfFile(error: unknown): error is BackupError {
   return error instanceof BackupError && (error.code === 'DAMAGED' || error.code === 'WRONG_KEY')
 }
@@ -67,18 +70,18 @@ export function hasStoreCode(error: unknown, code: string): boolean {
   return error instanceof BackupError && (error.cause as Error | undefined)?.name === code
 }
 
-/** Whether the object is in a storage class, such as Glacier, from which it must be retrieved first. */
+/** Whether the object is in cold storage, such as Glacier, and cannot be read directly. */
 export function isCold(error: unknown): boolean {
   return hasStoreCode(error, 'InvalidObjectState')
 }
 
-/** Whether retrying the read cannot help. */
+/** Whether the read error is permanent. */
 export function isUnreadable(error: unknown): error is BackupError {
   return isOfFile(error) || isCold(error)
 }
 
 export function describe(error: unknown): string {
-  // A connection that fails at every address of a host has a code, and no message.
+  // If connections to all of a host's addresses fail, the error has a code but no message.
   const { message, code } = Object(error) as NodeJS.ErrnoException
   return message || code || String(error)
 }

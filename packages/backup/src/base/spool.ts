@@ -8,8 +8,9 @@ import { readFully } from '@coracle/storage-file'
 const CHUNK_BYTES = 1 << 20
 
 /**
- * Copies a stream to the disk of `location`, since a database is not read in order. The directory for
- * temporary files is often in memory. The file has no name, so not even a kill leaves it behind.
+ * Spools a stream to a temporary file for random access. Uses the file system of `location`,
+ * because the system temporary directory is often memory-backed. The file is unlinked immediately,
+ * so a crash cannot leak it.
  *
  * @internal
  */

@@ -1,4 +1,4 @@
-/** Work that runs side by side. */
+/** Concurrency helpers. */
 import { addAbortListener, once, setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ClientError } from '@coracle/etcd-client'
@@ -8,8 +8,8 @@ import pMap from 'p-map'
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
 
 /**
- * Runs `main` while the others run, and ends when all have ended. If another fails, that aborts `main` and is the
- * error, unless `main` still succeeds or fails for a reason of its own.
+ * Runs `main` with background tasks and waits for all of them to stop. A background failure aborts
+ * `main` and is rethrown, unless `main` still succeeds or fails with an unrelated error.
  */
 export async function alongside<Result>(
   others: readonly Task<never>[],
@@ -33,7 +33,7 @@ export async function alongside<Result>(
 
 const AT_ONCE = 64
 
-/** Works on up to 64 items at a time. Rejects with the first error. */
+/** Processes up to 64 items concurrently. Rejects with the first error. */
 export async function inParallel<Item>(
   items: Iterable<Item>,
   work: (item: Item) => Promise<unknown>,
@@ -53,7 +53,7 @@ export async function* inBatches<Item>(
 
 const AHEAD = 8
 
-/** The results in order, while the next few are under way. */
+/** Yields results in order while prefetching the next few items. */
 export async function* readAhead<Item, Result>(
   items: Iterable<Item>,
   read: (item: Item) => Promise<Result>,
@@ -62,7 +62,7 @@ export async function* readAhead<Item, Result>(
   try {
     for (const item of items) {
       const result = read(item)
-      // Its failure is thrown in its turn, or no longer matters.
+      // Avoid an unhandled rejection. The error is rethrown if the result is consumed.
       result.catch(() => {})
       if (underWay.push(result) > AHEAD) yield await (underWay.shift() as Promise<Result>)
     }
@@ -81,11 +81,11 @@ export async function untilAborted(awaited: AbortSignal, signal?: AbortSignal): 
   if (!awaited.aborted) await once(awaited, 'abort', { signal })
 }
 
-/** Aborts the task after this time, which is not an error. Resolves with whether the task completed. */
+/** Runs a task with a timeout. Returns true if it completed, or false if it timed out. */
 export async function within(ms: number, signal: AbortSignal, task: Task<void>): Promise<boolean> {
   signal.throwIfAborted()
   const end = new AbortController()
-  // `AbortSignal.any` would leave a trace in the long-lived signal with every call.
+  // `AbortSignal.any` would leak memory on the long-lived signal with every call.
   using _ = addAbortListener(signal, () => end.abort(signal.reason))
   const timer = setTimeout(() => end.abort(), capDelay(Math.max(ms, 0)))
   try {

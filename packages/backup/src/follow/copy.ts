@@ -1,20 +1,20 @@
-/** What a follower writes to: the new cluster of a move, or an archive. */
+/** The replication target: a migration's destination cluster or an archive. */
 import type { GrantedLease } from '@coracle/etcd-client'
 import type { Revision } from './revisions.ts'
 
-/** Takes effect in the order of the fields. */
+/** Changes to replicate, applied in field order. */
 export interface Batch {
   readonly granted?: readonly GrantedLease[]
   readonly revisions?: readonly Revision[]
-  /** At a cluster, a lease with keys stays. */
+  /** Leases to revoke. A target cluster skips leases that still have keys. */
   readonly ended?: readonly bigint[]
 }
 
 export interface Copy {
-  /** The last revision that it has. */
+  /** Returns the target's latest revision. */
   fetchRevision(signal: AbortSignal): Promise<number>
-  /** The leases that it has. One that is left out is granted again. */
+  /** Returns the target's lease IDs. Omitted leases are granted again. */
   fetchLeaseIds(): Promise<Iterable<bigint>>
-  /** Is called with one batch at a time, whose revisions continue those before. */
+  /** Applies a batch. Calls are sequential and revisions are contiguous. */
   apply(batch: Batch, signal: AbortSignal): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** Keeps a copy equal to a cluster: its revisions and its leases. */
+/** Replicates a cluster's revisions and leases to a target. */
 import { EventEmitter, once } from 'node:events'
 import { assert } from '@coracle/raft-core'
 import type { Batch, Copy } from './copy.ts'
@@ -7,13 +7,13 @@ import { RevisionQueue } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
 import { alongside } from '../base/tasks.ts'
 
-/** Listing leases takes the source no more than a twentieth of the time. */
+/** Limits lease polling to a 5% duty cycle on the source. */
 const IDLE_PER_SURVEY = 20
 
 /**
- * The copy's history is always a prefix of the source's: it takes each revision once, in order,
- * under the same number. A lease is copied before the first revision that uses it, and removed
- * after the revision that deletes its last key.
+ * The target's history is always a prefix of the source's: each revision is applied exactly once,
+ * in order, with the same number. A lease is copied before the first revision that uses it, and
+ * removed after the revision that deletes its last key.
  */
 export class Follower {
   readonly #source: Source
@@ -22,7 +22,7 @@ export class Follower {
   readonly #progress = new EventEmitter()
   #revision = 0
   #surveyMs = 0
-  /** The end of the queue of `#inTurn`. */
+  /** Tail of the promise chain that serialises target updates. */
   #lastTurn: Promise<unknown> = Promise.resolve()
 
   constructor(source: Source, copy: Copy) {
@@ -31,28 +31,28 @@ export class Follower {
     this.#leases = new LeaseCopies(source)
   }
 
-  /** The last revision that the copy has; 0 until it is known. */
+  /** The last replicated revision, or 0 if not yet known. */
   get revision(): number {
     return this.#revision
   }
 
-  /** The leases that the copy has. */
+  /** IDs of the replicated leases. */
   get leases(): ReadonlySet<bigint> {
     return this.#leases.ids
   }
 
-  /** The least time to let pass before the next {@link surveyLeases}. */
+  /** Minimum delay before the next {@link surveyLeases} call. */
   get surveyPauseMs(): number {
     return IDLE_PER_SURVEY * this.#surveyMs
   }
 
   /**
-   * Repeats the revisions that the copy lacks, until a request fails. Rejects with a CompactedError if the
-   * source no longer has them.
+   * Replicates revisions until a request fails. Rejects with a CompactedError if a required
+   * revision was compacted.
    */
   async run(signal: AbortSignal): Promise<never> {
-    // After a failure, nobody knows whether the last batch took effect. So every run asks the
-    // copy what it has, and trusts nothing that an earlier run remembered.
+    // Reload the target's state on every run, because the last batch's outcome is unknown after a
+    // failure.
     const copied = await this.#copy.fetchRevision(signal)
     await this.#inTurn(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
     this.#advance(copied)
@@ -63,28 +63,28 @@ export class Follower {
   }
 
   /**
-   * Copies what no watch tells: leases without keys, and the end of leases. Afterwards the copy has every
-   * revision from before the call.
+   * Replicates lease changes that a watch does not report: leases without keys, expiries and
+   * revocations. On return, the target has every revision committed before the call.
    */
   async surveyLeases(signal: AbortSignal): Promise<void> {
-    // Every cluster has revision 1, so this waits until `run` has loaded the copy's leases.
+    // Every cluster has revision 1, so this waits until `run` has loaded the target's leases.
     await this.reached(1, signal)
     const begun = performance.now()
     const batch = await this.#leases.survey(signal)
     this.#surveyMs = performance.now() - begun
-    // A lease that has ended took its keys with it, in a revision that the copy may still lack.
-    // Removing the lease first would have no effect, since a lease with keys stays.
+    // Replicate the key deletions of expired leases first, because the target does not revoke a
+    // lease that still has keys.
     await this.reached(await fetchRevision(this.#source, signal), signal)
     await this.#inTurn(() => this.#apply(this.#leases.withoutReused(batch), signal))
     this.#leases.surveyApplied()
   }
 
-  /** Resolves when the copy has this revision. */
+  /** Resolves once the target has reached this revision. */
   async reached(revision: number, signal: AbortSignal): Promise<void> {
     while (this.#revision < revision) await once(this.#progress, 'advanced', { signal })
   }
 
-  /** Group commit: what arrives while one batch is under way forms the next. */
+  /** Group commit: revisions that arrive while a batch is in flight form the next batch. */
   async #replay(queue: RevisionQueue, signal: AbortSignal): Promise<never> {
     for (;;) {
       const revisions = await queue.take(signal)
@@ -92,7 +92,8 @@ export class Follower {
       await this.#inTurn(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )
-      // Only now, because a switch takes this number as proof that the copy has the revisions.
+      // Advance only after applying, because a migration cutover relies on this revision being
+      // replicated.
       this.#advance(this.#revision + revisions.length)
       assert(revisions.at(-1)?.number === this.#revision, 'a batch has no gaps')
     }
@@ -103,7 +104,10 @@ export class Follower {
     this.#leases.applied(batch)
   }
 
-  /** No lease may be removed between finding that a revision has its leases and applying it. */
+  /**
+   * Serialises updates so that a lease cannot be revoked between checking and applying a revision
+   * that uses it.
+   */
   #inTurn(work: () => Promise<void>): Promise<void> {
     const turn = this.#lastTurn.then(work)
     this.#lastTurn = Promise.allSettled([turn])

@@ -1,4 +1,7 @@
-/** Finds the leases to copy. A watch tells only the ids of those with keys; the rest takes a list of all. */
+/**
+ * Determines which leases to replicate. A watch reveals only leases with keys, so the rest are
+ * found by polling.
+ */
 import type { CallOptions, GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Batch } from './copy.ts'
@@ -6,15 +9,21 @@ import type { Revision } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 
-/** For a lease that has ended at the source: its copy lives until the deletion of its keys has arrived. */
+/**
+ * Placeholder TTL for a lease that no longer exists at the source. Keeps it alive until its key
+ * deletions are replicated.
+ */
 export const FORMER_TTL_SECONDS = 60
 
 export class LeaseCopies {
   readonly #source: Source
   #copied = new Set<bigint>()
-  /** Copies that got keys without a confirmed TTL: a client may have granted their id anew. */
+  /**
+   * Leases whose TTL must be rechecked, because a client may have reused the ID before attaching
+   * new keys.
+   */
   readonly #doubtful = new Set<bigint>()
-  /** Those that a survey has taken up. They stay until its result has reached the copy. */
+  /** Leases being rechecked. They are kept until the poll result is applied to the target. */
   readonly #surveyed = new Set<bigint>()
 
   constructor(source: Source) {
@@ -25,12 +34,12 @@ export class LeaseCopies {
     return this.#copied
   }
 
-  /** The copy has these leases, whatever was applied before. */
+  /** Replaces the cached set of target leases. */
   reset(ids: Iterable<bigint>): void {
     this.#copied = new Set(ids)
   }
 
-  /** The leases that the copy lacks for these revisions. */
+  /** Returns the leases that must be granted on the target before applying these revisions. */
   async neededBy(
     revisions: readonly Revision[],
     signal?: AbortSignal,
@@ -44,12 +53,12 @@ export class LeaseCopies {
     return missing.map((id) => ({ id, ttl: ttls.get(id) ?? FORMER_TTL_SECONDS }))
   }
 
-  /** What makes the copies equal to the leases of the source. */
+  /** Computes the grants and revocations needed to match the source's leases. */
   async survey(signal?: AbortSignal): Promise<Batch> {
     const source = this.#source
-    // A lease that is copied from now on may be newer than the list.
+    // Snapshot the set first, because leases replicated later may be missing from the listing.
     const copied = [...this.#copied]
-    // Likewise, a doubt that arises from now on is left to the next survey.
+    // Leases flagged after this point are rechecked by the next poll.
     for (const id of this.#doubtful) this.#surveyed.add(id)
     this.#doubtful.clear()
     const doubtful = [...this.#surveyed]
@@ -62,17 +71,20 @@ export class LeaseCopies {
     return { granted: toGrants(ttls), ended: without(copied, originals) }
   }
 
-  /** A lease that has got keys since the survey began may be a new one with the same id. */
+  /**
+   * Drops revocations of leases that gained keys during the poll, since their IDs may have been
+   * reused.
+   */
   withoutReused({ ended = [], ...batch }: Batch): Batch {
     return { ...batch, ended: without(ended, this.#doubtful) }
   }
 
-  /** The copy has the result of the last survey. */
+  /** Records that the last poll result was applied to the target. */
   surveyApplied(): void {
     this.#surveyed.clear()
   }
 
-  /** The copy has this batch. */
+  /** Records that a batch was applied to the target. */
   applied({ granted = [], ended = [] }: Batch): void {
     for (const { id } of granted) this.#copied.add(id)
     for (const id of ended) this.#copied.delete(id)
@@ -80,12 +92,12 @@ export class LeaseCopies {
 }
 
 export async function fetchLeaseIds(source: Source, signal?: AbortSignal): Promise<Set<bigint>> {
-  // A member lists what it has applied.
+  // Lease listing reads local state, so issue a linearizable read first.
   await fetchRevision(source, signal)
   return new Set(await source.client.leases.list({ signal }))
 }
 
-/** The granted TTL of each lease that exists, even if its time is up. */
+/** Fetches the granted TTL of each lease, including leases that are expired but not yet revoked. */
 export async function fetchTtls(
   { client }: Source,
   ids: readonly bigint[],

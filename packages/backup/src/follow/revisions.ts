@@ -1,19 +1,19 @@
-/** The revisions of the source, read ahead from one watch of all keys. */
+/** Buffers the source's revisions from a single watch on the entire keyspace. */
 import { EventEmitter, once } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import { ANY_KEY, type Source } from './source.ts'
 
-/** All changes of one write, in their order. */
+/** The ordered events of one revision. */
 export interface Revision {
   readonly number: number
-  /** At least one. */
+  /** Never empty. */
   readonly events: readonly Event[]
   readonly bytes: number
 }
 
-/** The source no longer has the revision that the copy needs next. */
+/** The next required revision was compacted on the source. */
 export class CompactedError extends Error {
   override readonly name = 'CompactedError'
   readonly revision: number
@@ -24,10 +24,10 @@ export class CompactedError extends Error {
   }
 }
 
-/** Fits into one log entry at the default of --max-request-bytes. */
+/** Fits in one log entry with the default --max-request-bytes. */
 const BATCH_BYTES = 1 << 20
 const READ_AHEAD_BYTES = 16 << 20
-/** More than the encoding of an event takes beside key and value. */
+/** Upper bound on an event's encoding overhead, excluding the key and value. */
 const EVENT_BYTES = 64
 
 export function countBytes({ kv }: Event): number {
@@ -35,14 +35,14 @@ export function countBytes({ kv }: Event): number {
 }
 
 /**
- * The waiting revisions are whole and consecutive. They are whole because a response without
- * fragments never splits a revision, and all its events are added before anybody can take one.
+ * A queue of complete, consecutive revisions. An unfragmented watch response never splits a
+ * revision, and its events are enqueued synchronously.
  */
 export class RevisionQueue {
   readonly #waiting: { number: number; events: Event[]; bytes: number }[] = []
   readonly #changes = new EventEmitter()
   #bytes = 0
-  /** The newest revision that has arrived, whether or not it has been taken. */
+  /** The latest revision received, including dequeued revisions. */
   #last: number
 
   constructor(after: number) {
@@ -50,11 +50,11 @@ export class RevisionQueue {
   }
 
   /**
-   * Fills the queue until the watch fails. It asks for no fragments: etcd measures a fragment again for each
-   * event that it adds, which takes seconds for a large deletion.
+   * Fills the queue until the watch fails. Fragmentation is disabled because etcd recomputes the
+   * fragment size for every event, which takes seconds for a large deletion.
    */
   async fill({ client }: Source, signal: AbortSignal): Promise<never> {
-    // A member that is cut off from its leader then ends the watch, instead of falling silent.
+    // Makes a partitioned member cancel the watch instead of stalling it.
     const metadata = { hasleader: 'true' }
     using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal, metadata })
     watch.send({
@@ -70,17 +70,17 @@ export class RevisionQueue {
         })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')
-      // A slow copy must not fill the memory. The source keeps the history meanwhile.
+      // Apply backpressure when the target is slow. The source retains the unread history.
       while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
     }
   }
 
-  /** The next revision, and those after it that have arrived and fit into a batch. */
+  /** Waits for the next revision, then dequeues as many as fit in a batch. */
   async take(signal: AbortSignal): Promise<readonly Revision[]> {
     signal.throwIfAborted()
     while (this.#waiting.length === 0) await once(this.#changes, 'added', { signal })
     let bytes = 0
-    // The first revision is taken whatever its size, because a revision cannot be split.
+    // Always include the first revision, because an oversized revision cannot be split.
     const beyond = this.#waiting.findIndex(
       (each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0,
     )
@@ -94,7 +94,8 @@ export class RevisionQueue {
     const number = toSafeInteger(event.kv?.mod_revision)
     let revision = this.#waiting.at(-1)
     if (revision?.number !== number) {
-      // Before 3.5.16, a watch from the compacted revision silently lacks the deletions of that revision.
+      // Before etcd 3.5.16, a watch starting at the compaction revision silently omits that
+      // revision's deletions.
       if (number !== this.#last + 1) throw new CompactedError(this.#last + 1)
       this.#waiting.push((revision = { number, events: [], bytes: 0 }))
       this.#last = number

@@ -1,4 +1,4 @@
-/** The cluster that is followed. */
+/** The replication source cluster. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, toSafeInteger } from '@coracle/etcd-protocol'
 
@@ -6,12 +6,15 @@ export interface Source {
   readonly client: EtcdClient
 }
 
-/** As a key, the first of all; as the end of a range, none. */
+/** The lowest possible key. As a range end, it means no upper bound. */
 export const ANY_KEY: Uint8Array = Uint8Array.of(0)
 
-/** Linearizable: afterwards, the member has applied everything up to the result. */
+/**
+ * Fetches the current revision with a linearizable read, which also ensures that the member has
+ * applied it.
+ */
 export async function fetchRevision({ client }: Source, signal?: AbortSignal): Promise<number> {
-  // Any key would do. With this one, the console's statistics tell who asks.
+  // Any key works. The status key attributes the request to the backup in the console's statistics.
   const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)
@@ -21,7 +24,7 @@ export function hasCode(error: unknown, ...codes: readonly number[]): error is C
   return error instanceof ClientError && codes.includes(error.code)
 }
 
-/** For `catch`: an error with one of these codes is an expected answer. */
+/** Creates a `catch` handler that maps the given error codes to null. */
 export function nullIf(...codes: readonly number[]): (error: unknown) => null {
   return (error) => {
     if (hasCode(error, ...codes)) return null

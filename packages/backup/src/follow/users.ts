@@ -1,9 +1,9 @@
-/** Users and roles, to tell whether they differ. Passwords cannot be read. */
+/** Reads users and roles for comparison. The API does not expose passwords. */
 import { ROOT } from '@coracle/kv-state-machine'
 import type { Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 
-/** The roles of each user, and the permissions of each role, as texts. */
+/** Returns each user's roles and each role's permissions as comparable strings. */
 export async function fetchUsers(
   { client: { raw } }: Source,
   signal?: AbortSignal,
@@ -15,7 +15,7 @@ export async function fetchUsers(
     found.set(`user ${name}`, roles.toSorted().join())
   })
   const { roles: names } = await raw.call('etcdserverpb.Auth/RoleList', {}, { signal })
-  // The role root has all permissions, and versions of etcd list them differently.
+  // Skip the root role: it has all permissions, and etcd versions list them differently.
   const limited = names.filter((role) => role !== ROOT)
   await inParallel(limited, async (role) => {
     const { perm } = await raw.call('etcdserverpb.Auth/RoleGet', { role }, { signal })

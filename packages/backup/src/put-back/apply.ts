@@ -1,4 +1,4 @@
-/** Writes the changes of a put-back. */
+/** Applies an in-place restore plan. */
 import {
   ClientError,
   type Condition,
@@ -11,9 +11,9 @@ import { BackupError, describe } from '../base/error.ts'
 import { isClosed, toText } from './databases.ts'
 
 export interface ApplyOptions {
-  /** Stops it after the current transaction. */
+  /** Aborts the restore after the current transaction. */
   readonly signal?: AbortSignal | undefined
-  /** Is told of the number of keys that each transaction has written. */
+  /** Called after each transaction with the number of keys written. */
   readonly count?: ((keys: number) => void) | undefined
 }
 
@@ -21,25 +21,28 @@ export interface Step {
   readonly type: 'create' | 'change' | 'delete'
   readonly key: Buffer
   readonly value: Uint8Array | undefined
-  /** When it was compared; 0 for a missing key. */
+  /** The key's modification revision at planning time, or 0 if it did not exist. */
   readonly modRevision: number
-  /** The prefix of the database that has the key, with one character for each byte. */
+  /** Latin-1 prefix of the database that contains the key, if any. */
   readonly database: string | null
 }
 
 export interface Plan {
   readonly steps: readonly Step[]
   readonly revision: number
-  /** Those that the steps change. */
+  /** Prefixes of the affected databases. */
   readonly databases: readonly string[]
-  /** The steps that a database needs now. */
+  /** Recomputes the steps for one database against the current cluster state. */
   compareAgain(database: string, signal: AbortSignal | undefined): Promise<readonly Step[]>
 }
 
-/** The default limits of etcd, with room for the conditions. */
+/** etcd's default transaction limits, with headroom for the conditions. */
 const TXN_STEPS = 127
 const TXN_BYTES = 1 << 20
-/** Only requests that were under way still write to a closed database. More rounds mean another writer. */
+/**
+ * Only in-flight requests can still write to a closed database, so exceeding this limit indicates
+ * another writer.
+ */
 const ROUNDS = 10
 const CHANGED = 'a key has changed since the preview'
 
@@ -48,10 +51,10 @@ export class Writer {
   readonly #client: EtcdClient
   readonly #plan: Plan
   readonly #options: ApplyOptions
-  /** The number of transactions with steps that have, or may have, taken effect. */
+  /** Number of data transactions that committed or have an unknown outcome. */
   #commits = 0
   #firstRevision: number | null = null
-  /** The database that is, or may be, closed. */
+  /** The database that may currently be closed. */
   #closed: string | null = null
 
   constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
@@ -60,7 +63,7 @@ export class Writer {
     this.#options = options
   }
 
-  /** Resolves with the revision before its first write. */
+  /** Applies the plan and returns the revision before the first write. */
   async run(): Promise<number> {
     const { steps, databases, revision } = this.#plan
     try {
@@ -74,8 +77,8 @@ export class Writer {
   }
 
   /**
-   * Rows and their indexes do not fit into one transaction. So the catalog is closed first and written last,
-   * and no service sees or builds on a state in between, even after a kill.
+   * Rows and indexes do not fit in one transaction. The catalog is therefore closed first and
+   * restored last, so clients never see a partial restore, even after a crash.
    */
   async #putBackDatabase(database: string): Promise<void> {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
@@ -83,7 +86,7 @@ export class Writer {
     this.#options.signal?.throwIfAborted()
     await this.#signpost(database, { isClosed: true })
     this.#closed = database
-    // No write takes the signal: after an abort, nobody would know whether it has taken effect.
+    // Writes are not abortable, because aborting would leave their outcome unknown.
     const { revision, previous } = await this.#client
       .put(key, CLOSED_CATALOG, { previous: true })
       .catch((error: unknown) => {
@@ -97,7 +100,7 @@ export class Writer {
     } catch (error) {
       if (this.#commits === commits && !isClosed(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
-        // If this fails too, the error says that the database is closed.
+        // If reopening also fails, the error reports that the database is still closed.
         const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
         if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
       }
@@ -107,25 +110,34 @@ export class Writer {
     await this.#signpost(database, { isClosed: false })
   }
 
-  /** Tells `coracle status` which catalog to look at. The user may lack the right, and nothing rests on it. */
+  /**
+   * Sets or clears the marker that points `coracle status` to a closed catalog. Best effort, since
+   * the user may lack permission.
+   */
   async #signpost(database: string, state: { readonly isClosed: boolean }): Promise<void> {
     const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
     const client = this.#client
     await Promise.allSettled([state.isClosed ? client.put(key, '') : client.delete(key)])
   }
 
-  /** The revision since which the catalog is closed, which an attempt that was interrupted may have done. */
+  /**
+   * Finds the revision at which the catalog was first closed, possibly by an earlier interrupted
+   * attempt.
+   */
   async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
     if (!previous || !isClosed(previous.value)) return revision
     const [before] = await Promise.allSettled([
       this.#client.get(key, { revision: previous.modRevision - 1 }),
     ])
-    // After a compaction, the oldest closing that is known has to do.
+    // If older history was compacted, use the earliest known revision.
     const earlier = before.status === 'fulfilled' ? before.value : null
     return await this.#findClosing(key, previous.modRevision, earlier)
   }
 
-  /** The service has written until the catalog was closed, so the steps of the preview are out of date. */
+  /**
+   * Re-plans and applies until the database matches the backup, since clients could write until the
+   * catalog was closed.
+   */
   async #mend(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
     for (let round = 0; round < ROUNDS; round++) {
       const steps = await this.#plan.compareAgain(database, this.#options.signal)
@@ -134,7 +146,8 @@ export class Writer {
       const others = steps.filter((step) => step !== catalog)
       if (others.length > 0) await this.#write(others, [own])
       else {
-        // Without its marker, a transaction that has listed keys before does not rely on their being there.
+        // Remove the deletion markers so that open transactions cannot rely on key listings from
+        // before the restore.
         const markers = {
           prefix: Buffer.from(new TablesLayout(database).deletionMarkers, 'latin1'),
         }
@@ -144,7 +157,7 @@ export class Writer {
     throw new Conflict('another put-back, or another tool, writes to the database')
   }
 
-  /** Stops, and resolves with false, at a key that has changed. */
+  /** Writes the steps in batches. Returns false on the first conflict. */
   async #write(steps: readonly Step[], conditions: readonly Condition[] = []): Promise<boolean> {
     for (const batch of splitIntoTransactions(steps)) {
       const compare = batch.map(({ key, modRevision }) => ({ key, modRevision }))

@@ -1,7 +1,7 @@
 /**
- * What a put-back must know of `@coracle/tables`. A database with indexes lists them in the key `.catalog`
- * under its prefix. The rows of a table are under `TABLE/`, and an index is under `TABLE.INDEX/`. All keys
- * here have one character for each byte.
+ * In-place restore support for `@coracle/tables`. Under a database's prefix, `.catalog` lists the
+ * indexes, `TABLE/` holds rows and `TABLE.INDEX/` holds index entries. Keys in this module are
+ * Latin-1 strings.
  */
 import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError } from '../base/error.ts'
@@ -12,17 +12,17 @@ interface Catalog {
   readonly features?: readonly string[]
 }
 
-/** The prefixes of all databases that a key or a prefix may be a part of. The longest is the last. */
+/** Lists the database prefixes that could contain a key or prefix, shortest first. */
 export function listOuterDatabases(key: string): readonly string[] {
   return TablesLayout.listPrefixes(key.slice(0, -1))
 }
 
-/** The prefix of the database, if this pair is its catalog or one of its sessions. */
+/** Returns the database prefix if the key is a catalog or session key, otherwise null. */
 export function findDatabase(key: string, value: Uint8Array | undefined): string | null {
   if (value === undefined) return null
   const database = TablesLayout.parseCatalogKey(key)
   if (database !== undefined) return parse(value) && database
-  // A process that commits has such a key. By that, a database without a catalog is known.
+  // Every writer has a session key, which identifies databases that have no catalog.
   return TablesLayout.parseSessionKey(key) ?? null
 }
 
@@ -30,7 +30,10 @@ export function isClosed(catalog: Uint8Array | undefined): boolean {
   return catalog !== undefined && Buffer.from(catalog).toString() === CLOSED_CATALOG
 }
 
-/** Throws `PART_OF_DATABASE` if this pair of a backup is a closed catalog, which nobody would open again. */
+/**
+ * Throws `PART_OF_DATABASE` if the backup contains a closed catalog, which would leave the database
+ * closed permanently.
+ */
 export function checkOpen(key: string, value: Uint8Array): void {
   const database = TablesLayout.parseCatalogKey(key)
   if (database !== undefined && isClosed(value))
@@ -40,12 +43,13 @@ export function checkOpen(key: string, value: Uint8Array): void {
     )
 }
 
-/** Throws `PART_OF_DATABASE` if the prefix has keys that must agree with others of the database. */
+/** Throws `PART_OF_DATABASE` if restoring only this prefix could make the database inconsistent. */
 export function checkPart(prefix: string, key: string, value: Uint8Array | undefined): void {
   const database = findDatabase(key, value)
   if (database === null) return
   const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
-  // Jobs with keys or groups rely on keys beside their queue, and the catalog does not say which has them.
+  // Keyed and grouped jobs store state outside their queue's prefix, and the catalog does not
+  // record which queues use them.
   const known = features.length === 0 ? indexes : undefined
   const layout = new TablesLayout('')
   const spaces = known?.flatMap(({ table, name }) => [
@@ -53,7 +57,8 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
     layout.space(TablesLayout.indexName(table, name)),
   ])
   const part = toText(prefix.slice(database.length))
-  // A catalog that is closed, or of a later format, may have any index.
+  // The indexes of a closed or newer-format catalog are unknown, so assume that every prefix is
+  // affected.
   const isConcerned = [layout.catalog, layout.fillCursors, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )
@@ -65,7 +70,7 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   )
 }
 
-/** For people. */
+/** Decodes a Latin-1 key as UTF-8 for display. */
 export function toText(key: string): string {
   return Buffer.from(key, 'latin1').toString()
 }

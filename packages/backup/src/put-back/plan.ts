@@ -1,4 +1,4 @@
-/** Compares the keys under a prefix with those of a backup. */
+/** Plans an in-place restore by diffing a key prefix against a backup. */
 import { type Bytes, type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, TablesLayout } from '@coracle/etcd-protocol'
 import type { KeyValue, KvContents } from '@coracle/kv-state-machine'
@@ -12,33 +12,37 @@ import { type ApplyOptions, type Plan, type Step, Writer } from './apply.ts'
 import { checkOpen, checkPart, findDatabase, listOuterDatabases, toText } from './databases.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
-  /** Empty for all keys. */
+  /** The key prefix to restore. An empty prefix selects all keys. */
   readonly prefix: Bytes
-  /** Accepts a state that may lack writes from before the requested time. Applying the plan reverts them. */
+  /**
+   * Allows a backup that may be missing writes from before the requested time. Applying the plan
+   * reverts those writes.
+   */
   readonly allowStale?: boolean | undefined
 }
 
 export interface PutBack {
-  /** The revision of the cluster that was compared. */
+  /** The cluster revision that the plan is based on. */
   readonly revision: number
-  /** In the order of the keys. */
+  /** The planned changes, sorted by key. */
   readonly changes: readonly {
     readonly key: Uint8Array
     readonly type: 'create' | 'change' | 'delete'
   }[]
-  /** The number of keys that differ and are left alone, because they belong to the holder of a lease. */
+  /** Number of differing keys that are skipped because they are attached to a lease. */
   readonly leased: number
   /**
-   * The prefixes of the databases of `@coracle/tables` that change. Each is put back whole, so what is written
-   * to it after the plan is undone too. Its calls wait meanwhile.
+   * Prefixes of the affected `@coracle/tables` databases. Each is restored completely, which also
+   * reverts writes made after planning. Requests to a database block while it is being restored.
    */
   readonly databases: readonly string[]
   /**
-   * Makes the changes, in as many transactions as they need, and resolves with the revision before the first.
-   * Once an agent has saved that revision, a put-back to it undoes this one.
-   * Rejects with `CHANGED` if a key outside the databases has changed
-   * since the plan, or with `UNFINISHED`. After that or a kill, a new plan has the changes that are left.
-   * After any other error, all is as it was.
+   * Applies the plan in one or more transactions and resolves with the preceding revision. Once
+   * that revision is backed up, restoring to it undoes this restore.
+   *
+   * Rejects with `CHANGED` if a key outside the databases changed after planning, or with
+   * `UNFINISHED` if the plan may be partially applied. After `UNFINISHED` or a crash, create a new
+   * plan for the remaining changes. All other errors leave the data unchanged.
    */
   apply(options?: ApplyOptions): Promise<{ readonly revisionBefore: number }>
 }
@@ -46,9 +50,12 @@ export interface PutBack {
 type Saved = ReadonlyMap<string, Pick<KeyValue, 'value' | 'lease'>>
 
 /**
- * Finds what would make the keys under a prefix as they were in the backup, and changes nothing. It keeps
- * their values in memory. Rejects with `PART_OF_DATABASE`, with `NOT_FOUND` if the state `mayBeStale`, with
- * `AMBIGUOUS` if it comes from a copy of the cluster whose timeline was not named, or with the client's error.
+ * Plans an in-place restore of a key prefix without modifying the cluster. The backed-up values are
+ * held in memory.
+ *
+ * Rejects with `PART_OF_DATABASE`, with `NOT_FOUND` if `state.mayBeStale` is set, with `AMBIGUOUS`
+ * if the state comes from a clone of the cluster and no timeline was specified, or with a client
+ * error.
  *
  * @example
  * const plan = await planPutBack(etcd, state, { prefix: 'shop/' })
@@ -130,7 +137,8 @@ async function compare(
     const database = findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
     if (database?.startsWith(prefix)) databases.add(database)
     if (now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0) return
-    // A lock or a session that came back, or went, would deceive its holder.
+    // Skip leased keys, because recreating or deleting a lock or session would break its holder's
+    // guarantees.
     if ((then ?? now)?.lease !== 0n) leased++
     else
       differences.set(name, {
@@ -159,14 +167,17 @@ async function compare(
   return { steps: steps.sort((a, b) => Buffer.compare(a.key, b.key)), leased, revision }
 }
 
-/** While the cluster's agent is down, the archive alone cannot distinguish a copy from a successor. */
+/**
+ * Checks the timeline against the cluster. While the agent is down, the archive alone cannot
+ * distinguish a clone from a replacement.
+ */
 async function checkTimeline(
   client: EtcdClient,
   { moment, presumedEnded = [] }: BackupState,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   if (presumedEnded.length === 0) return
-  // A put-back requires access only to its own prefix.
+  // An in-place restore must work with permissions for only the restored prefix.
   const found = await fetchStatus(client, { signal }).catch(nullIf(Code.PERMISSION_DENIED))
   const own = found?.status?.timeline
   if (own && presumedEnded.includes(own))

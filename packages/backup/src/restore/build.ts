@@ -1,4 +1,7 @@
-/** Builds a state from a full backup and the changes after it. Only leases and users are in memory. */
+/**
+ * Rebuilds the state from a full backup and subsequent changes. Only leases and auth state are held
+ * in memory.
+ */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { KvChange, KvContents } from '@coracle/kv-state-machine'
@@ -11,16 +14,19 @@ import { Ledger } from './ledger.ts'
 import { type Piece, Replay } from './replay.ts'
 import type { Target } from './target.ts'
 
-/** Its contents can be read until it or the full backup is disposed. */
+/** A rebuilt state. `contents` is readable until this object or the full backup is disposed. */
 export interface Built extends AsyncDisposable {
   readonly replay: Replay
   readonly contents: KvContents
 }
 
-/** About what a database takes for a change beside its key and value. */
+/** Approximate database overhead per change, excluding the key and value. */
 const CHANGE_BYTES = 48
 
-/** Events carry their versions and revisions, so the history is that of the full backup, and then theirs. */
+/**
+ * Events carry their own versions and revisions, so they can be appended directly to the full
+ * backup's history.
+ */
 export async function build(
   reader: Reader,
   { timeline, full }: { readonly timeline: Timeline; readonly full: Full },

@@ -1,4 +1,4 @@
-/** Chooses the timeline that has the requested state. */
+/** Selects the timeline that contains the restore target. */
 import type { Origin } from '../archive/archive.ts'
 import { readOrigin, type Timeline } from '../archive/timelines.ts'
 import { BackupError } from '../base/error.ts'
@@ -36,7 +36,7 @@ export async function chooseTimeline(
   }
   const candidates = reached.filter(({ last }) => target.revision <= last.revision)
   if (candidates.length > 1) throw ambiguous('several timelines have this moment', candidates)
-  // If none has it, the nearest explains why.
+  // Fall back to the nearest timeline, which yields the most useful error.
   return candidates[0] ?? reached.at(-1) ?? oldest
 }
 

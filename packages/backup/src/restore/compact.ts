@@ -1,4 +1,4 @@
-/** Removes the history that a restored cluster could not read. */
+/** Strips compacted history from a restored state. */
 import type { KvContents } from '@coracle/kv-state-machine'
 
 /** Enough for about two million short keys. Further keys keep their history, which only wastes space. */
@@ -25,7 +25,7 @@ export function dropCompacted(
   }
 }
 
-/** Returns positions in the history. */
+/** Returns the history positions of obsolete changes. */
 async function findObsolete(contents: KvContents, maxIndexBytes: number): Promise<BitSet> {
   const obsolete = new BitSet()
   const latest = new Map<string, number>()

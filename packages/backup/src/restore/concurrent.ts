@@ -7,7 +7,7 @@ import type { Reader } from './files.ts'
 
 const POLL_MS = 500
 
-/** The newest timeline, and the older ones that were still active after it began. */
+/** Returns the newest timeline and any older timelines that were still active after it started. */
 export function findConcurrent(timelines: readonly Timeline[]): readonly Timeline[] {
   const newest = timelines.at(-1)
   if (newest === undefined) return []
@@ -15,8 +15,8 @@ export function findConcurrent(timelines: readonly Timeline[]): readonly Timelin
 }
 
 /**
- * Like {@link findConcurrent}. Just after a timeline has begun, an idle cluster looks like a destroyed one, so
- * this waits until the older heartbeats have been renewed or have expired.
+ * Like {@link findConcurrent}, but waits for older heartbeats to be renewed or expire. Until then,
+ * an idle cluster is indistinguishable from a destroyed cluster.
  */
 export async function resolveConcurrent(
   { archive, signal, progress }: Reader,
@@ -46,7 +46,7 @@ export async function describeSharing(
   ]
 }
 
-/** Timelines are ordered by their agents' clocks, so one that seems to be the newest may have a successor. */
+/** Detects a timeline that sorts before its parent because of clock skew between agents. */
 export function describeMisordered(
   name: string,
   origin: Origin | null,

@@ -1,4 +1,4 @@
-/** How far a timeline demonstrably reaches. */
+/** Determines the time range that a timeline is known to cover. */
 import { parseTime } from '../archive/names.ts'
 import type { Listing, Timeline } from '../archive/timelines.ts'
 
@@ -8,7 +8,7 @@ export function coveredUntil({ heartbeat, last }: Timeline): number {
   return Math.max(last.time, isComplete ? heartbeat.savedUntil : 0)
 }
 
-/** No later file refers to the last files, so only the heartbeat reveals their loss. */
+/** Detects missing files at the end of a timeline. Only the heartbeat refers to them. */
 export function describeLostTail({ name, heartbeat, last }: Timeline): readonly string[] {
   if (heartbeat === null || heartbeat.revision <= last.revision) return []
   return [
@@ -16,7 +16,7 @@ export function describeLostTail({ name, heartbeat, last }: Timeline): readonly 
   ]
 }
 
-/** Reports the lost timelines that a restore to this time would have preferred to the remaining ones. */
+/** Reports lost timelines that would have been selected for a restore to this time. */
 export function describeLostTimelines(
   { timelines, emptied }: Listing,
   time: number,

@@ -1,4 +1,4 @@
-/** Reads whole files. Nothing of a file is used before its end has shown that it is intact. */
+/** Reads archive files. Each file is fully verified before any of its contents are used. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { Archive, Header, Reading } from '../archive/archive.ts'
@@ -26,7 +26,7 @@ export interface Changes {
   readonly body: Buffer
 }
 
-/** For `catch`: an error about one file is a result. */
+/** A `catch` handler that returns single-file errors and rethrows all others. */
 export function asDamage(error: unknown): BackupError {
   if (isOfFile(error)) return error
   throw error
@@ -37,7 +37,7 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
   const count = progress('reading the full backup', file.bytes)
   await using open = await archive.open(file.name, { signal, count })
   const snapshot = await spoolSnapshot(open.body, scratch).catch((error: unknown) => {
-    // The error of a full disk has the name of a system call.
+    // System errors, such as a full disk, do not indicate corruption.
     if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
     throw damaged(file.name, `is damaged: ${describe(error)}`, error)
   })
@@ -58,7 +58,9 @@ export async function readChanges(
   return { header: open.header, body: Buffer.concat(chunks) }
 }
 
-/** Throws `DAMAGED` unless they have exactly the revisions that the name of the file promises. */
+/**
+ * Decodes a change file. Throws `DAMAGED` if its revisions do not match the range in the file name.
+ */
 export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly ChangeRecord[] {
   try {
     const records = [...decodeRecords(body)]

@@ -1,4 +1,4 @@
-/** How the first state of a restored cluster differs from the state that was saved. */
+/** Converts a backed-up state into the initial state of a restored cluster. */
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Timeline } from '../archive/timelines.ts'
@@ -7,7 +7,8 @@ import type { Moment } from '../base/error.ts'
 const BILLION = 1_000_000_000
 
 /**
- * The first state of a cluster that goes on at `revision`. Alarms are about members of the old one.
+ * Returns the initial state for a cluster that resumes at `revision`. Clears alarms, which refer to
+ * the old members.
  *
  * @internal
  */
@@ -16,7 +17,8 @@ export function toFirstContents(saved: KvContents, revision: number): KvContents
 }
 
 /**
- * What is skipped counts as compacted, so a client that has seen it gets an error, not older data.
+ * Advances the revision and marks all earlier history as compacted, so that clients get an error
+ * instead of stale data.
  *
  * @internal
  */
@@ -25,15 +27,18 @@ export function skipTo(revision: number, saved: KvContents): KvContents {
 }
 
 /**
- * Above all revisions that the archive has, and those that it has missed. It is rounded and not taken from
- * a clock, because each member of a cluster is restored on its own, and all must agree.
+ * Returns a revision above all archived revisions, with a margin for unsaved writes. It must be
+ * deterministic rather than clock-based, because each member is restored independently.
  */
 export function findSafeRevision(timelines: readonly Timeline[]): number {
   const highest = Math.max(...timelines.map(({ last }) => last.revision))
   return (Math.ceil(highest / BILLION) + 1) * BILLION
 }
 
-/** Adds one revision, in which the status tells the next runner to begin a timeline, and after which. */
+/**
+ * Appends a status write that records the parent timeline and makes the next agent start a new
+ * timeline.
+ */
 export function markRestored(saved: KvContents, moment: Moment, lineage: string): KvContents {
   const status: BackupStatus = {
     lineage,

@@ -1,4 +1,4 @@
-/** What an archive has, by the names of its files or by restoring it. */
+/** Archive listing and verification. */
 import { encodeSnapshot } from '@coracle/kv-state-machine'
 import { checkInteger } from '@coracle/raft-core/checks'
 import type { ArchiveFile } from '../archive/names.ts'
@@ -19,30 +19,38 @@ import { Disagreement } from './replay.ts'
 import { checkSource, type SourceOptions, toMoment } from './target.ts'
 
 export interface VerifyOptions extends SourceOptions {
-  /** Reports a problem if the archive may lack writes that are older than this. Default: no limit. */
+  /**
+   * Reports a problem if the backup lags by more than this many milliseconds. Default: no limit.
+   */
   readonly maxAgeMs?: number | undefined
 }
 
 export interface ArchiveReport {
-  /** In the order in which they began. */
+  /** The archive's timelines, oldest first. */
   readonly timelines: readonly TimelineReport[]
-  /** A sentence for each file that is damaged, missing or foreign, and for other problems of the archive. */
+  /** Descriptions of corrupt, missing or unrecognised files and other archive problems. */
   readonly problems: readonly string[]
 }
 
-/** The history of a cluster until it is restored. */
+/** Summary of a timeline, which is a cluster's history between restores. */
 export interface TimelineReport {
   readonly name: string
-  /** Where it has branched off. Null for the first of a cluster, or if that is not known. */
+  /**
+   * The point at which this timeline branched from its parent. Null for a cluster's first timeline,
+   * or if unknown.
+   */
   readonly parent: Pick<Moment, 'timeline' | 'revision'> | null
-  /** Every revision from the first to the last of a span can be restored. Between two spans is a gap. */
+  /** Contiguous ranges of restorable revisions. Revisions between spans cannot be restored. */
   readonly spans: readonly { readonly first: Moment; readonly last: Moment }[]
   readonly fullBackups: number
   readonly files: number
   readonly bytes: number
 }
 
-/** Reads the names of the files, and one header of each timeline. Rejects with `NOT_FOUND` if there are none. */
+/**
+ * Summarises an archive from its file names and one header per timeline. Rejects with `NOT_FOUND`
+ * if there are no backups.
+ */
 export async function listBackups(options: SourceOptions): Promise<ArchiveReport> {
   checkSource(options)
   return await withReader(options, async (reader, listing) => {
@@ -57,8 +65,9 @@ export async function listBackups(options: SourceOptions): Promise<ArchiveReport
 }
 
 /**
- * Reads every file, and restores each full backup with its changes, without keeping the result. The spans are
- * those that it could restore. Rejects as {@link listBackups} does, and with `WRONG_KEY` if no file can be read.
+ * Verifies an archive by reading every file and test-restoring each full backup with its changes.
+ * Reports only the spans that restored successfully. Rejects with the same errors as
+ * {@link listBackups}, or with `WRONG_KEY` if no file can be decrypted.
  */
 export async function verifyBackups(options: VerifyOptions): Promise<ArchiveReport> {
   checkSource(options, ['maxAgeMs'])
@@ -158,7 +167,7 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
     if (before?.last.revision === file.revision) before.last = last
     else spans.push({ first: toMoment(file), last })
   }
-  // A replay stops at the first break, and the files behind it may be damaged too.
+  // Replay stops at the first break in the chain, so check the remaining files separately.
   const { archive, signal } = reader
   for await (const files of inBatches(
     archive.listFiles(timeline.name, { kind: 'changes', signal }),
@@ -179,7 +188,7 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
   return spans
 }
 
-/** Resolves with the last moment up to the revision `until` that this full backup leads to. */
+/** Returns the last restore point reachable from this full backup, up to revision `until`. */
 async function verifyFull(
   reader: Reader,
   { timeline, file, until }: { timeline: Timeline; file: ArchiveFile; until: number },

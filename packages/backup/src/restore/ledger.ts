@@ -1,4 +1,6 @@
-/** Everything but the keys, as records change it. No clock runs here, so no lease ends by itself. */
+/**
+ * Tracks lease and auth state during replay. Leases are removed only by records, never by timers.
+ */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, Lease } from '@coracle/kv-state-machine'
@@ -8,7 +10,7 @@ import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
 export class Ledger {
   auth: AuthState
   readonly #ttls: Map<bigint, number>
-  /** The last revision at which each lease has got a key. */
+  /** The last revision that attached a key to each lease. */
   readonly #usedAt = new Map<bigint, number>()
 
   constructor(auth: AuthState, leases: readonly Lease[]) {
@@ -16,14 +18,14 @@ export class Ledger {
     this.#ttls = new Map(leases.map(({ id, ttl }) => [id, ttl]))
   }
 
-  /** Each begins with its whole TTL, since the archive does not have the renewals. */
+  /** Restored leases start with their full TTL, because keep-alives are not archived. */
   leases(): readonly Lease[] {
     return [...this.#ttls]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([id, ttl], at) => ({ id, ttl, remainingTtl: ttl, renewal: at + 1 }))
   }
 
-  /** Takes the leases of these events of the record. */
+  /** Registers the leases used by the given events. */
   applyEvents({ granted }: ChangeRecord, events: readonly Event[]): void {
     const ttls = new Map(granted.map(({ ID, TTL }) => [toBigInt(ID), toSafeInteger(TTL)]))
     for (const { kv } of events) {
@@ -35,8 +37,9 @@ export class Ledger {
   }
 
   /**
-   * Takes the rest of a record that ends at this revision. The state may be ahead of it, by the file of another
-   * runner: a lease that has got keys since then may be a new one with the same id, and stays.
+   * Applies the lease and auth changes of a record ending at `revision`. An overlapping file may
+   * already have advanced the state, so leases with newer keys are kept in case their IDs were
+   * reused.
    */
   applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
     const end = (id: bigint): void => {
@@ -54,7 +57,10 @@ export class Ledger {
   }
 }
 
-/** A full backup may be newer than a record of the same revision. Only enabling takes no auth revision. */
+/**
+ * A full backup may have newer auth state than a record at the same revision. Enabling auth is the
+ * only change that does not increment the auth revision.
+ */
 function isBefore(a: AuthState, b: AuthState): boolean {
   return a.revision < b.revision || (a.revision === b.revision && !a.enabled)
 }

@@ -1,4 +1,4 @@
-/** The state of a cluster at one moment of its archive. */
+/** Opens the cluster state at a restore point. */
 import { setImmediate } from 'node:timers/promises'
 import { etcdSnapshotPieces } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
@@ -19,24 +19,28 @@ import { type MomentOptions, resolveTarget, type Target, toMoment } from './targ
 
 export interface BumpOptions {
   /**
-   * Added to the revision, up to which the history then counts as compacted; 0 keeps both. By default the
-   * revision is at least a billion above all that the archive has, so that fencing tokens keep growing.
+   * Amount to add to the revision. Earlier history is marked as compacted; 0 keeps the revision and
+   * history. By default the revision is raised at least one billion above every archived revision,
+   * so that fencing tokens stay monotonic.
    */
   readonly bumpRevision?: number | undefined
 }
 
 export interface BackupState extends AsyncDisposable {
   readonly moment: Moment
-  /** Sentences about files that are damaged but not needed, and about writes that the state may lack. */
+  /**
+   * Warnings about possibly missing writes, and about corrupt files that this restore does not
+   * need.
+   */
   readonly warnings: readonly string[]
-  /** True if the archive cannot show that the state has every write up to the requested time. */
+  /** True if the state may be missing writes from before the requested time. */
   readonly mayBeStale?: boolean
-  /** The bytes of a snapshot, which `coracle snapshot restore` and `etcdutl snapshot restore` take. */
+  /** Streams a snapshot file for `coracle snapshot restore` or `etcdutl snapshot restore`. */
   snapshot(options?: BumpOptions): AsyncIterable<Uint8Array>
-  /** Frees the space in `scratch`. */
+  /** Releases the temporary files in `scratch`. */
   close(): Promise<void>
   /**
-   * Exactly as the cluster held it.
+   * The unmodified cluster state at the restore point.
    *
    * @internal
    */
@@ -48,7 +52,7 @@ export interface BackupState extends AsyncDisposable {
    */
   readonly presumedEnded?: readonly string[]
   /**
-   * The first state of a new cluster. Equal archives and options give equal ones.
+   * Returns the initial state for a new cluster. Deterministic for a given archive and options.
    *
    * @internal
    */
@@ -56,11 +60,13 @@ export interface BackupState extends AsyncDisposable {
 }
 
 /**
- * Reads and checks every file that the moment needs, and keeps them in `scratch`. Rejects with a
- * {@link BackupError} instead of giving another moment; its `lastWhole` is the nearest one before.
+ * Downloads all files needed for a restore point to `scratch` and verifies them. If the point
+ * cannot be restored, rejects with a {@link BackupError} whose `lastWhole` is the nearest earlier
+ * restore point.
  *
  * @example
- * await using state = await openBackup({ from: 's3://bucket/prod', at: new Date('2026-12-24T17:59Z') })
+ * await using state = await openBackup({ from: 's3://bucket/prod', at: new
+ * Date('2026-12-24T17:59Z') })
  * await writeFile('snapshot.db', state.snapshot())
  */
 export async function openBackup(options: MomentOptions): Promise<BackupState> {
@@ -106,7 +112,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
 interface Base {
   readonly timeline: Timeline
   readonly full: Full
-  /** Of the newer full backups. */
+  /** Errors from newer full backups that were skipped. */
   readonly damage: readonly BackupError[]
 }
 
@@ -120,7 +126,9 @@ async function findBase(reader: Reader, timeline: Timeline, target: Target): Pro
   return await findFull(reader, complete ?? timeline, target)
 }
 
-/** The newest that is intact. The changes lead past one that is not. */
+/**
+ * Finds the newest intact full backup. Corrupt backups are bypassed by replaying more change files.
+ */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   const damage: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {

@@ -6,7 +6,9 @@ import { BackupError } from '../base/error.ts'
 import type { Reader } from './files.ts'
 import type { SourceOptions } from './target.ts'
 
-/** Rejects with `NOT_FOUND` if the archive is empty, as that of a mistyped address is. */
+/**
+ * Rejects with `NOT_FOUND` if the archive is empty, for example because the location is mistyped.
+ */
 export async function withReader<Result>(
   options: SourceOptions & { readonly recentOnly?: boolean },
   use: (reader: Reader, listing: Listing) => Promise<Result>,

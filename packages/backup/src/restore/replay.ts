@@ -1,4 +1,6 @@
-/** Follows the files of changes from a full backup to a target, or as far as they are whole. */
+/**
+ * Replays change files on top of a full backup until the target or a break in the chain is reached.
+ */
 import { createHash } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
@@ -19,7 +21,7 @@ import {
 import type { Ledger } from './ledger.ts'
 import type { Target } from './target.ts'
 
-/** The body of a file, of which the revisions after `after` and up to `revision` count. */
+/** A change file body and the revision range (`after`, `revision`] to apply from it. */
 export interface Piece extends Pick<FileFacts, 'after' | 'revision'> {
   readonly body: Buffer
 }
@@ -29,22 +31,22 @@ const LOOKAHEAD_FILES = 500
 const EVENT = codecOf('mvccpb.Event')
 
 export class Replay {
-  /** How far it has come. */
+  /** The current replay position. */
   revision: number
   time: number
-  /** Whether the next revision may be from before the target's time: the runner saw it late. */
+  /** True if the agent was lagging, so the next revision may also predate the target time. */
   isApproximate = false
-  /** Also of files that others have made up for. */
+  /** All file errors, including errors that overlapping files compensated for. */
   readonly damage: BackupError[] = []
   readonly #timeline: Timeline
   readonly #full: ArchiveFile
   readonly #ledger: Ledger
   readonly #target: Target
   readonly #names = new Set<string>()
-  /** From the full backup to slightly beyond the target, in replay order. */
+  /** Change files from the full backup to slightly beyond the target, in replay order. */
   readonly #changes: ArchiveFile[] = []
   readonly #fulls: ArchiveFile[] = []
-  /** Of the revisions that a later file has too: the first file, and a digest of the events. */
+  /** Source file and event digest of each revision that also appears in a later file. */
   readonly #overlaps = new Map<number, { readonly name: string; readonly digest: string }>()
   #end: 'target' | 'break' | null = null
 
@@ -57,7 +59,7 @@ export class Replay {
     this.time = file.time
   }
 
-  /** Whether the state is that of the target. */
+  /** Whether the replay reached the target. */
   get isWhole(): boolean {
     const { revision, time } = this.#target
     if (revision !== Infinity) return this.revision === revision
@@ -65,7 +67,7 @@ export class Replay {
     return this.#end === null && this.revision === this.#timeline.last.revision
   }
 
-  /** Whether the replay stopped at a record after the target, and not at the end of the files. */
+  /** Whether the replay stopped at a record beyond the target rather than running out of files. */
   get hasPassedTarget(): boolean {
     return this.#end === 'target'
   }
@@ -93,7 +95,7 @@ export class Replay {
     if (!this.isWhole) await this.#nameMissing(reader)
   }
 
-  /** One file beyond the target's time shows that nothing before it is left. */
+  /** Includes one file beyond the target time, to confirm that no earlier changes remain. */
   async #chooseFiles({ archive, signal }: Reader): Promise<readonly ArchiveFile[]> {
     const { name, last } = this.#timeline
     const range = { fromRevision: this.revision, signal }
@@ -124,7 +126,8 @@ export class Replay {
       position = last === undefined ? position : revisionOf(last)
       if (this.#end !== null || position < this.#full.revision) continue
       if (position >= this.revision) this.#applyRecord(record, position)
-      // Another runner has saved these revisions, but perhaps not the leases and users between them.
+      // An overlapping file already supplied these revisions, but may lack the lease and auth
+      // changes.
       else if (record.time <= this.#target.time) this.#ledger.applyRest(record, position)
     }
   }
@@ -132,7 +135,8 @@ export class Replay {
   #applyRecord(record: ChangeRecord, position: number): void {
     const { revision, time } = this.#target
     if (record.time > time) {
-      // A record of the full backup's own revision may be late, and says nothing about the next.
+      // Ignore late records for a revision already in the full backup, since they do not date the
+      // next revision.
       if (position === this.revision && record.events.length > 0) return
       this.isApproximate = record.since < time
       this.#end = 'target'
@@ -149,7 +153,10 @@ export class Replay {
     this.revision = reached
   }
 
-  /** Two runners may work at once for a moment. If they disagree, nobody knows which is right. */
+  /**
+   * Two agents can overlap briefly. Fails if their files conflict, because the correct version
+   * cannot be determined.
+   */
   #compareOverlap(file: ArchiveFile, records: readonly ChangeRecord[], nextAfter: number): void {
     if (file.after >= this.revision && file.revision <= nextAfter) return
     const digests = new Map<number, string>()
@@ -166,14 +173,20 @@ export class Replay {
     }
   }
 
-  /** Another file may have the same revisions. None has the leases and users of a file without any. */
+  /**
+   * Records an unusable file. Overlapping files may supply its revisions, but a file with only
+   * lease or auth changes is irreplaceable.
+   */
   #lose(file: FileFacts, damage: BackupError): void {
     this.damage.push(damage)
     const isNeeded = file.revision >= this.revision && file.time > this.#full.time
     if (isNeeded && file.after === file.revision) this.#end = 'break'
   }
 
-  /** The files after a break name the ones before them, unless a compaction has left a gap. */
+  /**
+   * Identifies missing files from the `previous` headers after a break. A compaction gap has no
+   * missing file.
+   */
   async #nameMissing({ archive, signal }: Reader): Promise<void> {
     for (const files of [this.#changes, this.#fulls]) {
       const next = files.find(({ after }) => after > this.revision)
@@ -183,7 +196,7 @@ export class Replay {
     }
   }
 
-  /** What precedes the full backup may have expired. */
+  /** Ignores files older than the full backup, which retention may have deleted. */
   #findMissing(name: string | null | undefined): (FileFacts & { readonly name: string }) | null {
     if (!name || this.#names.has(name)) return null
     const facts = parseName(name)
@@ -194,7 +207,10 @@ export class Replay {
   }
 }
 
-/** The first file has already been applied, so the replay cannot go on, and its state is not whole. */
+/**
+ * Two files conflict at a revision. The replay must be discarded, because the first file was
+ * already applied.
+ */
 export class Disagreement extends Error {
   override readonly name = 'Disagreement'
   readonly revision: number

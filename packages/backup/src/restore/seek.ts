@@ -5,10 +5,16 @@ import { isUnreadable } from '../base/error.ts'
 import type { Reader } from './files.ts'
 import type { Target } from './target.ts'
 
-/** A listing page covers about this many revisions or more, so a finer search saves no requests. */
+/**
+ * One listing page covers roughly this many revisions or more, so searching further saves no
+ * requests.
+ */
 const STEP_REVISIONS = 1_000
 
-/** The newest full backup at or before the target. Undefined if only a complete scan can decide. */
+/**
+ * Finds the newest full backup at or before the target. Returns undefined if a complete scan is
+ * required.
+ */
 export async function seekFull(
   reader: Reader,
   timeline: Timeline,
@@ -43,7 +49,10 @@ export async function seekFile(
   return undefined
 }
 
-/** Whether the agents' clocks are known to have passed this time only once, which bisection requires. */
+/**
+ * Whether this timestamp is known to be unaffected by backward clock jumps, as binary search
+ * requires.
+ */
 async function isTimeUnique(
   { archive, signal }: Reader,
   { last }: Timeline,
@@ -59,7 +68,7 @@ async function isTimeUnique(
   }
 }
 
-/** A revision slightly after the last file up to this time. */
+/** Binary-searches for a revision slightly after the last file written by `time`. */
 async function bisect(reader: Reader, timeline: Timeline, time: number): Promise<number> {
   let low = (await seekFile(reader, timeline, 0))?.revision ?? 0
   let high = timeline.last.revision

@@ -1,4 +1,4 @@
-/** Which state of an archive is wanted. */
+/** Options that select an archive and a restore point. */
 import { checkInteger, checkOptional, checkSignal, wrongType } from '@coracle/raft-core/checks'
 import type { FileFacts } from '../archive/names.ts'
 import { type ArchiveOptions, checkArchiveOptions } from '../archive/open.ts'
@@ -7,32 +7,32 @@ import type { Moment } from '../base/error.ts'
 export interface SourceOptions extends ArchiveOptions {
   /** A directory, or `s3://BUCKET/PREFIX`. */
   readonly from: string
-  /** Ends the work, which then rejects. */
+  /** Aborts the operation. */
   readonly signal?: AbortSignal | undefined
-  /** Is called when a part of the work begins. The function that it returns is told of each step. */
+  /** Called at the start of each phase. Returns a callback that receives progress increments. */
   readonly progress?: ((what: string, totalBytes: number) => (bytes: number) => void) | undefined
 }
 
-/** Without `at` and `revision`, the latest state. */
+/** Selects a restore point. Defaults to the latest state if neither `at` nor `revision` is set. */
 export interface MomentOptions extends SourceOptions {
-  /** The state after the last write that the runner had seen by this time. */
+  /** Restores all writes that the backup agent had observed by this time. */
   readonly at?: Date | undefined
   readonly revision?: number | undefined
-  /** Needed only if several timelines have the moment. */
+  /** The timeline to restore from. Required only if several timelines contain the restore point. */
   readonly timeline?: string | undefined
 }
 
-/** Nothing beyond either is restored. Infinity where there is no limit. */
+/** Inclusive revision and time limits for a restore. Infinity means no limit. */
 export type Target = Pick<FileFacts, 'revision' | 'time'>
 
-/** Throws a TypeError or RangeError. */
+/** Throws a TypeError or RangeError for invalid options. */
 export function checkSource(options: SourceOptions, others: readonly string[] = []): void {
   checkArchiveOptions(options, ['from', 'signal', 'progress', ...others])
   checkOptional(options, { progress: 'function' })
   checkSignal('signal', options.signal)
 }
 
-/** Throws a TypeError or RangeError. */
+/** Throws a TypeError or RangeError for invalid options. */
 export function resolveTarget(options: MomentOptions): Target {
   checkSource(options, ['at', 'revision', 'timeline'])
   checkOptional(options, { timeline: 'string' })

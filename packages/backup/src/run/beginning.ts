@@ -1,4 +1,4 @@
-/** Decides where an agent continues: after the last file, after a gap, or in a new timeline. */
+/** Determines where an agent resumes: after the last file, after a gap, or in a new timeline. */
 import { randomBytes } from 'node:crypto'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
@@ -13,7 +13,7 @@ import type { Runner } from './options.ts'
 import type { StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
-/** The point from which a session follows the cluster. Exactly one of `chain`, `damage` and `snapshot` is set. */
+/** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
 export interface Beginning {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header
@@ -22,9 +22,9 @@ export interface Beginning {
   readonly chain: ChainFiles | null
   /** Why the files up to `last` cannot be restored. */
   readonly damage: string | null
-  /** The session uploads it as `last`, and disposes of it. */
+  /** A snapshot that the session must upload as `last` and then dispose. */
   readonly snapshot: TakenSnapshot | null
-  /** The newest full backup that the timeline already has. */
+  /** The timeline's newest existing full backup. */
   readonly previousFull: ArchiveFile | undefined
   /** The last time at which the archive was known to be restorable. */
   readonly intactTime: number
@@ -33,13 +33,19 @@ export interface Beginning {
 
 type Position = Omit<Beginning, 'intactTime' | 'gapTime'>
 
-/** Restores raise the revision by much more. Mistaking a long gap for a restore only costs a timeline. */
+/**
+ * A revision jump this large is treated as a restore. A false positive only starts an extra
+ * timeline.
+ */
 const RESTORE_JUMP = 1_000_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** A smaller full backup is read at every start, even if it has the right size. */
+/** Full backups up to this size are re-verified on every start, even if their size matches. */
 const REREAD_BYTES = 16 << 20
 
-/** Rejects with `OTHER_CLUSTER` before it writes anything. */
+/**
+ * Rejects with `OTHER_CLUSTER`, without writing anything, if the archive belongs to another
+ * cluster.
+ */
 export async function begin(
   runner: Runner,
   key: StatusKey,
@@ -80,7 +86,10 @@ export async function begin(
   return { ...(await beginTimeline(runner, key, before, signal)), ...times }
 }
 
-/** The present time if the archive lacks what was saved at its address, and otherwise the last gap's time. */
+/**
+ * Returns the updated gap time: now if the saved timeline is missing from the archive, otherwise
+ * unchanged.
+ */
 function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null): number {
   const { archive, log, now } = runner
   const { to, revision, timeline, gapTime } = status
@@ -90,7 +99,7 @@ function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null):
   return now()
 }
 
-/** The timeline that the status names, or else the newest. */
+/** Finds the timeline recorded in the status, falling back to the newest timeline. */
 async function findTimeline(
   { archive }: Runner,
   status: BackupStatus,
@@ -104,7 +113,7 @@ async function findTimeline(
   return null
 }
 
-/** Null if the file is unreadable, which must not stop all future backups. */
+/** Returns null if the file is unreadable, so that one bad file cannot block future backups. */
 async function readLastHeader(
   { archive, log }: Runner,
   { name }: ArchiveFile,
@@ -119,7 +128,10 @@ async function readLastHeader(
   }
 }
 
-/** A recovered cluster has the ID and the history of the original, which may still be running. */
+/**
+ * Detects a recovered cluster, which shares its ID and history with an original that may still be
+ * running.
+ */
 async function isSameCluster(
   { client, agent, now }: Runner,
   { heartbeat, last }: Timeline,
@@ -133,7 +145,8 @@ async function isSameCluster(
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
   if (verdict === 'continues') return true
-  // Skipped revisions look like a compaction, but a real gap requires that no agent was keeping up.
+  // A revision bump looks like a compaction, but a compaction gap cannot occur while another agent
+  // is keeping up.
   if (heartbeat?.agent !== agent && remainingMs(heartbeat, now()) > 0) return false
   return (await fetchPosition(client, signal)).revision - last.revision < RESTORE_JUMP
 }
@@ -185,7 +198,10 @@ async function bridgeGap(
   }
 }
 
-/** The cluster learns its lineage first, or the next agent would take these files for another cluster's. */
+/**
+ * Stores the lineage in the cluster before writing files, or the next agent would attribute them to
+ * another cluster.
+ */
 async function beginTimeline(
   runner: Runner,
   key: StatusKey,
@@ -193,7 +209,7 @@ async function beginTimeline(
   signal: AbortSignal,
 ): Promise<Position> {
   const { client, archive, now } = runner
-  // If this clock is behind the previous agent's, the two timelines must still not appear to overlap.
+  // Compensate for clock skew so that the new timeline does not appear to overlap the previous one.
   const ended = before.timeline
     ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
     : 0
@@ -213,7 +229,7 @@ async function beginWithSnapshot(
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {
-  // The mark comes first, so that a change during the snapshot is noticed.
+  // Read the auth fingerprint first, so that changes during the snapshot are detected.
   const header = { ...next.header, usersMark: await fetchUsersMark(runner, signal) }
   const snapshot = await takeSnapshot(runner, signal)
   const facts = toFullFacts(timeline, snapshot)

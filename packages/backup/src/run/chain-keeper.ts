@@ -8,14 +8,14 @@ import { Chain } from './chain.ts'
 import type { Runner } from './options.ts'
 import type { Problems } from './problems.ts'
 
-/** Less than this is replayed quickly, however small the full backup is. */
+/** Minimum change volume that triggers a full backup. Smaller volumes replay quickly anyway. */
 const LEAST_CHANGE_BYTES = 32 << 20
 const VERIFYING = 'verifying the archive'
 
 export class ChainKeeper {
   /** Null while the latest state cannot be restored. */
   chain: Chain | null
-  /** Why the chain was abandoned, until it is replaced. */
+  /** Why the chain was abandoned. Cleared when a new chain starts. */
   damage: string | null = null
   /** The last time at which the archive was known to be restorable. */
   intactTime: number
@@ -42,7 +42,7 @@ export class ChainKeeper {
     this.#events.emit('changed')
   }
 
-  /** Makes a full backup of at least this revision due. */
+  /** Schedules a full backup that includes this revision. */
   requestFull(revision: number): void {
     this.#requestedRevision = Math.max(this.#requestedRevision, revision)
   }

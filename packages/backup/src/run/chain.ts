@@ -4,7 +4,10 @@ import type { ArchiveFile } from '../archive/names.ts'
 import { sumBytes } from '../archive/timelines.ts'
 import { damaged } from '../base/error.ts'
 
-/** Limits per verification. Comparing sizes costs one request per 1,000 files, and reading one per file. */
+/**
+ * Limits per verification pass. Size checks cost one request per 1,000 files; reads cost one
+ * request per file.
+ */
 const LISTED_FILES = 2_000
 const INHERITED_READS = { files: 200, bytes: 32 << 20 }
 const ROUTINE_READS = { files: 10, bytes: 1 << 20 }
@@ -12,7 +15,7 @@ const ROUTINE_READS = { files: 10, bytes: 1 << 20 }
 export interface ChainFiles {
   readonly full: ArchiveFile
   readonly changes: readonly ArchiveFile[]
-  /** Whether `full.bytes` is the size that was written, and not merely the size that was listed. */
+  /** True if `full.bytes` is the verified size rather than just the size from a listing. */
   readonly isSizeKnown: boolean
 }
 
@@ -23,7 +26,10 @@ export class Chain {
   isSizeKnown: boolean
   readonly #archive: Archive
   readonly #changes: ArchiveFile[]
-  /** Files of earlier agents may have been truncated before they were listed, so they are read sooner. */
+  /**
+   * Number of files written by earlier agents. They are verified sooner, because their original
+   * sizes are unknown.
+   */
   #inherited: number
   #nextListed = 0
   #nextRead = 0
@@ -46,7 +52,7 @@ export class Chain {
   async verifyFull(signal: AbortSignal): Promise<void> {
     const { name } = this.full
     checkSize(this.full, await this.#archive.sizeOf(name, signal))
-    // An object in cold storage is still listed.
+    // Also read the file, because objects in cold storage still appear in listings.
     if (this.isSizeKnown) await this.#archive.readHeader(name, signal)
     else await this.#archive.verify(name, signal)
     this.isSizeKnown = true
@@ -61,7 +67,8 @@ export class Chain {
     let bytes = 0
     for (const file of this.#changes.slice(this.#nextRead, this.#nextRead + limit.files)) {
       const { previous } = await this.#archive.verify(file.name, signal)
-      // The loss of a file with only leases or users leaves no hole in the revisions.
+      // A lost file with only lease or auth changes leaves no revision gap, so check the `previous`
+      // link.
       if (previous !== null && this.#isLost(previous)) throw damaged(previous, 'is missing')
       this.#nextRead++
       bytes += file.bytes

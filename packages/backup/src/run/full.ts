@@ -6,18 +6,22 @@ import { fetchRevision } from '../follow/source.ts'
 import type { Runner } from './options.ts'
 
 export interface TakenSnapshot extends Snapshot {
-  /** It has no write from after this time. */
+  /** Upper bound on the time of any write in the snapshot. */
   readonly time: number
 }
 
-/** The cluster sends it at the speed of the local disk, however slow the archive is. */
+/**
+ * Spools a snapshot to local disk, so that a slow archive does not prolong the transfer from the
+ * cluster.
+ */
 export async function takeSnapshot(runner: Runner, signal: AbortSignal): Promise<TakenSnapshot> {
   const { client, scratch, now } = runner
-  // A member sends what it has applied.
+  // Snapshots reflect a member's local state, so record the current revision to detect a stale
+  // member.
   const least = await fetchRevision(runner, signal)
   let time = 0
   async function* receive(): AsyncGenerator<Uint8Array> {
-    // A member measures its whole store before the first byte.
+    // Disable the timeout, because the member computes the snapshot size before sending any data.
     for await (const chunk of client.snapshot({ signal, timeoutMs: Infinity })) {
       time ||= now()
       yield chunk

@@ -1,6 +1,6 @@
 /**
- * Tells whether a cluster still has the history that an archive has. Its id and its revision do not: a cluster
- * that was restored from a file keeps the first, and gives out the second again.
+ * Detects divergence between a cluster and its archive. Comparing IDs and revisions is
+ * insufficient, because a cluster restored from a snapshot file keeps its ID and reuses revisions.
  */
 import { createHash } from 'node:crypto'
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
@@ -8,7 +8,9 @@ import { BACKUP_KEYS, toSafeInteger, toUnsigned, UNKNOWN_CLUSTER_ID } from '@cor
 import type { Header, Witness } from '../archive/archive.ts'
 import { hasCode } from '../follow/source.ts'
 
-/** `compacted`: nothing contradicts the archive, but its next revision is gone. */
+/**
+ * `compacted` means that no divergence was found, but the next revision to back up was compacted.
+ */
 export type Verdict = 'continues' | 'compacted' | 'diverged'
 
 const REASONS = {
@@ -18,7 +20,7 @@ const REASONS = {
     'a copy of this cluster has written to the same timeline: give each cluster its own archive',
 } as const
 
-/** The cluster no longer continues what the runner has written. */
+/** The cluster's history no longer extends the archived history. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError'
 
@@ -32,7 +34,7 @@ export function toWitness(key: Uint8Array, revision: number, value: Uint8Array |
   return [Buffer.from(key).toString('base64'), revision, value === null ? '' : digest(value)]
 }
 
-/** The id is in hexadecimal. Linearizable. */
+/** Fetches the hex cluster ID and current revision with a linearizable read. */
 export async function fetchPosition(
   client: EtcdClient,
   signal: AbortSignal,
@@ -53,7 +55,7 @@ export async function fetchVoters(
   return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id.toString(16))
 }
 
-/** Compares the cluster with an archive that ends with this header and revision. */
+/** Compares the cluster's history with the archive's last header and revision. */
 export async function compareHistory(
   client: EtcdClient,
   { origin, witnesses, revision }: Pick<Header, 'origin' | 'witnesses'> & { revision: number },
@@ -78,8 +80,8 @@ export async function compareHistory(
     if (isContradicted) return 'diverged'
   }
   if ((await read(BACKUP_KEYS.status, revision)) !== 'compacted') return 'continues'
-  // A watch may begin at the compacted revision, but old versions of etcd then omit its deletions. An idle
-  // cluster is compacted at the write of the status, which has none.
+  // A watch can start at the compaction revision, but older etcd versions omit its deletions. This
+  // is safe if that revision is a status write, as it is on an idle cluster.
   const next = await read(BACKUP_KEYS.status, revision + 1)
   return next !== 'compacted' && next?.modRevision === revision + 1 ? 'continues' : 'compacted'
 }

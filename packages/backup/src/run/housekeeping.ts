@@ -1,4 +1,7 @@
-/** Heartbeats and retention. Their failures leave the archive restorable, so they are warnings in the status. */
+/**
+ * Heartbeats and retention. Failures are reported as warnings, because the archive remains
+ * restorable.
+ */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { alongside, sleep, type Task } from '../base/tasks.ts'
@@ -11,7 +14,10 @@ import { removeExpired } from './retention.ts'
 import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
 
-/** Each attempt lists the archive, and a policy that forbids deletions is not fixed quickly. */
+/**
+ * Back off for a long time: each attempt lists the archive, and permission errors are rarely fixed
+ * quickly.
+ */
 const INTERVALS_PER_DELETION = 720
 
 export class Housekeeping {
@@ -42,7 +48,7 @@ export class Housekeeping {
     return [...this.#problems.all, ...this.#standbyWarnings]
   }
 
-  /** Separate loops, because a long listing must not delay a heartbeat. */
+  /** Runs the tasks in separate loops, so that a long listing cannot delay a heartbeat. */
   run(signal: AbortSignal): Promise<never> {
     const repeat =
       (what: string, task: Task<void>): Task<never> =>
@@ -64,7 +70,7 @@ export class Housekeeping {
     return this.#renew(true, signal)
   }
 
-  /** Schedules the removal of expired files. `previous` is the full backup before the newest. */
+  /** Schedules the removal of expired files. `previous` is the second-newest full backup. */
   expire(previous: ArchiveFile): void {
     if (this.#runner.keepMs === Infinity) return
     this.#expireFrom = previous

@@ -1,4 +1,4 @@
-/** The records that wait for the next file of changes. */
+/** Buffers records for the next change file. */
 import { EventEmitter, once } from 'node:events'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
@@ -12,7 +12,7 @@ import { toWitness } from './history.ts'
 import type { Runner } from './options.ts'
 import { STATUS_KEY } from './status.ts'
 
-/** A file that is being written. If that fails, the same one is written again. */
+/** An immutable file awaiting upload. Retries write identical contents. */
 interface Sealed {
   readonly facts: FileFacts
   readonly header: Header
@@ -20,12 +20,12 @@ interface Sealed {
   readonly currentAt: number
 }
 
-/** At this size a file is written at once. No more is taken meanwhile than would fill another. */
+/** Buffer size that triggers an immediate flush. Backpressure starts at twice this size. */
 const FILE_BYTES = 4 << 20
 const RECENT_WITNESSES = 8
 
 export class Journal {
-  /** The last revision that was taken, and the leases that were recorded as alive. */
+  /** The last buffered revision and the set of live leases. */
   revision: number
   readonly leases: Set<bigint> = new Set()
   /** The last file. The archive has every write from before `savedUntil`. */
@@ -38,13 +38,16 @@ export class Journal {
   #records: Uint8Array[] = []
   #bytes = 0
   #time = 0
-  /** The status alone is not worth a file, since each file leads to another status. */
+  /**
+   * Whether a flush is needed. Status writes alone do not count, because each flush causes another
+   * status write.
+   */
   #hasNews = false
   #sealed: Sealed | null = null
   #saving: Promise<unknown> = Promise.resolve()
-  /** While the follower is behind: when it was last up to date, and when it was last held up. */
+  /** Set while replication lags: when it was last up to date, and when it was last blocked. */
   #lag: { readonly since: number; readonly until: number } | null
-  /** The last confirmed time, and when the next confirmation is overdue. */
+  /** The last confirmed time and the deadline for the next confirmation. */
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
@@ -65,7 +68,7 @@ export class Journal {
     return { ...this.#header, previous: this.last.name }
   }
 
-  /** Waits while the journal is full. */
+  /** Appends a batch, blocking while the buffer is full. */
   async apply(batch: Batch, signal: AbortSignal): Promise<void> {
     const { granted = [], revisions = [], ended = [] } = batch
     const leaseCount = granted.length + ended.length
@@ -84,7 +87,7 @@ export class Journal {
     }
   }
 
-  /** Records that no other leases are left. A runner does not know which its predecessor has recorded. */
+  /** Records the complete lease set, superseding any leases recorded by the previous agent. */
   noteLeases(): void {
     this.#add(encodeNote({ leases: Array.from(this.leases, String) }, this.#times()), true)
   }
@@ -94,13 +97,15 @@ export class Journal {
     this.#add(encodeNote({ auth }, this.#times()), true)
   }
 
-  /** From now on, a revision may be older than the time at which it is seen. */
+  /** Marks replication as lagging, so revisions may be older than their arrival time. */
   fallBehind(): void {
     const { since, time } = this.#times()
     this.#lag = { since, until: time }
   }
 
-  /** Every write from before this time has been taken. The next call is expected by `overdueAt`. */
+  /**
+   * Confirms that all writes before `time` were received. The next call is expected by `overdueAt`.
+   */
   confirm(time: number, overdueAt: number): void {
     this.#noteStall(this.#runner.now())
     this.#confirmed = { time, overdueAt }
@@ -108,17 +113,17 @@ export class Journal {
     if (!this.#hasNews && this.#sealed === null) this.savedUntil = time
   }
 
-  /** Resolves when there is something to save. */
+  /** Resolves when there are changes to flush. */
   async untilNews(signal: AbortSignal): Promise<void> {
     while (!this.#hasNews) await once(this.#changes, 'news', { signal })
   }
 
-  /** Resolves when enough waits for a file. */
+  /** Resolves when the buffer reaches the flush threshold. */
   async untilFull(signal: AbortSignal): Promise<void> {
     while (this.#bytes < FILE_BYTES) await once(this.#changes, 'full', { signal })
   }
 
-  /** Writes all that has been taken, but no new file with a time after `endTime`. */
+  /** Flushes buffered records, but creates no new file with a timestamp after `endTime`. */
   save(signal: AbortSignal, endTime: number = Infinity): Promise<void> {
     const saved = this.#saving.then(async () => {
       await this.#writeSealed(signal)
@@ -132,7 +137,7 @@ export class Journal {
   #seal(): void {
     if (this.#records.length === 0) return
     const { revision, last } = this
-    // Two files without revisions differ only in their times.
+    // Files without new revisions need distinct timestamps to have unique names.
     const time = Math.max(this.#time, revision === last.revision ? last.time + 1 : 0)
     this.#header = trackClock(this.#header, last.time, time)
     this.#sealed = {
@@ -178,7 +183,10 @@ export class Journal {
     if (now > overdueAt) this.#lag = { since: this.#lag?.since ?? time, until: now }
   }
 
-  /** The status stays the first witness: a restore shows in it even after a compaction. */
+  /**
+   * Keeps the latest status write as the first sample, because it reveals a restore even after
+   * compaction.
+   */
   #witness(revision: Revision): void {
     const event = revision.events.at(-1)
     if (!event?.kv) return
@@ -192,7 +200,10 @@ export class Journal {
   }
 }
 
-/** A deletion of the status is news, so that it is written again. */
+/**
+ * Matches status updates only. Deleting the status counts as a real change, so that the key is
+ * rewritten.
+ */
 function isOfStatus({ events: [event, other] }: Revision): boolean {
   if (other !== undefined || event?.type === Event_EventType.DELETE) return false
   return event?.kv?.key.length === STATUS_KEY.length && STATUS_KEY.equals(event.kv.key)

@@ -1,4 +1,4 @@
-/** The options of a runner, and what its parts share. */
+/** Backup agent options and shared context. */
 import { randomUUID } from 'node:crypto'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
@@ -7,23 +7,27 @@ import type { Archive } from '../archive/archive.ts'
 import { type ArchiveOptions, checkArchiveOptions, resolveScratch } from '../archive/open.ts'
 
 export interface BackupOptions extends ArchiveOptions {
-  /** A directory, or `s3://BUCKET/PREFIX`. It is the same for all runners of a cluster. */
+  /**
+   * The archive location: a directory or `s3://BUCKET/PREFIX`. All agents of a cluster must use the
+   * same location.
+   */
   readonly to: string
-  /** How far back a restore can go, in milliseconds, or Infinity. Default: 14 days. */
+  /** Retention period in milliseconds, or Infinity. Default: 14 days. */
   readonly keepMs?: number | undefined
-  /** The time between two files of changes, from 10 ms to an hour. Default 5,000. */
+  /** Interval between change files, from 10 ms to one hour. Default 5,000. */
   readonly intervalMs?: number | undefined
   /**
-   * The time between two full backups of a cluster that changes, in milliseconds. One is taken sooner if the
-   * changes outgrow it. Default: a day, or half of `keepMs` if that is less.
+   * Interval between full backups of a non-idle cluster, in milliseconds. A full backup is taken
+   * sooner if the change files outgrow the previous one. Default: one day or half of `keepMs`,
+   * whichever is less.
    */
   readonly fullIntervalMs?: number | undefined
   /**
-   * The time between two verifications of the archive, from 10 ms to a minute. Default: 12 times `intervalMs`,
-   * but at least a second and at most a minute.
+   * Interval between archive verifications, from 10 ms to one minute. Default: 12 times
+   * `intervalMs`, clamped to between one second and one minute.
    */
   readonly verifyIntervalMs?: number | undefined
-  /** Receives the events whose types begin with `backup-`. Default: prints warnings and errors. */
+  /** Receives `backup-*` log events. By default, warnings and errors are printed. */
   readonly log?: Log | undefined
 }
 
@@ -36,7 +40,7 @@ export interface Settings {
   readonly agent: string
   readonly scratch: string
   readonly log: Log
-  /** The time of day, in milliseconds since 1970. */
+  /** Returns the wall-clock time in Unix milliseconds. */
   readonly now: () => number
 }
 
@@ -49,7 +53,7 @@ const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 
-/** Throws a TypeError or RangeError. */
+/** Throws a TypeError or RangeError for invalid options. */
 export function resolveSettings(options: BackupOptions): Settings {
   checkArchiveOptions(options, [
     'to',

@@ -13,7 +13,7 @@ import type { Journal } from './journal.ts'
 import type { Runner } from './options.ts'
 import type { StatusKey } from './status.ts'
 
-/** Added to the TTL of a heartbeat for slow requests. */
+/** Extra heartbeat TTL to allow for slow requests. */
 const SLACK_MS = 2_000
 
 export class Ownership {
@@ -22,11 +22,11 @@ export class Ownership {
   readonly #journal: Journal
   readonly #timeline: string
   readonly #ttlMs: number
-  /** The last known revision of each other timeline, from which the next listing continues. */
+  /** Listing cursors: the last known revision of every other timeline. */
   readonly #lastRevisions = new Map<string, number>()
   /** The monotonic time of the session's first heartbeat. */
   #claimedAtMs: number | null = null
-  /** The last heartbeat of another agent that has overwritten this session's. */
+  /** The last delayed heartbeat from a previous agent that overwrote ours. */
   #delayed: Heartbeat | null = null
 
   constructor(runner: Runner, key: StatusKey, journal: Journal) {
@@ -37,7 +37,10 @@ export class Ownership {
     this.#ttlMs = 2 * runner.verifyIntervalMs + SLACK_MS
   }
 
-  /** Rejects with a HistoryError if a copy of the cluster has joined the timeline. */
+  /**
+   * Renews the heartbeat. Rejects with a HistoryError if a clone of the cluster is writing to the
+   * same timeline.
+   */
   async renew(
     { fullRevision, isLast }: { readonly fullRevision: number; readonly isLast: boolean },
     signal: AbortSignal,
@@ -50,13 +53,14 @@ export class Ownership {
     await this.#key.checkHeld(signal)
     const storedMs = stored === null ? 0 : (stored.keepMs ?? Infinity)
     if (wasShared || (stored !== null && this.#isForeign(stored))) {
-      // Both clusters must leave, since the files of each contradict the other's chain.
+      // Both clusters must abandon the timeline, because their files conflict.
       await markShared(archive, { timeline, header: this.#journal.header }, signal)
       await this.#key.leaveTimeline(signal)
       throw new HistoryError('shared')
     }
     const claimedAtMs = this.#claimedAtMs ?? performance.now()
-    // If this cluster is the copy, the conflict shows before a shorter retention takes effect.
+    // Delay shortening the retention until a conflict would have been detected, in case this
+    // cluster is a clone.
     const isOwner =
       storedMs <= this.#runner.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
@@ -77,7 +81,7 @@ export class Ownership {
     this.#claimedAtMs = claimedAtMs
   }
 
-  /** Describes a timeline that has been active since this one began, if there is one. */
+  /** Describes any other timeline that was active after this timeline started. */
   async findConflict(signal: AbortSignal): Promise<string | null> {
     const { archive } = this.#runner
     const own = this.#timeline
@@ -87,7 +91,10 @@ export class Ownership {
     return null
   }
 
-  /** While this agent holds the election, its own cluster can add only one delayed heartbeat per predecessor. */
+  /**
+   * Detects a heartbeat from another cluster. While this agent is leader, each previous agent can
+   * write at most one delayed heartbeat.
+   */
   #isForeign(stored: Heartbeat): boolean {
     if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false
     if (stored.token >= this.#key.token) return true
@@ -99,7 +106,7 @@ export class Ownership {
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
     const { archive } = this.#runner
     const heartbeat = await readHeartbeat(archive, other, signal)
-    // Agents of release 0.4 write no heartbeats, so the files count too.
+    // Also check the files, because 0.4 agents write no heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0
     let last: ArchiveFile | undefined
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file

@@ -1,4 +1,4 @@
-/** What a runner fails at, and how long it waits before it tries again. */
+/** Failure tracking and retry backoff for the backup agent. */
 import { describe } from '../base/error.ts'
 import { sleep, type Task } from '../base/tasks.ts'
 import { CompactedError } from '../follow/revisions.ts'
@@ -8,7 +8,7 @@ import type { Settings } from './options.ts'
 const FIRST_PAUSE_MS = 100
 const STALL_SECONDS = 120
 
-/** Doubles with each failure in a row, up to `mostMs`. */
+/** Exponential backoff, capped at `mostMs`. */
 export function toPauseMs(failures: number, mostMs: number): number {
   return Math.min(FIRST_PAUSE_MS * 2 ** failures, mostMs)
 }
@@ -18,7 +18,7 @@ export class Problems {
   readonly #onChange: () => void
   readonly #current = new Map<string, string>()
 
-  /** `onChange` is called when work begins to fail, and when it succeeds again. */
+  /** `onChange` is called when a task starts failing or recovers. */
   constructor(settings: Settings, onChange: () => void) {
     this.#settings = settings
     this.#onChange = onChange
@@ -29,8 +29,9 @@ export class Problems {
   }
 
   /**
-   * Repeats the task until it succeeds, or the history has ended. `what` is like `saving changes`. The pause
-   * between two attempts grows to so many intervals.
+   * Retries a task until it succeeds or the history diverges or is compacted. `what` labels the
+   * task in messages, such as `saving changes`. The backoff is capped at `intervals` backup
+   * intervals.
    */
   async persist<Result>(
     what: string,

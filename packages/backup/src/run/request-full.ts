@@ -1,4 +1,4 @@
-/** Full backups on request. */
+/** On-demand full backups. */
 import { setTimeout } from 'node:timers/promises'
 import { coordination } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
@@ -7,7 +7,7 @@ import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { BackupError } from '../base/error.ts'
 import { fetchStatus } from './status.ts'
 
-/** A full backup is due while this key is newer than the newest one. */
+/** A full backup is due if this key was modified after the latest full backup. */
 export const FULL_REQUEST_KEY: Buffer = Buffer.from(`${BACKUP_KEYS.prefix}full`)
 
 const POLL_MS = 200

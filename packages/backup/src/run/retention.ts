@@ -1,4 +1,4 @@
-/** Removes the files that no restore within the retention needs. */
+/** Deletes files that are no longer needed for any restore point in the retention period. */
 import type { Archive } from '../archive/archive.ts'
 import { readHeartbeat } from '../archive/heartbeat.ts'
 import type { ArchiveFile } from '../archive/names.ts'
@@ -9,7 +9,7 @@ import type { Runner } from './options.ts'
 const HOUR_MS = 3_600_000
 const UNITS = { day: 24 * HOUR_MS, hour: HOUR_MS, minute: 60_000, second: 1_000, millisecond: 1 }
 
-/** Spells the retention out, because `6m` is easily mistaken for six months. */
+/** Logs the retention with its unit spelt out, because `6m` is easily mistaken for six months. */
 export function logRetention({ keepMs, log }: Runner): void {
   const [unit, ms] = Object.entries(UNITS).find(([, each]) => keepMs % each === 0) ?? []
   const period = ms ? `for ${keepMs / ms} ${unit}${keepMs === ms ? '' : 's'}` : 'indefinitely'
@@ -20,11 +20,11 @@ export function logRetention({ keepMs, log }: Runner): void {
 }
 
 /**
- * Applies each timeline's stored retention, or this agent's if it is longer. A timeline without a stored
- * retention is left alone.
+ * Applies each timeline's stored retention, or this agent's if it is longer. Skips timelines with
+ * no stored retention.
  *
- * The retention is counted back from the full backup before the new one, so that neither a clock that
- * jumps ahead nor a new full backup removes the files of a restore in progress.
+ * The cutoff is relative to the previous full backup, so neither a forward clock jump nor a new
+ * full backup deletes files that a running restore needs.
  */
 export async function removeExpired(
   { archive, keepMs: ownMs, now }: Runner,
@@ -41,8 +41,8 @@ export async function removeExpired(
 }
 
 /**
- * Yields, in batches, the files before the full backup that a restore to the cutoff starts from. The newest state
- * of a timeline therefore never expires.
+ * Yields batches of files older than the base backup for the cutoff time. A timeline's latest state
+ * therefore never expires.
  */
 export async function* findExpired(
   archive: Pick<Archive, 'listFiles' | 'verify'>,
@@ -52,7 +52,8 @@ export async function* findExpired(
 ): AsyncGenerator<readonly ArchiveFile[]> {
   const fulls: ArchiveFile[] = []
   for await (const file of archive.listFiles(timeline, { signal })) {
-    // A backup that follows a recent file is not old, whatever its time. A time in the future proves nothing.
+    // Stop at the first recent file, since later files are newer regardless of their timestamps.
+    // Ignore future timestamps.
     if (file.time > cutoff && file.time <= now) break
     if (file.kind === 'full') fulls.push(file)
   }
@@ -62,7 +63,7 @@ export async function* findExpired(
     signal,
   )
   if (base === undefined) return
-  // Full backups go first, so that an agent that is killed leaves none with a broken chain.
+  // Delete full backups first, so that a crash never leaves a full backup with a broken chain.
   yield fulls.slice(0, fulls.indexOf(base))
   for await (const files of inBatches(archive.listFiles(timeline, { kind: 'changes', signal }))) {
     const expired = files.filter(({ revision }) => revision < base.revision)
@@ -71,7 +72,10 @@ export async function* findExpired(
   }
 }
 
-/** Prefers the newest intact full backup, because a restore replaces a corrupt one with the files before it. */
+/**
+ * Prefers the newest intact full backup, because bypassing a corrupt backup requires the older
+ * files.
+ */
 async function findBase(
   archive: Pick<Archive, 'verify'>,
   fulls: readonly ArchiveFile[],
@@ -82,7 +86,7 @@ async function findBase(
       await archive.verify(file.name, signal)
       return file
     } catch (error) {
-      // Otherwise, files in cold storage would never expire.
+      // Assume that files in cold storage are intact, or they would never expire.
       if (isCold(error)) return file
       if (!isOfFile(error)) throw error
     }

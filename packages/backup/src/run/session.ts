@@ -1,4 +1,7 @@
-/** The work of the runner that leads, for as long as the cluster continues one history. */
+/**
+ * The active agent's backup session. It lasts until leadership is lost or the cluster's history is
+ * interrupted.
+ */
 import { EventEmitter, once } from 'node:events'
 import { type ArchiveFile, parseTime } from '../archive/names.ts'
 import { describe } from '../base/error.ts'
@@ -19,26 +22,35 @@ import { fetchUsersMark } from './users.ts'
 
 const SAVING = 'saving changes'
 const FOLLOWING = 'following the cluster'
-/** The time of a write may be recorded so much later. A batch of a backlog is not followed by a pause. */
+/**
+ * Batching delay, which can make a write's recorded time late by this much. Skipped while there is
+ * a backlog.
+ */
 const GATHER_MS = 50
 const BACKLOG_BYTES = 256 << 10
-/** Snapshots for changes of users take the cluster no more than a twentieth of the time. */
+/** Limits snapshots triggered by auth changes to a 5% duty cycle. */
 const IDLE_PER_SNAPSHOT = 20
-/** A snapshot may fail at its end each time, as it does if `scratch` is too small. */
+/**
+ * Long backoff for snapshots, which can repeatedly fail near completion, for example if `scratch`
+ * is too small.
+ */
 const INTERVALS_PER_SNAPSHOT = 60
-/** For the last requests to a cluster that may have lost its quorum. */
+/** Timeout for requests during shutdown, when the cluster may have lost its quorum. */
 const FAREWELL_MS = 500
-/** On a slow link, that time grows by this many round trips, up to the limit. */
+/** The shutdown timeout is extended by this many round trips, up to `SLOW_LINK_MS`. */
 const ROUND_TRIPS = 4
 const SLOW_LINK_MS = 1_000
 /** A read that needs no quorum. */
 const LOCAL = { serializable: true, metadata: { hasleader: 'false' } }
-/** The archive may be much farther away than the cluster. */
+/** Timeout for the final heartbeat. Archive latency can be much higher than cluster latency. */
 const RELEASE_MS = 3_000
 /** If a lease listing is this much later than expected, the agent has stalled. */
 const STALL_MS = 5_000
 
-/** Each `keep…` method is a loop of its own, so that a cluster or an archive that hangs holds up no other. */
+/**
+ * Each `keep…` method runs as an independent loop, so a hung cluster or archive request does not
+ * block the others.
+ */
 export class Session {
   readonly #runner: Runner
   readonly #key: StatusKey
@@ -49,7 +61,7 @@ export class Session {
   readonly #beginning: Beginning
   readonly #keeper: ChainKeeper
   readonly #housekeeping: Housekeeping
-  /** True until the beginning's snapshot is in the archive. */
+  /** True until the initial snapshot is uploaded. */
   #isUploading: boolean
   #isPublished = false
   #hasPublishedFailure = false
@@ -74,11 +86,12 @@ export class Session {
   }
 
   /**
-   * Works until `leading` aborts or the history ends, and then saves what it has, until `cutOff` aborts: it may
-   * be all that is left of a cluster. Resolves with whether the cluster still had a quorum.
+   * Runs until `leading` aborts or the history is interrupted. Then flushes buffered changes, which
+   * may be the only surviving copy, until `cutOff` aborts. Returns whether the cluster still had a
+   * quorum.
    */
   async run(leading: AbortSignal, cutOff: AbortSignal): Promise<boolean> {
-    // The cluster is followed during the upload, which may take longer than it retains its history.
+    // Replicate changes during the upload, because they could be compacted before it finishes.
     const uploading = this.#uploadSnapshot(cutOff)
     const afterUpload =
       (loop: Task<never>): Task<never> =>
@@ -110,7 +123,7 @@ export class Session {
         type: 'backup-damaged',
         message: 'the agent stopped before it had repaired the archive; the next agent will retry',
       })
-    // The archive is complete without the status, which the next agent rewrites.
+    // Best effort: restores do not need the status, and the next agent rewrites it.
     const isPublished = await this.#tryBriefly(
       'writing the last status',
       cutOff,
@@ -127,7 +140,10 @@ export class Session {
     return isConfirmed || isPublished
   }
 
-  /** Reads all that the connected member has applied. Resolves with whether a quorum confirmed that nothing follows. */
+  /**
+   * Catches up with the connected member. Returns true if a quorum confirmed that there are no
+   * later changes.
+   */
   async #readLastChanges(signal: AbortSignal): Promise<boolean> {
     const catchUp: Task<void> = async (brief) => {
       const begun = performance.now()
@@ -146,7 +162,7 @@ export class Session {
       !(await this.#tryBriefly('reading the last changes', signal, catchUp, { ms: SLOW_LINK_MS }))
     )
       return false
-    // The quorum is lost whenever a whole cluster shuts down.
+    // Losing the quorum is expected during a full cluster shutdown.
     const isConfirmed = await this.#tryBriefly(
       'confirming the last changes with a quorum',
       signal,
@@ -178,7 +194,10 @@ export class Session {
     )
   }
 
-  /** A record for each write would cost as much as the write itself, so the next ones gather for a moment. */
+  /**
+   * Buffers a batch, then pauses briefly to coalesce writes. One record per write would cost as
+   * much as the write itself.
+   */
   async #take(batch: Batch, signal: AbortSignal): Promise<void> {
     for (const {
       number,
@@ -191,7 +210,10 @@ export class Session {
       await sleep(Math.min(GATHER_MS, this.#runner.intervalMs / 10), signal)
   }
 
-  /** A watch that has failed may come back at a cluster that was restored meanwhile. */
+  /**
+   * Checks for divergence, because the cluster may have been restored while the watch was
+   * disconnected.
+   */
   async #checkHistory(signal: AbortSignal): Promise<number> {
     const { header, revision } = this.#journal
     const verdict = await compareHistory(this.#runner.client, { ...header, revision }, signal)
@@ -206,7 +228,7 @@ export class Session {
       await this.#problems.persist('listing leases', signal, () =>
         this.#follower.surveyLeases(signal),
       )
-      // Half an interval, since a change then waits for the next file.
+      // Poll twice per interval, because a detected change must still wait for the next flush.
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
       this.#problems.solve(FOLLOWING)
@@ -228,7 +250,7 @@ export class Session {
     }
   }
 
-  /** Resolves with the time that a snapshot has taken, if one was needed. */
+  /** Saves auth changes. Returns the snapshot duration, or 0 if no snapshot was needed. */
   async #saveUsers(signal: AbortSignal): Promise<number> {
     const mark = await fetchUsersMark(this.#runner, signal)
     this.#hasUnsavedUsers = mark !== this.#journal.header.usersMark
@@ -237,16 +259,16 @@ export class Session {
     await using snapshot = await takeSnapshot(this.#runner, signal)
     const busyMs = performance.now() - begun
     await this.#follower.reached(snapshot.contents.revision, signal)
-    // The users of a cluster that was restored meanwhile do not belong into this timeline.
+    // If the cluster was restored in the meantime, its auth state must not enter this timeline.
     await this.#checkHistory(signal)
     this.#journal.noteUsers(snapshot.contents.auth, mark)
     this.#hasUnsavedUsers = false
     return busyMs
   }
 
-  /** The first change after a quiet time is saved at once. */
+  /** Flushes once per interval. The first change after an idle period is flushed immediately. */
   async #keepSaving(signal: AbortSignal): Promise<never> {
-    // Changes cannot be restored without the full backup, so until then they are saved only to free memory.
+    // Changes are unusable until the full backup is uploaded, so flush only to free memory.
     while (this.#isUploading)
       if (await within(GATHER_MS, signal, (brief) => this.#journal.untilFull(brief)))
         await this.#save(signal)
@@ -267,7 +289,10 @@ export class Session {
     this.#outdateStatus()
   }
 
-  /** When a successor left this timeline, if one has. Later files would look like a second cluster's. */
+  /**
+   * Returns the start time of a successor's timeline, or Infinity. Files written after that would
+   * look like a cluster conflict.
+   */
   async #fetchEndTime(signal: AbortSignal, hasQuorum: boolean): Promise<number> {
     let endTime = Infinity
     const fetch: Task<void> = async (brief) => {
@@ -278,7 +303,7 @@ export class Session {
       if (status?.timeline && status.timeline > this.#journal.last.timeline)
         endTime = parseTime(status.timeline)
     }
-    // The changes of an unreachable cluster must still be saved. Other loops report that failure.
+    // Flush even if the cluster is unreachable. Other loops report that failure.
     await Promise.allSettled([within(FAREWELL_MS, signal, fetch)])
     return endTime
   }
@@ -291,7 +316,7 @@ export class Session {
     keeper.requestFull(request?.modRevision ?? 0)
     for (;;) {
       await keeper.untilFullIsDue(signal)
-      // A repair removes nothing, since older files may be the only intact ones.
+      // Skip retention after a repair, because older files may be the only intact copies.
       const previous = keeper.chain?.full
       await keeper.replace(() => this.#saveFull(signal))
       if (previous !== undefined) this.#housekeeping.expire(previous)
@@ -303,7 +328,7 @@ export class Session {
       this.#problems.persist('taking a full backup', signal, task, INTERVALS_PER_SNAPSHOT)
     const journal = this.#journal
     await using snapshot = await persist(() => takeSnapshot(this.#runner, signal))
-    // The changes up to it are saved first, or the next runner would begin after a hole.
+    // Flush changes up to the snapshot revision first, or the next agent would resume after a gap.
     await this.#follower.reached(snapshot.contents.revision, signal)
     await persist(() => this.#checkHistory(signal))
     await this.#save(signal)
@@ -312,7 +337,8 @@ export class Session {
   }
 
   async #keepPublishing(signal: AbortSignal): Promise<never> {
-    // The status cannot tell that it is not written.
+    // Track these failures separately, because a failed status write cannot be reported in the
+    // status.
     const problems = new Problems(this.#runner, () => {})
     for (;;) {
       if (this.#isPublished) await once(this.#events, 'outdated', { signal })
@@ -326,7 +352,7 @@ export class Session {
     const { conflict, warnings } = this.#housekeeping
     const [failure = null] = this.#problems.all
     this.#isPublished = true
-    // A healthy status must not vouch for a full backup that is still being uploaded or verified.
+    // Do not publish a healthy status until the full backup is uploaded and verified.
     if (!chain?.isSizeKnown && (failure ?? damage) === null && !this.#hasPublishedFailure) return
     const verified = chain?.isSizeKnown ? chain.full : null
     this.#hasPublishedFailure ||= failure !== null
@@ -352,7 +378,10 @@ export class Session {
     this.#events.emit('outdated')
   }
 
-  /** Resolves with whether the task succeeded. Otherwise the next agent catches up. */
+  /**
+   * Runs a best-effort shutdown task with a timeout and returns whether it succeeded. The next
+   * agent catches up on failure.
+   */
   async #tryBriefly(
     what: string,
     signal: AbortSignal,

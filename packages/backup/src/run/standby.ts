@@ -1,4 +1,4 @@
-/** The duties of an agent while another agent is active. */
+/** Health checks and failover performed by standby agents. */
 import { hostname } from 'node:os'
 import { coordination } from '@coracle/coordination'
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
@@ -7,10 +7,16 @@ import { sleep, untilAborted } from '../base/tasks.ts'
 import type { Runner } from './options.ts'
 import { fetchStatus } from './status.ts'
 
-/** A name in the lock service, whose keys hold warnings for as long as their agents are alive. */
+/**
+ * Election name under which standbys publish warnings. The keys are leased, so they expire with
+ * their agents.
+ */
 const WARNINGS = 'warnings'
 const MAX_WARNINGS = 10
-/** The active agent has time to notice that the archive was emptied, which looks the same from here. */
+/**
+ * A wiped archive looks the same as an unshared archive, so give the active agent time to repair
+ * it.
+ */
 const MISSES_BEFORE_WARNING = 4
 
 export async function fetchStandbyWarnings(
@@ -25,7 +31,10 @@ export async function fetchStandbyWarnings(
 export class Standby {
   readonly #runner: Runner
   #misses = 0
-  /** The agent that was failing in the previous round, while this one could write to the archive. */
+  /**
+   * Token of the agent that was failing in the previous check while this standby had archive
+   * access.
+   */
   #suspect: number | undefined
   #warning: { readonly end: AbortController; readonly ended: Promise<void> } | null = null
   #lastFailure: string | null = null
@@ -60,8 +69,9 @@ export class Standby {
   }
 
   /**
-   * The standby decides, because only it knows that it can do better. If the archive is down for every agent,
-   * the active one must keep following the cluster: its buffer outlasts a compaction.
+   * The standby initiates failover, because only it can confirm its own archive access. If the
+   * archive is down for all agents, the active agent must keep running so that its buffered changes
+   * survive compaction.
    */
   async #takeOver({ failingAgent, problem }: BackupStatus, signal: AbortSignal): Promise<void> {
     const { client, log } = this.#runner

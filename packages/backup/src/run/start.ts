@@ -1,4 +1,4 @@
-/** A runner: it waits for its turn, works, and begins again after each failure. */
+/** Backup agent lifecycle: leader election, backup sessions and restart after failures. */
 import { coordination, type Grant } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
@@ -16,33 +16,39 @@ import { fetchStatus, StatusKey, untilSaved } from './status.ts'
 
 export interface RunningBackup extends AsyncDisposable {
   /**
-   * Resolves when the runner has ended: with null after `close`, or with the error `OTHER_CLUSTER` or
-   * `WRONG_KEY`. All other failures are logged, and tried again for ever.
+   * Resolves when the agent stops: with null after `close`, or with an `OTHER_CLUSTER` or
+   * `WRONG_KEY` error. All other failures are logged and retried indefinitely.
    */
   readonly stopped: Promise<BackupError | null>
   /**
-   * Resolves when the archive has every key that was written before the call, whichever runner saves it. It
-   * makes one write of its own. Rejects as the client does, or when this runner has ended.
+   * Resolves once all earlier key writes are in the archive, regardless of which agent is active.
+   * Performs one write to the cluster. Rejects on a client error or if this agent has stopped.
    */
   saved(options?: Pick<CallOptions, 'signal'>): Promise<void>
-  /** Saves the remaining writes within three seconds, or logs a warning. The client stays open. */
+  /**
+   * Stops the agent. Flushes remaining writes for up to three seconds, and logs a warning if that
+   * fails. Does not close the client.
+   */
   close(): Promise<void>
 }
 
 const CLOSING_MS = 3_000
-/** The part of the closing time for which a new agent may wait to be elected. */
+/** How much of the shutdown timeout a new agent may spend waiting to be elected. */
 const ELECTION_MS = 1_500
 const POLL_MS = 20
 const CUT_OFF_MS = 2_000
-/** Each attempt joins the election and leaves it, which are two writes. */
+/**
+ * Maximum restart backoff, in intervals. Each attempt costs two writes, to join and leave the
+ * election.
+ */
 const INTERVALS_PER_ATTEMPT = 6
 
 /**
- * Backs a cluster up until it is closed. Of all runners of a cluster, one works at a time. With authentication,
- * the client needs the role root. It must have no namespace.
+ * Starts a continuous backup agent. Only one agent per cluster is active at a time. The client must
+ * not use a namespace, and needs the root role if authentication is enabled.
  *
- * Sends no request before it resolves. Rejects with a TypeError or RangeError for an invalid option or key
- * file, and with `UNAVAILABLE` if the credentials or the library for S3 are missing.
+ * Resolves without contacting the cluster. Rejects with a TypeError or RangeError for an invalid
+ * option or key file, or with `UNAVAILABLE` if the S3 credentials or SDK are missing.
  *
  * @example
  * await using backup = await startBackup(etcd, { to: 's3://bucket/prod' })
@@ -56,7 +62,8 @@ export async function startBackup(
 }
 
 /**
- * Makes a runner that lacks only its cluster. Until it is started, it holds nothing that must be freed.
+ * Validates the options and returns a function that starts the agent. No cleanup is needed if it is
+ * never called.
  *
  * @internal
  */
@@ -92,7 +99,7 @@ function start(runner: Runner): RunningBackup {
   const close = async (): Promise<void> => {
     await waitAtMost(CLOSING_MS, (resigned ??= resign()))
     cutOff.abort()
-    // Nothing aborts a call of a file system that hangs.
+    // Bound the wait, because a hung file system call cannot be aborted.
     await waitAtMost(CUT_OFF_MS, ended)
   }
   const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(runner, stopped, signal)
@@ -101,16 +108,21 @@ function start(runner: Runner): RunningBackup {
 
 interface State {
   readonly closing: AbortSignal
-  /** Aborts when the time for closing is over. */
+  /** Aborts when the shutdown timeout expires. */
   readonly cutOff: AbortSignal
   /** Lets `close` return without waiting for the election lease to be revoked. */
   readonly abandon: () => void
   role: 'standby' | 'active' | 'stopped'
-  /** The status key's revision when this agent joined the election. A later one comes from a live agent. */
+  /**
+   * The status key's revision when this agent joined the election. A higher revision proves that an
+   * agent is alive.
+   */
   statusRevision: number
 }
 
-/** A process that closes right after its start has not been elected yet, so no agent would save its writes. */
+/**
+ * Waits briefly for an active agent, so that a short-lived process still gets its writes backed up.
+ */
 async function ensureActiveAgent({ client, log }: Runner, state: State): Promise<void> {
   const wait = async (signal: AbortSignal): Promise<void> => {
     while (state.role === 'standby') {
@@ -128,7 +140,10 @@ async function ensureActiveAgent({ client, log }: Runner, state: State): Promise
   log({ level: 'warn', type: 'backup-failing', message })
 }
 
-/** A runner that cannot begin leaves the election meanwhile, since another may reach the archive. */
+/**
+ * Restarts after failures. The agent leaves the election while backing off, so that a healthy agent
+ * can take over.
+ */
 async function keepRunning(runner: Runner, state: State): Promise<BackupError | null> {
   using _ = runner.archive
   const { log, intervalMs } = runner
@@ -161,7 +176,7 @@ async function campaign(runner: Runner, state: State): Promise<void> {
   const { client, archive, log, intervalMs } = runner
   const { lead, leader } = coordination(client, {
     prefix: BACKUP_KEYS.prefix,
-    // A runner that was killed is replaced within about an interval.
+    // A crashed agent is replaced within about one interval.
     ttl: Math.min(Math.max(Math.ceil(intervalMs / 1_000), 2), 60),
     // A lease that cannot be revoked during a shutdown simply expires.
     onError: ({ message }) =>

@@ -1,4 +1,4 @@
-/** The key in which the working runner tells the cluster how far the backup is. */
+/** The status key, where the active agent publishes backup progress. */
 import { setTimeout } from 'node:timers/promises'
 import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
@@ -21,7 +21,10 @@ export async function fetchStatus(
   return { status: pair && parseBackupStatus(pair.text), modRevision: pair?.modRevision ?? 0 }
 }
 
-/** The last write of an idle cluster is the status, which is never saved by itself. So this makes another. */
+/**
+ * Writes a marker and waits until it is backed up. The current revision may be a status write,
+ * which never triggers a flush.
+ */
 export async function untilSaved(
   { client }: Runner,
   stopped: Promise<Error | null>,
@@ -41,10 +44,10 @@ export class StatusKey {
   readonly token: number
   readonly #runner: Runner
   readonly #held: Condition
-  /** As this runner has last read or written it. */
+  /** The status as last read or written by this agent. */
   #known = { modRevision: 0, timeline: null as string | null }
 
-  /** `held` is true while this runner is the one that works. */
+  /** `held` is a transaction condition that is true while this agent is the leader. */
   constructor(runner: Runner, { held, token }: Pick<Grant, 'held' | 'token'>) {
     this.token = token
     this.#runner = runner
@@ -60,8 +63,8 @@ export class StatusKey {
   }
 
   /**
-   * Rejects with a HistoryError if the key shows that the cluster was restored since `read`, since the next
-   * session must find that sign. A key that a client has deleted is written again.
+   * Writes the status, recreating the key if it was deleted. Rejects with a HistoryError if the
+   * cluster was restored since `read`, preserving that evidence for the next session.
    */
   async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
     const modRevision = await this.#checkHistory(signal)
@@ -78,7 +81,7 @@ export class StatusKey {
     return toWitness(STATUS_KEY, revision, value)
   }
 
-  /** Rejects as `write` does, but creates no revision. */
+  /** Performs the same checks as `write` without creating a revision. */
   async checkHeld(signal: AbortSignal): Promise<void> {
     await this.#checkHistory(signal)
     const { succeeded } = await this.#runner.client.txn({ compare: [this.#held] }, { signal })
@@ -95,7 +98,7 @@ export class StatusKey {
 
   /** Resolves with the key's modification revision. */
   async #checkHistory(signal: AbortSignal): Promise<number> {
-    // Taken before the read, which a concurrent write may overtake.
+    // Capture this before the read, because a concurrent write may update it.
     const known = this.#known
     const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
     if (status !== null && (status.timeline !== known.timeline || modRevision < known.modRevision))

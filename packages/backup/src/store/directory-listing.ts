@@ -64,7 +64,7 @@ async function openEntries(path: string): Promise<AsyncIterable<Dirent> | readon
   return (await opendir(path, { bufferSize: 256 }).catch(nullIfMissing)) ?? []
 }
 
-/** Such entries belong to a writer or to the operating system. */
+/** Matches temporary, metadata and system entries. */
 function isHidden({ name }: Dirent): boolean {
   return name.startsWith('.') || name === 'lost+found'
 }

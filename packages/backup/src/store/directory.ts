@@ -1,4 +1,4 @@
-/** An archive in a directory. */
+/** Archive store backed by a directory. */
 import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -9,9 +9,9 @@ import { BackupError, damaged, describe } from '../base/error.ts'
 import { isMissing, listFiles, listTopLevel, nullIfMissing } from './directory-listing.ts'
 import type { Store } from './store.ts'
 
-/** The folder of the files that are being written. */
+/** Subdirectory for incomplete writes. */
 const PARTIAL = '.partial'
-/** A partial file that has not grown for so long belongs to a runner that was killed. */
+/** A partial file unmodified for this long was left by a crashed agent. */
 const ABANDONED_MS = 3_600_000
 const CHUNK_BYTES = 1 << 20
 

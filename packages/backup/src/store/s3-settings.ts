@@ -1,4 +1,4 @@
-/** What an s3:// address and the AWS variables say. */
+/** Builds S3 client settings from an s3:// URL and the AWS environment variables. */
 import type { S3ClientConfig } from '@aws-sdk/client-s3'
 import { BackupError } from '../base/error.ts'
 
@@ -17,7 +17,9 @@ export function isS3Address(address: string): boolean {
   return ADDRESS.test(address)
 }
 
-/** Throws a RangeError for a wrong address, which it does not repeat: it may have credentials in it. */
+/**
+ * Throws a RangeError for an invalid URL. The message omits the URL, which may contain credentials.
+ */
 export function resolveS3(address: string, variables: Variables): S3Settings {
   const [, bucket, path = ''] = ADDRESS.exec(address) ?? []
   if (bucket === undefined)
@@ -41,7 +43,7 @@ export function resolveS3(address: string, variables: Variables): S3Settings {
       defaultsMode: 'standard',
       ...(endpoint === undefined ? { followRegionRedirects: true } : { endpoint }),
       forcePathStyle: /^[t1]/i.test(pathStyle),
-      // Not every store knows the newer checksums. All know Content-MD5.
+      // Some S3-compatible stores lack the newer checksum algorithms, but all support Content-MD5.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
     },

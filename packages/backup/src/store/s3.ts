@@ -1,4 +1,4 @@
-/** An archive under a prefix in an S3 bucket. */
+/** Archive store backed by an S3 bucket prefix. */
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import type * as Library from '@aws-sdk/client-s3'
@@ -7,11 +7,11 @@ import { BackupError, damaged, describe } from '../base/error.ts'
 import type { S3Settings } from './s3-settings.ts'
 import type { ListOptions, Store, StoredFile } from './store.ts'
 
-/** S3 takes up to 10,000 parts of at least 5 MiB, so a file may have 78 GiB. */
+/** S3 allows 10,000 parts of at least 5 MiB. This part size supports files up to 78 GiB. */
 const PART_BYTES = 8 << 20
 /** Maximum attempts per request. The SDK backs off between attempts. */
 const ATTEMPTS = 4
-/** A request may take any time, as long as bytes move. */
+/** Idle timeout. There is no limit on total request duration. */
 const SILENCE_MS = 15_000
 /**
  * Kernel and proxy buffers accept megabytes of an upload immediately, and the socket appears idle while they
@@ -56,10 +56,10 @@ function* split(body: Buffer): Generator<Buffer> {
 }
 
 async function loadLibrary(): Promise<typeof Library> {
-  // Within `try`, or with this comment, a bundler accepts that the module is missing.
+  // The `try` block and the magic comment make bundlers treat the module as optional.
   try {
     const library = await import(/* webpackIgnore: true */ '@aws-sdk/client-s3')
-    // A bundler that splits its output may pass the exports of CommonJS as the default alone.
+    // With code splitting, a bundler may expose CommonJS exports only as the default export.
     return 'S3' in library ? library : (library as { default: typeof Library }).default
   } catch (cause) {
     throw new BackupError(
@@ -111,7 +111,10 @@ class S3Store implements Store {
     }
   }
 
-  /** The library repeats a request only until its response begins. One that is cut later goes on here. */
+  /**
+   * Resumes interrupted downloads with range requests, because the SDK does not retry once the
+   * response has started.
+   */
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     for (let at = 0, failures = 0; ;) {
       const request = { ...this.#locate(name), Range: at === 0 ? undefined : `bytes=${at}-` }
@@ -198,7 +201,8 @@ class S3Store implements Store {
       )
       return bytes
     } catch (error) {
-      // If this fails too, the parts are left to the bucket's rule for incomplete uploads.
+      // If the abort also fails, cleanup is left to the bucket's lifecycle rule for incomplete
+      // uploads.
       const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#silenceMs)
       await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
       throw error
@@ -216,7 +220,7 @@ class S3Store implements Store {
     return request({ abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
   }
 
-  /** The library's error is not passed on: its fields may repeat the key's id and the session token. */
+  /** Replaces the SDK error, whose fields may contain the access key ID and session token. */
   #fail(error: unknown, signal: AbortSignal): never {
     signal.throwIfAborted()
     const { name } = error as Error
@@ -235,7 +239,7 @@ function toBody(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: str
   return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') }
 }
 
-/** Fails if the sender is silent while the reader waits. */
+/** Applies an idle timeout that runs only while the consumer is waiting for data. */
 async function* untilSilent(body: Readable, silenceMs: number): AsyncGenerator<Uint8Array> {
   const wait = (): NodeJS.Timeout =>
     setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs)

@@ -7,7 +7,7 @@ import { spool } from '../base/spool.ts'
 const RUN_NAMES = 20_000
 /** The merge holds one block of each run in memory. */
 const BLOCK_NAMES = 128
-/** No file name contains it. */
+/** NUL cannot appear in a file name. */
 const SEPARATOR = '\0'
 
 interface Block {
@@ -70,7 +70,7 @@ async function* readRun(
 }
 
 async function* merge(runs: readonly AsyncIterator<string>[]): AsyncGenerator<string> {
-  // In descending order.
+  // The next name from each run, in descending order.
   const heads: { readonly name: string; readonly run: AsyncIterator<string> }[] = []
   const advance = async (run: AsyncIterator<string>): Promise<void> => {
     const next = await run.next()

@@ -1,8 +1,8 @@
-/** Where the files of an archive are kept. */
+/** Storage backend interface for archives. */
 import type { Chunks } from '../base/bytes.ts'
 
 export interface StoredFile {
-  /** Below the address of the store, with `/` between folders. */
+  /** Slash-separated path relative to the store's root. */
   readonly name: string
   readonly bytes: number
 }
@@ -14,16 +14,16 @@ export interface ListOptions {
   readonly after?: string
   /** S3 cannot filter by suffix, so this saves no requests there. */
   readonly suffix?: string
-  /** Accepts any order. The first file then arrives before the entire directory has been read. */
+  /** Skips sorting, so that results arrive before the entire directory is read. */
   readonly unordered?: boolean
 }
 
 /**
- * A method rejects with a BackupError `UNAVAILABLE` if the store fails, with the reason of its signal, or with
- * the error of the chunks that it is given.
+ * Methods reject with an `UNAVAILABLE` BackupError if the backend fails. Abort reasons and input
+ * stream errors are propagated unchanged.
  */
 export interface Store extends Disposable {
-  /** Has no credentials in it. */
+  /** The store's location. Never contains credentials. */
   readonly address: string
   /**
    * Streams files in ascending name order, in bounded memory. Every write that resolved before the call is
@@ -35,10 +35,10 @@ export interface Store extends Disposable {
   /** Fails with `DAMAGED` if there is no such file. */
   read(name: string, signal: AbortSignal): AsyncIterable<Uint8Array>
   /**
-   * The file appears whole or not at all, and is durable when this resolves with its size. After a rejection it
-   * may exist, and the write may be repeated.
+   * Writes a file atomically and durably, and resolves with its size. After a failure the file may
+   * or may not exist, and retrying is safe.
    */
   write(name: string, chunks: Chunks, signal: AbortSignal): Promise<number>
-  /** Resolves also if there is no such file. */
+  /** Deletes a file. Succeeds if the file does not exist. */
   remove(name: string, signal: AbortSignal): Promise<void>
 }
