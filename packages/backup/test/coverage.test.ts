@@ -15,7 +15,7 @@ import {
   untilIdle,
 } from './support.ts'
 
-test('a time after the agent stopped causes a warning, and a put-back needs allowStale', async () => {
+test('a target time after the agent stopped warns, and an in-place restore requires allowStale', async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   await client.put('k/unsaved', '')
@@ -30,7 +30,7 @@ test('a time after the agent stopped causes a warning, and a put-back needs allo
   ).toHaveLength(1)
 })
 
-test('heartbeats cover the time during which a cluster is idle', async () => {
+test('heartbeats extend backup coverage while the cluster is idle', async () => {
   const { client, to: from } = await newBackedUp({ verifyIntervalMs: 50 })
   await untilIdle(client, () => listFiles(from))
   const at = new Date()
@@ -40,7 +40,7 @@ test('heartbeats cover the time during which a cluster is idle', async () => {
   })
 })
 
-test('the loss of the last files is reported by a restore and by verify', async () => {
+test('restore and verify report missing files at the end of a timeline', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const lost = await findFile(from, await saved(client))
   await runner.close()
@@ -60,7 +60,7 @@ test('verify reports a backup that is older than maxAgeMs', async () => {
   expect((await verifyBackups(options)).problems).toEqual([expect.stringContaining('too old')])
 })
 
-test('a time during which the agent was stalled is not covered', async () => {
+test('a restore point during an agent stall is marked as possibly stale', async () => {
   const shiftClock = shiftableClock()
   const { client, to: from } = await newBackedUp()
   await untilIdle(client, () => listFiles(from))
@@ -77,7 +77,7 @@ test('a time during which the agent was stalled is not covered', async () => {
   expect(state.mayBeStale).toBe(true)
 })
 
-test('the loss of all files of the newest timeline is reported by a restore and by verify', async () => {
+test('restore and verify report that the newest timeline has lost all its files', async () => {
   const { to: from, runner } = await newBackedUp()
   await runner.close()
   const restored = await newRestored({ from })

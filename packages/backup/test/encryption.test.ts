@@ -27,7 +27,7 @@ test.for<[string, string | Buffer]>([
   ['in base64url', KEY.toString('base64url')],
   ['by Notepad', `\ufeff${HEX} \r\n`],
   ['by PowerShell', Buffer.from(`\ufeff${HEX}\r\n`, 'utf16le')],
-])('a key that is saved %s is the same key', async ([, content]) => {
+])('parses a key file saved %s', async ([, content]) => {
   expect((await keyOf(content)).export()).toEqual(KEY)
 })
 
@@ -37,11 +37,11 @@ test.for([
   HEX.slice(32),
   'correct horse battery staple 123',
   'ein Paßwort mit 32 Bytes, genau',
-])('%j is no key', async (content) => {
+])('rejects %j as a key', async (content) => {
   await expect(keyOf(content)).rejects.toThrow('is not a key')
 })
 
-test('encrypted blocks can be neither cut off, nor moved to another file', async () => {
+test('decryption detects truncated and renamed files', async () => {
   const [key, content] = [await keyOf(HEX), randomBytes(2 << 16)]
   const file = await buffer(encrypt('a', [content], key))
   expect((await buffer(decrypt('a', [file], key))).equals(content)).toBe(true)

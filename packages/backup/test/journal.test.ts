@@ -9,7 +9,7 @@ import { NEVER } from './support.ts'
 
 const timeline = '20300101T000000000Z-00000000'
 
-test('while the archive is away, the journal takes a few megabytes and then holds the follower up', async () => {
+test('the journal applies backpressure when its buffer is full', async () => {
   const last = { timeline, name: 'last', revision: 1, time: 0 }
   const runner = { now: () => 0, archive: { write: async () => last } }
   const journal = new Journal(
@@ -32,7 +32,7 @@ test('while the archive is away, the journal takes a few megabytes and then hold
   expect(journal.revision).toBe(12)
 })
 
-test('the newest state of a timeline never expires, nor a file that reaches into it', async () => {
+test('retention keeps the newest full backup and change files that overlap it', async () => {
   const files = [
     { kind: 'full', after: 2, revision: 2 },
     { kind: 'changes', after: 2, revision: 4 },

@@ -41,7 +41,7 @@ function newLargeArchive(length = 5_000) {
   return { files, counts, archive: archive as unknown as Archive }
 }
 
-test('the summary of a timeline retains no list of change files', async () => {
+test('a timeline summary does not retain the list of change files', async () => {
   const summary = await scanTimeline(newLargeArchive().archive, timeline, { signal: NEVER })
   expect(summary).toMatchObject({ files: 5_000, spans: [{ last: { revision: 5_000 } }] })
   expect(JSON.stringify(summary).length).toBeLessThan(2_000)

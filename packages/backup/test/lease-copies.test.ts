@@ -13,7 +13,7 @@ async function afterRegrant(list: () => Promise<bigint[]>): Promise<LeaseCopies>
   return copies
 }
 
-test('a survey that fails does not leave a lease with the TTL of its predecessor', async () => {
+test('updates the TTL of a reused lease ID even after a failed poll', async () => {
   let isDown = true
   const copies = await afterRegrant(async () => {
     if (isDown) throw new Error('no leader')
@@ -24,7 +24,7 @@ test('a survey that fails does not leave a lease with the TTL of its predecessor
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
 })
 
-test('a lease that has got keys during a survey is not taken for ended', async () => {
+test('does not revoke a lease that gained keys during a poll', async () => {
   const copies = await afterRegrant(async () => [])
   const batch = await copies.survey()
   expect(copies.withoutReused(batch).ended).toEqual([7n])
@@ -32,7 +32,7 @@ test('a lease that has got keys during a survey is not taken for ended', async (
   expect(copies.withoutReused(batch).ended).toEqual([])
 })
 
-test('a new TTL is sent until the copy has it, and no longer', async () => {
+test('resends a changed TTL until the target has applied it', async () => {
   const copies = await afterRegrant(async () => [7n])
   await copies.survey()
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])

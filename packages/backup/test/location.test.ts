@@ -29,7 +29,7 @@ test.each([
   ['s3://b\r', 's3://b'],
   ['/srv/archive\r', '/srv/archive'],
   ['"~/p"', '/home/operator/p'],
-])('the location %j means %s', async (location, address) => {
+])('normalises the location %j to %s', async (location, address) => {
   expect(await open(location)).toEqual({ address, warnings: [] })
 })
 

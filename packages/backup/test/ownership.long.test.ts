@@ -31,7 +31,7 @@ import {
 
 const FAST = { verifyIntervalMs: 50 }
 
-test('two clusters in one archive both report it, until one timeline is removed', async () => {
+test('two clusters sharing an archive report a conflict until one timeline is removed', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   const staging = await newRestored({ from })
   const agent = await newRunner(staging, { to: from, ...FAST })
@@ -49,7 +49,7 @@ test('two clusters in one archive both report it, until one timeline is removed'
   await expectRestorable(client, { from })
 })
 
-test('a restore requires a choice before the idle cluster has noticed its copy', async () => {
+test('a restore is ambiguous even before an idle cluster detects its clone', async () => {
   const { client, to: from, runner } = await newBackedUp({ verifyIntervalMs: 60_000 })
   await untilIdle(client, () => listFiles(from))
   const staging = await newRestored({ from })
@@ -73,7 +73,7 @@ test('after a crash, the restored cluster takes over the archive', async () => {
 })
 
 test.for(['a longer', 'no stored'])(
-  'a short retention spares a timeline with %s retention',
+  'an agent with a short retention does not prune a timeline with %s retention',
   async (kind) => {
     const { client, to: from, runner } = await newBackedUp()
     await requestFullBackup(client)
@@ -109,7 +109,7 @@ test('a cluster that has lost most of its voters starts a new timeline', async (
   await expectRestorable(client, { from: to })
 })
 
-test('a cluster and its exact copy both leave the timeline that they share', async () => {
+test('a cluster and its clone both abandon their shared timeline', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   await untilIdle(client, () => listFiles(from))
   await using snapshot = await spoolSnapshot(client.snapshot(), await newDirectory())
@@ -142,7 +142,7 @@ test('an old timeline in cold storage blocks neither the agent nor the latest re
   ])
 })
 
-test("a put-back does not select a copy's timeline while the cluster's agent is down", async () => {
+test("an in-place restore does not select a clone's timeline while the cluster's agent is down", async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   const staging = await newRestored({ from })
@@ -156,7 +156,7 @@ test("a put-back does not select a copy's timeline while the cluster's agent is 
   expect((await planPutBack(client, named, options)).changes).toHaveLength(1)
 })
 
-test('a timeline that a wrong clock sorts before its parent is not skipped silently', async () => {
+test('reports a timeline that sorts before its parent because of clock skew', async () => {
   const shiftClock = shiftableClock()
   const { to: from, runner } = await newBackedUp()
   await runner.close()
@@ -176,14 +176,14 @@ async function newStopped() {
   return { client, to, archive, header, timeline: (await fetchStatus(client))!.timeline! }
 }
 
-test('a timeline that two clusters wrote fails verify, and a restore must name it', async () => {
+test('a timeline written by two clusters fails verification and must be selected explicitly', async () => {
   const { to: from, archive, timeline, header } = await newStopped()
   await markShared(archive, { timeline, header }, NEVER)
   expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining('a copy')])
   await expect(openBackup({ from })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })
 
-test('a delayed heartbeat of a previous agent with a fast clock is not a conflict', async () => {
+test('a delayed heartbeat from a previous agent with a fast clock is not a conflict', async () => {
   const { client, to, archive, timeline, header } = await newStopped()
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>
