@@ -70,27 +70,31 @@ export function toMetrics(health: Health): readonly Metric[] {
     })
   const table: readonly (readonly [string, string, Metric['samples']])[] = [
     ['ready', 'Whether this member is ready.', own(health.isReady)],
-    ['has_leader', 'Whether this member hears from a leader.', own(health.leader !== null)],
-    ['is_leader', 'Whether this member leads.', own(health.leader === health.id)],
+    ['has_leader', 'Whether this member is in contact with a leader.', own(health.leader !== null)],
+    ['is_leader', 'Whether this member is the leader.', own(health.leader === health.id)],
     [
       'leader_changes_total',
-      'The new leaders that this process has seen.',
+      'Number of leader changes seen by this process.',
       own(health.leaderChanges),
     ],
     ['term', 'The current term.', own(health.term)],
-    ['commit_index', 'The last entry known to be committed.', own(health.commitIndex)],
-    ['applied_index', 'The last entry that this member has applied.', own(health.appliedIndex)],
-    ['tolerance', 'How many more voters, or zones, can be lost.', own(health.tolerance)],
-    ['warnings', 'The problems that need an operator.', own(health.warnings.length)],
+    ['commit_index', 'Index of the last committed log entry.', own(health.commitIndex)],
+    ['applied_index', 'Index of the last applied log entry.', own(health.appliedIndex)],
+    [
+      'tolerance',
+      'Number of additional voter or zone failures the cluster can tolerate.',
+      own(health.tolerance),
+    ],
+    ['warnings', 'Number of problems that need operator attention.', own(health.warnings.length)],
     [
       'member_is_voter',
-      'Whether the member votes.',
+      'Whether the member is a voter.',
       each(({ role }) => Number(role !== 'learner')),
     ],
-    ['member_lag_entries', 'The entries that the member lacks.', each(({ lag }) => lag)],
+    ['member_lag_entries', 'Replication lag in log entries.', each(({ lag }) => lag)],
     [
       'member_silence_seconds',
-      'The time since the member answered the leader.',
+      'Time since the member last responded to the leader.',
       each(({ silentMs }) => (silentMs === null ? null : silentMs / 1_000)),
     ],
   ]

@@ -15,7 +15,7 @@ const MAX_NAME_BYTES = 255
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 export const text: Shape<string> = satisfying(
-  `a text of at most ${MAX_NAME_BYTES} bytes`,
+  `a string of at most ${MAX_NAME_BYTES} bytes`,
   (value) =>
     typeof value === 'string' &&
     Buffer.byteLength(value) <= MAX_NAME_BYTES &&

@@ -74,5 +74,5 @@ function describeClaim(address: string, origin: Claim['origin'], isOutweighing: 
     ? `${conflict}. This one began empty, so this member is not ready. To go on with that data, stop all ` +
         `members of this cluster, move their directories aside, and start ${address} first. ` +
         'Otherwise start it with an empty directory'
-    : `${conflict}, and does not start: its log tells the ways out`
+    : `${conflict}, and does not start: see its log for recovery steps`
 }

@@ -42,7 +42,7 @@ export async function lead(
       if (!hasEnded(node, term, ended.signal)) throw error
     } finally {
       signal.removeEventListener('abort', end)
-      ended.abort(new RaftError('STOPPED', 'the work of the leader has ended'))
+      ended.abort(new RaftError('STOPPED', 'the lead callback has finished'))
       await watching
     }
   }
@@ -65,7 +65,7 @@ async function endWithTerm(node: RaftNode, term: Term, ended: AbortController): 
   } catch (error) {
     if (!signal.aborted) throw error
   }
-  ended.abort(new RaftError('NOT_LEADER', `this member no longer leads in term ${term}`))
+  ended.abort(new RaftError('NOT_LEADER', `this member lost leadership in term ${term}`))
 }
 
 /**

@@ -56,8 +56,7 @@ export class Monitor {
       const role = peer.id === leader ? 'leader' : part
       return { ...peer, role, lag, silentMs, ...(zone === undefined ? {} : { zone }) } as const
     })
-    const trouble =
-      leader === null ? 'this member hears from no leader' : this.#vitals.findTrouble(status)
+    const trouble = leader === null ? 'this member has no leader' : this.#vitals.findTrouble(status)
     const isApplied = commitIndex - appliedIndex <= settings.node.maxPromotionLag
     const isServing = presence.phase === 'serving' && isApplied && !claimants.isOutweighed
     return {
@@ -99,7 +98,7 @@ export class Monitor {
       settings.log({
         level: 'info',
         type: 'leader-elected',
-        message: `${describePeer({ id: leader, address })} leads in term ${term}`,
+        message: `${describePeer({ id: leader, address })} was elected leader in term ${term}`,
         fields: { leader, address, term, isSelf: leader === self.id },
       })
     }

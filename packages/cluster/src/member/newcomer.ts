@@ -192,7 +192,7 @@ export class Newcomer {
     const silent = this.#listAwaited().filter((at) => replies.get(at)?.state === 'unreachable')
     return silent.length === 0 || [...replies.values()].some(hasData)
       ? awaitedByEmpty(self, settings.founders, replies)
-      : `${silent.join(' or ')}, where its cluster was seen. If that is gone for good, restart this member`
+      : `${silent.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, restart this member`
   }
 
   /**

@@ -35,7 +35,7 @@ export class Supervisor {
   readonly #node: RaftNode
   readonly #parts: Parts
   /** The condition blocking startup once a leader exists. Null after startup. */
-  #awaited: string | null = 'the log of the leader'
+  #awaited: string | null = 'its log to catch up with the leader'
 
   constructor(node: RaftNode, parts: Parts, checked: Replies) {
     this.#node = node

@@ -2,7 +2,8 @@ import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
 import { type Parts, succeeds } from './parts.ts'
 
 const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is full'
-const COMMITS_STALLED = 'no write is committed: a majority of the voters stores no entries'
+const COMMITS_STALLED =
+  'writes are not being committed: a majority of voters cannot persist entries'
 const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
 
 /** An index that lags behind the last log index, and when it last advanced. */

@@ -21,7 +21,7 @@ export function awaitedByMember(
     return (reply?.from?.id ?? id) === id ? [] : [`another member runs at ${address}`]
   })
   const obstacles = [...unreachable, ...replaced]
-  if (obstacles.length === 0) return 'the election of a leader'
+  if (obstacles.length === 0) return 'a leader election'
   return (
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
     'Start those voters. If the majority is lost for good, call recoverMember or recoverEmbedded ' +

@@ -94,7 +94,7 @@ export function awaitedByEmpty(self: Peer, founders: readonly string[], replies:
   const obstacles = [...unreachable, ...differing]
   if (obstacles.length > 0) return `all founders${listReasons(obstacles)}`
   return founders[0] === self.address
-    ? 'any member of an earlier cluster, before it founds one'
+    ? 'any existing cluster to make contact before it bootstraps a new one'
     : `${founders[0]} to found the cluster`
 }
 

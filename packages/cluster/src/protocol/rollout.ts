@@ -45,7 +45,7 @@ function awaitedByClose(member: Standing, roster: Roster, policy: Policy): strin
 
 function awaitedByStart(member: Standing, roster: Roster, policy: Policy): string | undefined {
   if (member.isVoter) return undefined
-  if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
+  if (!member.isCaughtUp || !member.isPrompt) return 'its log to catch up with the leader'
   if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))
     return 'its promotion'
   if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
