@@ -104,6 +104,6 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     bucket.fault = () => 'hang'
     await client.put('unsaved', '')
     await runner.close()
-    expect(runner.events.at(-1)?.message).toContain('closed before it has saved all')
+    expect(runner.events.at(-1)?.message).toContain('closed before saving all changes')
   })
 })

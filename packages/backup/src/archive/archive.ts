@@ -203,7 +203,7 @@ function parseHeader(name: string, line: string): Header {
   } catch (cause) {
     throw damaged(name, 'is damaged: its header is invalid', cause)
   }
-  if (header.format !== FORMAT) throw damaged(name, 'is foreign, or of a later release')
+  if (header.format !== FORMAT) throw damaged(name, 'is foreign, or was written by a newer release')
   if (header.name !== name)
     throw damaged(name, `is foreign: it was written as ${String(header.name)}`)
   const { origin, previous, witnesses, usersMark, repeatedTimes } = header

@@ -57,7 +57,7 @@ export async function* decrypt(
     if (key !== null) throw wrongKey('is not encrypted, but a key is given')
     return yield* concat(head, reader.rest())
   }
-  if (!head.equals(SIGNATURE)) throw damaged(name, 'is damaged: it does not begin like a backup')
+  if (!head.equals(SIGNATURE)) throw damaged(name, 'is damaged: its file signature is invalid')
   if (key === null) throw wrongKey('is encrypted: give its key file')
   const keyId = await reader.take(KEY_ID_BYTES)
   if (keyId.length < KEY_ID_BYTES) throw damaged(name, 'is damaged: it is truncated')

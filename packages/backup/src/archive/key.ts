@@ -22,7 +22,7 @@ export async function readKey(path: string): Promise<KeyObject> {
   const key = parseKey(content)
   if (key !== null) return createSecretKey(key)
   throw new RangeError(
-    `${path} is not a key: that is ${KEY_BYTES} random bytes, raw, in hexadecimal or in base64, as from \`openssl rand -hex ${KEY_BYTES}\``,
+    `${path} is not a key: expected ${KEY_BYTES} random bytes (raw, hex or base64). Generate one with \`openssl rand -hex ${KEY_BYTES}\``,
   )
 }
 

@@ -90,6 +90,6 @@ async function openStore(address: string, options: StoreOptions): Promise<Store>
   if (scheme === undefined) return directoryStore(address, options.scratch)
   if (scheme.toLowerCase() === 's3') return await s3Store(resolveS3(address, options.env))
   throw new RangeError(
-    `an archive is a directory or s3://BUCKET/PREFIX, and not ${scheme}:. For another store than Amazon's, set AWS_ENDPOINT_URL`,
+    `an archive must be a directory or s3://BUCKET/PREFIX, not ${scheme}:. For an S3-compatible store, set AWS_ENDPOINT_URL`,
   )
 }

@@ -187,7 +187,7 @@ export class Writer {
       return new BackupError('UNFINISHED', message, { cause })
     }
     if (!(cause instanceof Conflict)) return cause
-    const advice = 'stop those who write under the prefix, and repeat it'
+    const advice = 'stop all writers under the prefix and retry'
     return new BackupError('CHANGED', `${cause.message}, so nothing was put back: ${advice}`)
   }
 }

@@ -39,7 +39,7 @@ export function checkOpen(key: string, value: Uint8Array): void {
   if (database !== undefined && isClosed(value))
     throw new BackupError(
       'PART_OF_DATABASE',
-      `at that moment, another put-back had changed a part of the database ${toText(database)}, and nothing was changed now: choose a moment before or after it`,
+      `another put-back of the database ${toText(database)} was in progress at that restore point, so nothing was changed: choose an earlier or later point`,
     )
 }
 
@@ -66,7 +66,7 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const whole = toText(database)
   throw new BackupError(
     'PART_OF_DATABASE',
-    `this part of the database ${whole} would no longer fit its indexes or queues, and nothing was changed: put back the prefix ${whole}`,
+    `restoring only this part of the database ${whole} would make its indexes or queues inconsistent, so nothing was changed: put back the prefix ${whole}`,
   )
 }
 

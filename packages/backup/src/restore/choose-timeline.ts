@@ -51,7 +51,7 @@ async function readOrigins(
     if (origin !== null) origins.set(timeline.name, origin)
   }
   const lineages = new Set(Array.from(origins.values(), ({ lineage }) => lineage))
-  if (lineages.size > 1) throw ambiguous('the timelines are of different clusters', timelines)
+  if (lineages.size > 1) throw ambiguous('the timelines belong to different clusters', timelines)
   return origins
 }
 

@@ -168,13 +168,13 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
   const problem =
     revision === last.revision
       ? `timeline ${timeline} ends at revision ${revision}`
-      : `the archive has a gap after revision ${revision}: the cluster had compacted what followed`
+      : `the archive has a gap after revision ${revision}: later revisions were compacted before they were saved`
   throw new BackupError('NOT_FOUND', problem, { lastWhole })
 }
 
 function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Iterable<string> {
   for (const message of listMessages([...damage, ...replay.damage]))
-    yield `${message}, but this moment does not need it`
+    yield `${message}, but this restore does not need it`
 }
 
 function describeStaleness(
@@ -184,7 +184,7 @@ function describeStaleness(
 ): readonly string[] {
   if (replay.isApproximate)
     return [
-      `the backup was behind at that time, so revisions after ${replay.revision} may also be from before it: choose those by revision`,
+      `the backup was behind at that time, so revisions after ${replay.revision} may also predate it: restore by revision to include them`,
     ]
   if (target.revision !== Infinity || replay.hasPassedTarget) return []
   if (target.time === Infinity) return describeLostTail(timeline)
@@ -200,7 +200,7 @@ function describeClock({ clockResets }: Timeline, { time }: Target): readonly st
   const again = clockResets.find(({ from, to }) => to <= time && time < from)
   if (!again) return []
   return [
-    `the clock of the backup was set back after revision ${again.after}, and has shown that time twice: if this is the wrong state, choose one by revision`,
+    `the backup agent's clock was set back after revision ${again.after}, so the requested time is ambiguous: if this is the wrong state, restore by revision`,
   ]
 }
 

@@ -37,7 +37,8 @@ export function resolveTarget(options: MomentOptions): Target {
   checkSource(options, ['at', 'revision', 'timeline'])
   checkOptional(options, { timeline: 'string' })
   const { at, revision } = options
-  if (at !== undefined && revision !== undefined) throw new TypeError('at excludes revision')
+  if (at !== undefined && revision !== undefined)
+    throw new TypeError('at and revision are mutually exclusive')
   if (revision !== undefined) checkInteger('revision', revision, 1)
   if (at !== undefined && typeof at?.getTime !== 'function') throw wrongType('at', 'a Date', at)
   const time = at?.getTime() ?? Infinity

@@ -94,7 +94,7 @@ function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null):
   const { archive, log, now } = runner
   const { to, revision, timeline, gapTime } = status
   if (to !== archive.address || revision === 0 || found?.name === timeline) return gapTime
-  const message = `${archive.address} lacks timeline ${timeline}, which was saved there: it was deleted, or the runners do not share this directory`
+  const message = `${archive.address} no longer contains timeline ${timeline}: it was deleted, or the agents do not share this directory`
   log({ level: 'warn', type: 'backup-gap', message })
   return now()
 }

@@ -14,7 +14,7 @@ import { hasCode } from '../follow/source.ts'
 export type Verdict = 'continues' | 'compacted' | 'diverged'
 
 const REASONS = {
-  compacted: 'the cluster has compacted the history that was to be saved next',
+  compacted: 'the cluster compacted revisions that were not yet backed up',
   diverged: 'the cluster was restored or replaced',
   shared:
     'a copy of this cluster has written to the same timeline: give each cluster its own archive',

@@ -71,7 +71,7 @@ export class Problems {
     const before = this.#current.get(what)
     if (problem === before) return
     this.#current.set(what, problem)
-    const message = `${problem}; the backup keeps trying`
+    const message = `${problem}; retrying`
     this.#settings.log({ level: 'warn', type: 'backup-failing', message })
     if (before === undefined) this.#onChange()
   }

@@ -161,8 +161,8 @@ async function keepRunning(runner: Runner, state: State): Promise<BackupError | 
         return error
       }
       const message = state.closing.aborted
-        ? 'the backup is closed before it has saved all; the next runner goes on from the last file'
-        : `the backup begins again: ${describe(error)}`
+        ? 'the backup agent closed before saving all changes; the next agent continues from the last file'
+        : `restarting the backup: ${describe(error)}`
       log({ level: 'warn', type: 'backup-failing', message })
     }
     if (performance.now() - begun > longestPauseMs) failures = 0
@@ -194,7 +194,7 @@ async function campaign(runner: Runner, state: State): Promise<void> {
   if (other.status === 'fulfilled' && other.value !== null) {
     const { value: to } = other.value
     const level = to === archive.address ? 'info' : 'warn'
-    const message = `another runner backs up to ${to}; this one waits until that ends`
+    const message = `another agent is backing up to ${to}; this agent is on standby`
     log({ level, type: 'backup-waiting', message, fields: { to } })
   }
   await lead(BACKUP_KEYS.election, { signal: closing, value: archive.address }, (grant) => {

@@ -35,7 +35,8 @@ export async function untilSaved(
     const end = await Promise.race([stopped, setTimeout(POLL_MS, 'running' as const)])
     const { status } = await fetchStatus(client, { signal })
     if (status !== null && status.revision >= revision) return
-    if (end !== 'running') throw end ?? new Error('the backup was closed before it had saved all')
+    if (end !== 'running')
+      throw end ?? new Error('the backup was closed before all changes were saved')
   }
 }
 

@@ -24,7 +24,7 @@ export function resolveS3(address: string, variables: Variables): S3Settings {
   const [, bucket, path = ''] = ADDRESS.exec(address) ?? []
   if (bucket === undefined)
     throw new RangeError(
-      'the address of a bucket is s3://BUCKET/PREFIX. Credentials and the endpoint belong into the AWS variables',
+      'the address of a bucket must be s3://BUCKET/PREFIX. Set the credentials and endpoint in the AWS environment variables',
     )
   const read = (name: string): string | undefined => readVariable(variables, name)
   const endpoint = read('ENDPOINT_URL_S3') ?? read('ENDPOINT_URL')

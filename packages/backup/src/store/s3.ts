@@ -64,7 +64,7 @@ async function loadLibrary(): Promise<typeof Library> {
   } catch (cause) {
     throw new BackupError(
       'UNAVAILABLE',
-      'an s3:// address needs the library for S3, which could not be loaded: npm install @aws-sdk/client-s3',
+      'an s3:// address requires the AWS SDK, which could not be loaded: npm install @aws-sdk/client-s3',
       { cause },
     )
   }
