@@ -213,8 +213,8 @@ test('rejects an archive from another cluster even if the cluster ID matches', a
 
 test.for([
   ['is behind', 0, false],
-  ['has given out the same revisions again', 30, false],
-  ['has also compacted them', 30, true],
+  ['has reused revisions', 30, false],
+  ['has reused and compacted revisions', 30, true],
 ] as const)(
   'starts a new timeline for a snapshot-restored cluster that %s',
   async ([, writes, compacts]) => {
@@ -232,13 +232,13 @@ test.for([
   },
 )
 
-test.for(['a runner works', 'none works'])(
+test.for(['agent running', 'agent stopped'])(
   'deleting all keys does not break the backup chain (%s)',
   async (when) => {
     const { client, to, runner } = await newBackedUp()
-    if (when === 'none works') await runner.close()
+    if (when === 'agent stopped') await runner.close()
     await client.delete({ prefix: '' })
-    if (when === 'none works') await newRunner(client, { to })
+    if (when === 'agent stopped') await newRunner(client, { to })
     await saved(client)
     expect(await verifyBackups({ from: to })).toMatchObject({
       timelines: [{ fullBackups: 1, spans: [{}] }],

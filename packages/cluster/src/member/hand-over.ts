@@ -31,7 +31,7 @@ export async function handVoteOver(
     if (awaited === undefined) return
     if (idle >= PATIENT_TIMEOUTS || spent >= MAX_TIMEOUTS) {
       const message =
-        `${describePeer(self)} closes with its vote, after waiting in vain for ${awaited}. ` +
+        `${describePeer(self)} closes with its vote, after timing out waiting for ${awaited}. ` +
         'Unless all members are stopping, keep its directory: the others may need it for a majority'
       return settings.log({ level: 'warn', type: 'hand-over-failed', message, fields: { ...self } })
     }
