@@ -9,7 +9,7 @@ import {
   listFiles,
   newBackedUp,
   newRestored,
-  newRunner,
+  newAgent,
   shiftableClock,
   saved,
   untilIdle,
@@ -81,7 +81,7 @@ test('restore and verify report that the newest timeline has lost all its files'
   const { to: from, runner } = await newBackedUp()
   await runner.close()
   const restored = await newRestored({ from })
-  const agent = await newRunner(restored, { to: from })
+  const agent = await newAgent(restored, { to: from })
   await saved(restored)
   await agent.close()
   const lost = (await fetchStatus(restored))!.timeline!

@@ -4,7 +4,7 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { openArchive } from '../src/archive/open.ts'
 import { openBackup } from '../src/index.ts'
 import { startMock, STATIC_KEYS } from './store-support.ts'
-import { newBackedUp, newDirectory, newRunner, saved } from './support.ts'
+import { newBackedUp, newDirectory, newAgent, saved } from './support.ts'
 
 const FULL = '20260101T000000000Z-01234567/0000000000000001-20260101T000000000Z.full'
 
@@ -81,7 +81,7 @@ test('agents and restores report a mistyped location that stays in use', async (
   const { client, runner, to } = await newBackedUp({ to: resolve('p') })
   await runner.close()
   await rename(to, `${to}\r`)
-  const { message } = await (await newRunner(client, { to: 'p\r' })).logged('backup-location')
+  const { message } = await (await newAgent(client, { to: 'p\r' })).logged('backup-location')
   await using state = await openBackup({ from: 'p\r', revision: await saved(client) })
   expect(state.warnings).toContain(message)
 })

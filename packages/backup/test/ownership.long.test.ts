@@ -21,7 +21,7 @@ import {
   newBackedUp,
   newDirectory,
   newRestored,
-  newRunner,
+  newAgent,
   newServerWith,
   s3Error,
   saved,
@@ -34,7 +34,7 @@ const FAST = { verifyIntervalMs: 50 }
 test('two clusters sharing an archive report a conflict until one timeline is removed', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   const staging = await newRestored({ from })
-  const agent = await newRunner(staging, { to: from, ...FAST })
+  const agent = await newAgent(staging, { to: from, ...FAST })
   for (const each of [client, staging])
     await eventually(async () =>
       expect((await fetchStatus(each))?.problem).toContain('two clusters'),
@@ -53,7 +53,7 @@ test('a restore is ambiguous even before an idle cluster detects its clone', asy
   const { client, to: from, runner } = await newBackedUp({ verifyIntervalMs: 60_000 })
   await untilIdle(client, () => listFiles(from))
   const staging = await newRestored({ from })
-  await newRunner(staging, { to: from })
+  await newAgent(staging, { to: from })
   await saved(staging)
   // Closing writes the heartbeat for which the restore waits.
   const progress = () => () => void runner.close()
@@ -66,7 +66,7 @@ test('after a crash, the restored cluster takes over the archive', async () => {
   intercept('writeAs', (name) => name === heartbeat && Promise.reject(new Error('crashed')))
   await runner.close()
   const restored = await newRestored({ from })
-  await newRunner(restored, { to: from, ...FAST })
+  await newAgent(restored, { to: from, ...FAST })
   await expectRestorable(restored, { from })
   expect((await verifyBackups({ from })).problems).toEqual([])
   expect((await fetchStatus(restored))?.problem).toBeNull()
@@ -84,7 +84,7 @@ test.for(['a longer', 'no stored'])(
     const removed: string[] = []
     intercept('remove', (name) => removed.push(name))
     const staging = await newRestored({ from })
-    await newRunner(staging, { to: from, keepMs: 1 })
+    await newAgent(staging, { to: from, keepMs: 1 })
     await until(async () => (await saved(staging)) > 0 && removed.length > 0)
     expect(removed.filter((name) => files.includes(name))).toEqual([])
   },
@@ -94,7 +94,7 @@ test('the owner of a timeline can shorten its retention', async () => {
   const { client, to, runner } = await newBackedUp({ keepMs: Infinity })
   await runner.close()
   const [oldest] = await listFiles(to)
-  await newRunner(client, { to, keepMs: 500, ...FAST })
+  await newAgent(client, { to, keepMs: 500, ...FAST })
   await until(async () => (await saved(client)) > 0 && !(await listFiles(to)).includes(oldest!))
 })
 
@@ -105,7 +105,7 @@ test('a cluster that has lost most of its voters starts a new timeline', async (
   const listing = vi.spyOn(client.members, 'list').mockResolvedValue({ ...list, members })
   await runner.close()
   listing.mockRestore()
-  await (await newRunner(client, { to })).logged('backup-timeline')
+  await (await newAgent(client, { to })).logged('backup-timeline')
   await expectRestorable(client, { from: to })
 })
 
@@ -116,7 +116,7 @@ test('a cluster and its clone both abandon their shared timeline', async () => {
   const copy = await newServerWith(snapshot.contents)
   await copy.delete({ prefix: '.coracle/backup/runners/' })
   const { timeline, revision } = (await fetchStatus(client))!
-  await newRunner(copy, { to: from, ...FAST })
+  await newAgent(copy, { to: from, ...FAST })
   for (const each of [client, copy])
     await until(async () => ![null, timeline].includes((await fetchStatus(each))!.timeline))
   await using state = await openBackup({ from, timeline: timeline!, revision })
@@ -134,7 +134,7 @@ test('an old timeline in cold storage blocks neither the agent nor the latest re
   await runner.close()
   const [restored, old] = [await newRestored({ from }), (await fetchStatus(client))!.timeline!]
   intercept('open', (name) => name.startsWith(old) && Promise.reject(s3Error('InvalidObjectState')))
-  await newRunner(restored, { to: from })
+  await newAgent(restored, { to: from })
   await expectRestorable(restored, { from })
   expect(await listBackups({ from })).toMatchObject({ timelines: [{}, {}], problems: [] })
   expect((await verifyBackups({ from })).problems).toEqual([
@@ -146,7 +146,7 @@ test("an in-place restore does not select a clone's timeline while the cluster's
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   const staging = await newRestored({ from })
-  await newRunner(staging, { to: from })
+  await newAgent(staging, { to: from })
   await saved(staging, 'k/staging')
   const options = { prefix: 'k/' }
   await using latest = await openBackup({ from })
@@ -162,7 +162,7 @@ test('reports a timeline that sorts before its parent because of clock skew', as
   await runner.close()
   const restored = await newRestored({ from })
   shiftClock(-3_600_000)
-  await newRunner(restored, { to: from })
+  await newAgent(restored, { to: from })
   await saved(restored)
   await expect(openBackup({ from })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
   expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining('clock')])
@@ -188,7 +188,7 @@ test('a delayed heartbeat from a previous agent with a fast clock is not a confl
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>
     (await readHeartbeat(archive, timeline, NEVER))?.agent !== old.agent
-  await newRunner(client, { to, verifyIntervalMs: 200 })
+  await newAgent(client, { to, verifyIntervalMs: 200 })
   await until(isReplaced)
   await writeHeartbeat(archive, { timeline, header }, { ...old, time: old.time + 60_000 }, NEVER)
   await until(async () => (await isReplaced()) || (await isShared(archive, timeline, NEVER)))

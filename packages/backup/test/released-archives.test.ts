@@ -8,7 +8,7 @@ import {
   listPairs,
   newBackedUp,
   newDirectory,
-  newRunner,
+  newAgent,
   newServerWith,
   restore,
   saved,
@@ -80,7 +80,7 @@ test.for(released.releases())('a new agent continues the timeline of %s', async 
   await using state = await openBackup({ from, keyFile })
   const client = await newServerWith(state.contents)
   await client.delete({ prefix: '.coracle/backup/runners/' })
-  await newRunner(client, { to: from, keyFile, keepMs: Infinity })
+  await newAgent(client, { to: from, keyFile, keepMs: Infinity })
   await expectRestorable(client, { from, keyFile })
   expect(await verifyBackups({ from, keyFile })).toMatchObject({
     timelines: [{ name: state.moment.timeline, spans: [{}] }],

@@ -19,7 +19,7 @@ import {
   newBackedUp,
   newDirectory,
   newRestored,
-  newRunner,
+  newAgent,
   newServer,
   restore,
   s3Error,
@@ -60,7 +60,7 @@ test.for([
   if (agent === 'restarted') await runner.close()
   const release = blockFulls()
   await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
-  if (agent === 'restarted') await newRunner(client, { to, ...FAST })
+  if (agent === 'restarted') await newAgent(client, { to, ...FAST })
   await until(async () => (await fetchStatus(client))?.revision === 0)
   expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
   release()
@@ -87,7 +87,7 @@ test('a compaction during the first upload leaves no gap', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const release = blockFulls()
   using applying = vi.spyOn(Journal.prototype, 'apply')
-  await (await newRunner(client, { to })).logged('backup-working')
+  await (await newAgent(client, { to })).logged('backup-working')
   let revision = 0
   // Write enough to overflow the journal's buffer.
   for (let count = 0; count < 12; count++)
@@ -112,7 +112,7 @@ test('a cluster restored from an archive with a corrupt last file is backed up',
   await runner.close()
   await truncate(join(to, (await listFiles(to)).at(-1)!), 5)
   const restored = await newRestored({ from: to, revision })
-  await newRunner(restored, { to })
+  await newAgent(restored, { to })
   await expectRestorable(restored, { from: to })
 })
 
@@ -123,7 +123,7 @@ test('a full backup request is served by the active agent or the next agent to s
   expect(revision).toBeGreaterThan(before)
   await runner.close()
   await expect(requestFullBackup(client)).rejects.toThrow('no backup agent is running')
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await until(async () => (await fetchStatus(client))!.fullRevision > revision)
 })
 
@@ -134,7 +134,7 @@ test('a healthy standby replaces a failing agent', async () => {
     if ((broken ??= archive) === archive && isFailing) throw s3Error('ExpiredToken')
   })
   const { client, to } = await newBackedUp(FAST)
-  const standby = await newRunner(client, { to, ...FAST })
+  const standby = await newAgent(client, { to, ...FAST })
   isFailing = true
   await expectRestorable(client, { from: to })
   await standby.logged('backup-takeover')
@@ -144,7 +144,7 @@ test('a healthy standby replaces a failing agent', async () => {
 
 test('a standby with its own directory causes a warning for as long as it runs', async () => {
   const { client } = await newBackedUp(FAST)
-  const standby = await newRunner(client, { to: await newDirectory(), ...FAST })
+  const standby = await newAgent(client, { to: await newDirectory(), ...FAST })
   await until(async () => (await fetchStatus(client))?.warnings !== undefined)
   await saved(client)
   expect((await fetchStatus(client))?.warnings).toEqual([expect.stringContaining('must share')])
@@ -170,7 +170,7 @@ test('the status warns about failed deletions until a retry succeeds', async () 
 test('an agent that is closed immediately saves the earlier writes, or warns', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('k', '')
-  const runner = await newRunner(client, { to })
+  const runner = await newAgent(client, { to })
   await runner.close()
   expect(runner.events.some(({ type }) => ['backup-full', 'backup-failing'].includes(type))).toBe(
     true,
@@ -180,7 +180,7 @@ test('an agent that is closed immediately saves the earlier writes, or warns', a
 test('an agent warns if it closes while a dead agent is still the leader', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
-  const runner = await newRunner(client, { to })
+  const runner = await newAgent(client, { to })
   await runner.close()
   expect((await runner.logged('backup-failing')).message).toContain('may not be in the archive')
 })

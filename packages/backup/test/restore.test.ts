@@ -18,7 +18,7 @@ import {
   verifyBackups,
 } from '../src/index.ts'
 import { decodeChanges, readChanges, revisionOf } from '../src/restore/files.ts'
-import { Ledger } from '../src/restore/ledger.ts'
+import { LeaseAuthState } from '../src/restore/lease-auth-state.ts'
 import {
   fetchPairs,
   fetchStatus,
@@ -29,7 +29,7 @@ import {
   NEVER,
   newBackedUp,
   newDirectory,
-  newRunner,
+  newAgent,
   restore,
   saved,
 } from './support.ts'
@@ -97,7 +97,7 @@ test('restoring to a time when no agent was running returns the earlier state wi
   await runner.close()
   const { revision } = await client.put('unseen', '')
   setTime('12:00')
-  await newRunner(client, { to: from })
+  await newAgent(client, { to: from })
   await saved(client)
   const state = await describeState({ from, at: at('11:00') })
   expect(state.revision).toBeLessThan(revision)
@@ -237,7 +237,7 @@ test('applies user and lease changes from files whose revisions were already rep
 
 test('a stale revocation record does not remove a lease with a newer key', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
-  const ledger = new Ledger({} as AuthState, [])
+  const ledger = new LeaseAuthState({} as AuthState, [])
   ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
   ledger.applyRest({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
   expect(ledger.leases()).toMatchObject([{ id: 7n }])
@@ -296,7 +296,7 @@ test('an encrypted archive is unreadable without the correct key', async () => {
   for (const key of [{}, { keyFile: otherKey }]) {
     expect(await failureOf({ from, ...key })).toMatchObject({ code: 'WRONG_KEY' })
     await expect(verifyBackups({ from, ...key })).rejects.toMatchObject({ code: 'WRONG_KEY' })
-    expect(await (await newRunner(client, { to: from, ...key })).stopped).toMatchObject({
+    expect(await (await newAgent(client, { to: from, ...key })).stopped).toMatchObject({
       code: 'WRONG_KEY',
     })
   }

@@ -73,14 +73,14 @@ export async function newServerWith(contents: KvContents): Promise<EtcdClient> {
   return server.client
 }
 
-export interface TestRunner extends RunningBackup {
+export interface TestAgent extends RunningBackup {
   readonly events: readonly LogEvent[]
   /** Waits for an event of this type. */
   logged(type: string): Promise<LogEvent>
 }
 
 /** Starts a backup agent and closes it when the test finishes. */
-export async function newRunner(client: EtcdClient, options: BackupOptions): Promise<TestRunner> {
+export async function newAgent(client: EtcdClient, options: BackupOptions): Promise<TestAgent> {
   const events: LogEvent[] = []
   const log = (event: LogEvent): void => void events.push(event)
   const backup = await startBackup(client, { intervalMs: 20, log, ...options })
@@ -93,9 +93,9 @@ export async function newRunner(client: EtcdClient, options: BackupOptions): Pro
 /** Starts a cluster and an agent, and waits for the first full backup. */
 export async function newBackedUp(
   options: Partial<BackupOptions> = {},
-): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; runner: TestRunner }> {
+): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; runner: TestAgent }> {
   const [server, to] = [await newServer(), options.to ?? (await newDirectory())]
-  const runner = await newRunner(server.client, { ...options, to })
+  const runner = await newAgent(server.client, { ...options, to })
   await saved(server.client)
   return { server, client: server.client, to, runner }
 }

@@ -3,12 +3,12 @@ import { resolveSettings } from '../src/options.ts'
 import { nextRepair, type Policy } from '../src/protocol/healing.ts'
 import type { Sender } from '../src/protocol/messages.ts'
 import { awaitedInRollout } from '../src/protocol/rollout.ts'
-import type { Standing } from '../src/protocol/roster.ts'
+import type { MemberStatus } from '../src/protocol/roster.ts'
 
 const policy: Policy = { ...resolveSettings({ location: '.', address: 'a' }), twoVotersMs: 0 }
 
 /** Builds a healthy member. `a` is the leader, and upper-case IDs are learners. */
-function member(id: string, more: Partial<Standing> = {}, voters?: number): Standing {
+function member(id: string, more: Partial<MemberStatus> = {}, voters?: number): MemberStatus {
   return {
     id,
     address: id,
@@ -29,7 +29,7 @@ function member(id: string, more: Partial<Standing> = {}, voters?: number): Stan
 }
 
 const SILENT = { silentMs: 1_000, isResponsive: false, isPrompt: false }
-const repair = (roster: Standing[], more: Partial<Policy> = {}) =>
+const repair = (roster: MemberStatus[], more: Partial<Policy> = {}) =>
   nextRepair(roster, { ...policy, ...more }).map(
     (change) => `${change.type} ${'id' in change ? change.id : ''}`,
   )
@@ -82,7 +82,7 @@ test('avoids a two-voter membership unless it is configured', () => {
 
 test('a closing voter waits until a quorum of the other voters has responded', () => {
   const closing = member('a', { phase: 'closing', phaseMs: 200 })
-  const awaited = (more: Partial<Standing>) =>
+  const awaited = (more: Partial<MemberStatus>) =>
     awaitedInRollout('a', [closing, ...asking('bc'), member('d', more), member('e', more)], policy)
   expect(awaited({})).toBeUndefined()
   expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')

@@ -4,7 +4,7 @@ import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
-import { awaitedByReturning } from '../src/protocol/returning.ts'
+import { awaitedByReturning } from '../src/protocol/rejoin.ts'
 import { start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']

@@ -12,7 +12,7 @@ import type { Store, StoredFile } from '../store/store.ts'
 import { decrypt, encrypt } from './encryption.ts'
 import {
   type ArchiveFile,
-  type FileFacts,
+  type FileMetadata,
   formatName,
   heartbeatName,
   isTimelineDirectory,
@@ -67,7 +67,7 @@ interface Content {
 
 interface FileRange {
   readonly signal: AbortSignal
-  readonly kind?: FileFacts['kind']
+  readonly kind?: FileMetadata['kind']
   /** Omits the files that end before this revision. */
   readonly fromRevision?: number
   readonly onForeign?: (name: string) => void
@@ -137,7 +137,7 @@ export class Archive implements Disposable {
     await this.listTimelines(signal)
   }
 
-  async write(facts: FileFacts, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
+  async write(facts: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
     const name = formatName(facts)
     return { ...facts, name, bytes: await this.writeAs(name, content, signal) }
   }

@@ -4,7 +4,7 @@
  */
 import type { StoredFile } from '../store/store.ts'
 
-export interface FileFacts {
+export interface FileMetadata {
   readonly timeline: string
   readonly kind: 'full' | 'changes'
   /** Exclusive start revision of a change file. Equals `revision` for a full backup. */
@@ -17,7 +17,7 @@ export interface FileFacts {
   readonly time: number
 }
 
-export interface ArchiveFile extends FileFacts, StoredFile {}
+export interface ArchiveFile extends FileMetadata, StoredFile {}
 
 const NAME =
   /^(\d{8}T\d{9}Z-[\da-f]{8})\/(\d{16})-(\d{8}T\d{9}Z)(?:\.full|-after-(\d{16})\.changes)$/
@@ -41,7 +41,7 @@ export function formatTimeline(time: number, randomHex: string): string {
   return `${formatTime(time)}-${randomHex}`
 }
 
-export function formatName({ timeline, kind, after, revision, time }: FileFacts): string {
+export function formatName({ timeline, kind, after, revision, time }: FileMetadata): string {
   const end = kind === 'full' ? '.full' : `-after-${pad(after)}.changes`
   return `${nameBefore(timeline, revision)}-${formatTime(time)}${end}`
 }
@@ -52,7 +52,7 @@ export function nameBefore(timeline: string, revision: number): string {
 }
 
 /** Returns null if the name does not follow the naming scheme. */
-export function parseName(name: string): FileFacts | null {
+export function parseName(name: string): FileMetadata | null {
   const [, timeline, revision, time = '', after] = NAME.exec(name) ?? []
   if (timeline === undefined || Number.isNaN(parseTime(time) + parseTime(timeline))) return null
   return {

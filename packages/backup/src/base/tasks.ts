@@ -31,14 +31,14 @@ export async function alongside<Result>(
   }
 }
 
-const AT_ONCE = 64
+const CONCURRENCY = 64
 
 /** Processes up to 64 items concurrently. Rejects with the first error. */
 export async function inParallel<Item>(
   items: Iterable<Item>,
   work: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  await pMap([...items], (item) => work(item), { concurrency: AT_ONCE })
+  await pMap([...items], (item) => work(item), { concurrency: CONCURRENCY })
 }
 
 const BATCH_ITEMS = 1_000
@@ -58,17 +58,17 @@ export async function* readAhead<Item, Result>(
   items: Iterable<Item>,
   read: (item: Item) => Promise<Result>,
 ): AsyncGenerator<Result> {
-  const underWay: Promise<Result>[] = []
+  const inFlight: Promise<Result>[] = []
   try {
     for (const item of items) {
       const result = read(item)
       // Avoid an unhandled rejection. The error is rethrown if the result is consumed.
       result.catch(() => {})
-      if (underWay.push(result) > AHEAD) yield await (underWay.shift() as Promise<Result>)
+      if (inFlight.push(result) > AHEAD) yield await (inFlight.shift() as Promise<Result>)
     }
-    for (const result of underWay) yield await result
+    for (const result of inFlight) yield await result
   } finally {
-    await Promise.allSettled(underWay)
+    await Promise.allSettled(inFlight)
   }
 }
 

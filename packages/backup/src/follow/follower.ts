@@ -54,7 +54,7 @@ export class Follower {
     // Reload the target's state on every run, because the last batch's outcome is unknown after a
     // failure.
     const copied = await this.#copy.fetchRevision(signal)
-    await this.#inTurn(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
+    await this.#serialised(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
     this.#advance(copied)
     const queue = new RevisionQueue(copied)
     return await alongside([(ended) => queue.fill(this.#source, ended)], signal, (ended) =>
@@ -75,7 +75,7 @@ export class Follower {
     // Replicate the key deletions of expired leases first, because the target does not revoke a
     // lease that still has keys.
     await this.reached(await fetchRevision(this.#source, signal), signal)
-    await this.#inTurn(() => this.#apply(this.#leases.withoutReused(batch), signal))
+    await this.#serialised(() => this.#apply(this.#leases.withoutReused(batch), signal))
     this.#leases.surveyApplied()
   }
 
@@ -89,7 +89,7 @@ export class Follower {
     for (;;) {
       const revisions = await queue.take(signal)
       assert(revisions[0]?.number === this.#revision + 1, "a batch continues the copy's history")
-      await this.#inTurn(async () =>
+      await this.#serialised(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )
       // Advance only after applying, because a migration cutover relies on this revision being
@@ -108,7 +108,7 @@ export class Follower {
    * Serialises updates so that a lease cannot be revoked between checking and applying a revision
    * that uses it.
    */
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #serialised(work: () => Promise<void>): Promise<void> {
     const turn = this.#lastTurn.then(work)
     this.#lastTurn = Promise.allSettled([turn])
     return turn

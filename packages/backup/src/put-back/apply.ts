@@ -84,7 +84,7 @@ export class Writer {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
     const commits = this.#commits
     this.#options.signal?.throwIfAborted()
-    await this.#signpost(database, { isClosed: true })
+    await this.#setRestoreMarker(database, { isClosed: true })
     this.#closed = database
     // Writes are not abortable, because aborting would leave their outcome unknown.
     const { revision, previous } = await this.#client
@@ -96,7 +96,7 @@ export class Writer {
     this.#firstRevision ??= await this.#findClosing(key, revision, previous)
     const own = { key, modRevision: revision }
     try {
-      await this.#mend(database, own)
+      await this.#reconcile(database, own)
     } catch (error) {
       if (this.#commits === commits && !isClosed(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
@@ -107,14 +107,14 @@ export class Writer {
       throw error
     }
     this.#closed = null
-    await this.#signpost(database, { isClosed: false })
+    await this.#setRestoreMarker(database, { isClosed: false })
   }
 
   /**
    * Sets or clears the marker that points `coracle status` to a closed catalog. Best effort, since
    * the user may lack permission.
    */
-  async #signpost(database: string, state: { readonly isClosed: boolean }): Promise<void> {
+  async #setRestoreMarker(database: string, state: { readonly isClosed: boolean }): Promise<void> {
     const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
     const client = this.#client
     await Promise.allSettled([state.isClosed ? client.put(key, '') : client.delete(key)])
@@ -138,7 +138,7 @@ export class Writer {
    * Re-plans and applies until the database matches the backup, since clients could write until the
    * catalog was closed.
    */
-  async #mend(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
+  async #reconcile(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
     for (let round = 0; round < ROUNDS; round++) {
       const steps = await this.#plan.compareAgain(database, this.#options.signal)
       const catalog = steps.find(({ key }) => key.equals(own.key))

@@ -10,7 +10,7 @@ import { decodeRecords } from '../archive/records.ts'
 import type { Timeline } from '../archive/timelines.ts'
 import { spool } from '../base/spool.ts'
 import { type Full, type Reader, revisionOf } from './files.ts'
-import { Ledger } from './ledger.ts'
+import { LeaseAuthState } from './lease-auth-state.ts'
 import { type Piece, Replay } from './replay.ts'
 import type { Target } from './target.ts'
 
@@ -32,7 +32,7 @@ export async function build(
   { timeline, full }: { readonly timeline: Timeline; readonly full: Full },
   target: Target,
 ): Promise<Built> {
-  const ledger = new Ledger(full.contents.auth, await full.contents.leases())
+  const ledger = new LeaseAuthState(full.contents.auth, await full.contents.leases())
   const replay = new Replay(timeline, full, ledger, target)
   const pieces: (Omit<Piece, 'body'> & { readonly bytes: number })[] = []
   async function* readBodies(): AsyncGenerator<Uint8Array> {

@@ -15,7 +15,7 @@ import {
 import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
 import { asDamage, decodeChanges, readChanges, readFull, type Reader } from './files.ts'
 import { describeForeign, withReader } from './reader.ts'
-import { Disagreement } from './replay.ts'
+import { RevisionConflict } from './replay.ts'
 import { checkSource, type SourceOptions, toMoment } from './target.ts'
 
 export interface VerifyOptions extends SourceOptions {
@@ -208,8 +208,8 @@ async function verifyFull(
     }
     return toMoment({ ...file, revision, time })
   } catch (error) {
-    damage.push(error instanceof Disagreement ? error : asDamage(error))
-    if (!(error instanceof Disagreement)) return null
+    damage.push(error instanceof RevisionConflict ? error : asDamage(error))
+    if (!(error instanceof RevisionConflict)) return null
     return await verifyFull(reader, { timeline, file, until: error.revision - 1 }, damage)
   }
 }

@@ -13,7 +13,7 @@ import { dropCompacted } from './compact.ts'
 import { asDamage, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
 import { describeForeign, withReader } from './reader.ts'
-import { Disagreement } from './replay.ts'
+import { RevisionConflict } from './replay.ts'
 import { seekFull } from './seek.ts'
 import { type MomentOptions, resolveTarget, type Target, toMoment } from './target.ts'
 
@@ -152,9 +152,9 @@ async function findFull(reader: Reader, timeline: Timeline, target: Target): Pro
 
 async function buildWhole(reader: Reader, base: Base, target: Target): Promise<Built> {
   const { name: timeline, last } = base.timeline
-  let disagreement: Disagreement | undefined
+  let disagreement: RevisionConflict | undefined
   const built = await build(reader, base, target).catch((error: unknown) => {
-    if (!(error instanceof Disagreement)) throw error
+    if (!(error instanceof RevisionConflict)) throw error
     disagreement = error
     return build(reader, base, { ...target, revision: error.revision - 1 })
   })

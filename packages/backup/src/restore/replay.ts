@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import { type ArchiveFile, type FileFacts, parseName } from '../archive/names.ts'
+import { type ArchiveFile, type FileMetadata, parseName } from '../archive/names.ts'
 import type { ChangeRecord } from '../archive/records.ts'
 import { sumBytes, type Timeline } from '../archive/timelines.ts'
 import { BackupError, damaged } from '../base/error.ts'
@@ -18,11 +18,11 @@ import {
   type Reader,
   revisionOf,
 } from './files.ts'
-import type { Ledger } from './ledger.ts'
+import type { LeaseAuthState } from './lease-auth-state.ts'
 import type { Target } from './target.ts'
 
 /** A change file body and the revision range (`after`, `revision`] to apply from it. */
-export interface Piece extends Pick<FileFacts, 'after' | 'revision'> {
+export interface Piece extends Pick<FileMetadata, 'after' | 'revision'> {
   readonly body: Buffer
 }
 
@@ -40,7 +40,7 @@ export class Replay {
   readonly damage: BackupError[] = []
   readonly #timeline: Timeline
   readonly #full: ArchiveFile
-  readonly #ledger: Ledger
+  readonly #ledger: LeaseAuthState
   readonly #target: Target
   readonly #names = new Set<string>()
   /** Change files from the full backup to slightly beyond the target, in replay order. */
@@ -50,7 +50,7 @@ export class Replay {
   readonly #overlaps = new Map<number, { readonly name: string; readonly digest: string }>()
   #end: 'target' | 'break' | null = null
 
-  constructor(timeline: Timeline, { file }: Full, ledger: Ledger, target: Target) {
+  constructor(timeline: Timeline, { file }: Full, ledger: LeaseAuthState, target: Target) {
     this.#timeline = timeline
     this.#full = file
     this.#ledger = ledger
@@ -169,7 +169,7 @@ export class Replay {
       if (first === undefined && revision > nextAfter)
         this.#overlaps.set(revision, { name: file.name, digest })
       if (first !== undefined && first.digest !== digest && revision <= this.#target.revision)
-        throw new Disagreement([first.name, file.name], revision)
+        throw new RevisionConflict([first.name, file.name], revision)
     }
   }
 
@@ -177,7 +177,7 @@ export class Replay {
    * Records an unusable file. Overlapping files may supply its revisions, but a file with only
    * lease or auth changes is irreplaceable.
    */
-  #lose(file: FileFacts, damage: BackupError): void {
+  #lose(file: FileMetadata, damage: BackupError): void {
     this.damage.push(damage)
     const isNeeded = file.revision >= this.revision && file.time > this.#full.time
     if (isNeeded && file.after === file.revision) this.#end = 'break'
@@ -197,7 +197,7 @@ export class Replay {
   }
 
   /** Ignores files older than the full backup, which retention may have deleted. */
-  #findMissing(name: string | null | undefined): (FileFacts & { readonly name: string }) | null {
+  #findMissing(name: string | null | undefined): (FileMetadata & { readonly name: string }) | null {
     if (!name || this.#names.has(name)) return null
     const facts = parseName(name)
     const isExpired = facts === null || facts.revision < this.#full.revision
@@ -211,8 +211,8 @@ export class Replay {
  * Two files conflict at a revision. The replay must be discarded, because the first file was
  * already applied.
  */
-export class Disagreement extends Error {
-  override readonly name = 'Disagreement'
+export class RevisionConflict extends Error {
+  override readonly name = 'RevisionConflict'
   readonly revision: number
 
   constructor([first, second]: readonly [string, string], revision: number) {

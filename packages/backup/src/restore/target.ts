@@ -1,6 +1,6 @@
 /** Options that select an archive and a restore point. */
 import { checkInteger, checkOptional, checkSignal, wrongType } from '@coracle/raft-core/checks'
-import type { FileFacts } from '../archive/names.ts'
+import type { FileMetadata } from '../archive/names.ts'
 import { type ArchiveOptions, checkArchiveOptions } from '../archive/open.ts'
 import type { Moment } from '../base/error.ts'
 
@@ -23,7 +23,7 @@ export interface MomentOptions extends SourceOptions {
 }
 
 /** Inclusive revision and time limits for a restore. Infinity means no limit. */
-export type Target = Pick<FileFacts, 'revision' | 'time'>
+export type Target = Pick<FileMetadata, 'revision' | 'time'>
 
 /** Throws a TypeError or RangeError for invalid options. */
 export function checkSource(options: SourceOptions, others: readonly string[] = []): void {
@@ -46,6 +46,10 @@ export function resolveTarget(options: MomentOptions): Target {
   return { revision: revision ?? Infinity, time }
 }
 
-export function toMoment({ timeline, revision, time }: Omit<FileFacts, 'kind' | 'after'>): Moment {
+export function toMoment({
+  timeline,
+  revision,
+  time,
+}: Omit<FileMetadata, 'kind' | 'after'>): Moment {
   return { timeline, revision, time: new Date(time) }
 }

@@ -1,9 +1,9 @@
 /** Full backups. */
 import type { Header } from '../archive/archive.ts'
-import type { ArchiveFile, FileFacts } from '../archive/names.ts'
+import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
 import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
 import { fetchRevision } from '../follow/source.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 
 export interface TakenSnapshot extends Snapshot {
   /** Upper bound on the time of any write in the snapshot. */
@@ -14,7 +14,10 @@ export interface TakenSnapshot extends Snapshot {
  * Spools a snapshot to local disk, so that a slow archive does not prolong the transfer from the
  * cluster.
  */
-export async function takeSnapshot(runner: Runner, signal: AbortSignal): Promise<TakenSnapshot> {
+export async function takeSnapshot(
+  runner: AgentContext,
+  signal: AbortSignal,
+): Promise<TakenSnapshot> {
   const { client, scratch, now } = runner
   // Snapshots reflect a member's local state, so record the current revision to detect a stale
   // member.
@@ -33,12 +36,12 @@ export async function takeSnapshot(runner: Runner, signal: AbortSignal): Promise
   throw new Error(`the snapshot comes from a member that lacks revision ${least}`)
 }
 
-export function toFullFacts(timeline: string, { time, contents }: TakenSnapshot): FileFacts {
+export function toFullFacts(timeline: string, { time, contents }: TakenSnapshot): FileMetadata {
   return { timeline, kind: 'full', after: contents.revision, revision: contents.revision, time }
 }
 
 export async function writeFull(
-  { archive, log }: Runner,
+  { archive, log }: AgentContext,
   snapshot: TakenSnapshot,
   { timeline, header }: { readonly timeline: string; readonly header: Header },
   signal: AbortSignal,

@@ -11,7 +11,7 @@ import { hasCode } from '../follow/source.ts'
 /**
  * `compacted` means that no divergence was found, but the next revision to back up was compacted.
  */
-export type Verdict = 'continues' | 'compacted' | 'diverged'
+export type HistoryComparison = 'continues' | 'compacted' | 'diverged'
 
 const REASONS = {
   compacted: 'the cluster compacted revisions that were not yet backed up',
@@ -60,7 +60,7 @@ export async function compareHistory(
   client: EtcdClient,
   { origin, witnesses, revision }: Pick<Header, 'origin' | 'witnesses'> & { revision: number },
   signal: AbortSignal,
-): Promise<Verdict> {
+): Promise<HistoryComparison> {
   const read = (key: Uint8Array | string, at: number): Promise<Pair | null | 'compacted'> =>
     client.get(key, { revision: at, signal }).catch((error: unknown) => {
       if (hasCode(error, Code.OUT_OF_RANGE)) return 'compacted'

@@ -5,9 +5,9 @@
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { alongside, sleep, type Task } from '../base/tasks.ts'
-import type { ChainKeeper } from './chain-keeper.ts'
+import type { ChainManager } from './chain-manager.ts'
 import type { Journal } from './journal.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import { Ownership } from './ownership.ts'
 import { Problems } from './problems.ts'
 import { removeExpired } from './retention.ts'
@@ -23,8 +23,8 @@ const INTERVALS_PER_DELETION = 720
 export class Housekeeping {
   /** Describes another cluster that writes to the archive. */
   conflict: string | null = null
-  readonly #runner: Runner
-  readonly #keeper: ChainKeeper
+  readonly #runner: AgentContext
+  readonly #keeper: ChainManager
   readonly #ownership: Ownership
   readonly #problems: Problems
   readonly #onChange: () => void
@@ -33,8 +33,8 @@ export class Housekeeping {
   #expireFrom: ArchiveFile | null = null
 
   constructor(
-    runner: Runner,
-    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainKeeper },
+    runner: AgentContext,
+    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainManager },
     onChange: () => void,
   ) {
     this.#runner = runner

@@ -3,18 +3,18 @@ import { EventEmitter, once } from 'node:events'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
 import { type Header, trackClock, type Witness } from '../archive/archive.ts'
-import type { ArchiveFile, FileFacts } from '../archive/names.ts'
+import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
 import { encodeBatch, encodeNote, type Times } from '../archive/records.ts'
 import type { Batch } from '../follow/copy.ts'
 import type { Revision } from '../follow/revisions.ts'
-import type { Beginning } from './beginning.ts'
+import type { StartPoint } from './start-point.ts'
 import { toWitness } from './history.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import { STATUS_KEY } from './status.ts'
 
 /** An immutable file awaiting upload. Retries write identical contents. */
 interface Sealed {
-  readonly facts: FileFacts
+  readonly facts: FileMetadata
   readonly header: Header
   readonly body: Uint8Array
   readonly currentAt: number
@@ -29,9 +29,9 @@ export class Journal {
   revision: number
   readonly leases: Set<bigint> = new Set()
   /** The last file. The archive has every write from before `savedUntil`. */
-  last: Beginning['last']
+  last: StartPoint['last']
   savedUntil: number
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   readonly #onSaved: (file: ArchiveFile) => void
   readonly #changes = new EventEmitter()
   #header: Header
@@ -42,7 +42,7 @@ export class Journal {
    * Whether a flush is needed. Status writes alone do not count, because each flush causes another
    * status write.
    */
-  #hasNews = false
+  #isDirty = false
   #sealed: Sealed | null = null
   #saving: Promise<unknown> = Promise.resolve()
   /** Set while replication lags: when it was last up to date, and when it was last blocked. */
@@ -51,8 +51,8 @@ export class Journal {
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
-    runner: Runner,
-    { last, header, savedUntil }: Beginning,
+    runner: AgentContext,
+    { last, header, savedUntil }: StartPoint,
     onSaved: (file: ArchiveFile) => void,
   ) {
     this.#onSaved = onSaved
@@ -110,12 +110,12 @@ export class Journal {
     this.#noteStall(this.#runner.now())
     this.#confirmed = { time, overdueAt }
     if (this.#lag !== null && time >= this.#lag.until) this.#lag = null
-    if (!this.#hasNews && this.#sealed === null) this.savedUntil = time
+    if (!this.#isDirty && this.#sealed === null) this.savedUntil = time
   }
 
   /** Resolves when there are changes to flush. */
-  async untilNews(signal: AbortSignal): Promise<void> {
-    while (!this.#hasNews) await once(this.#changes, 'news', { signal })
+  async untilDirty(signal: AbortSignal): Promise<void> {
+    while (!this.#isDirty) await once(this.#changes, 'news', { signal })
   }
 
   /** Resolves when the buffer reaches the flush threshold. */
@@ -148,7 +148,7 @@ export class Journal {
     }
     this.#records = []
     this.#bytes = 0
-    this.#hasNews = false
+    this.#isDirty = false
     this.#changes.emit('sealed')
   }
 
@@ -166,8 +166,8 @@ export class Journal {
     this.#records.push(record)
     this.#bytes += record.length
     this.#time = this.#runner.now()
-    this.#hasNews ||= isNews || this.#bytes >= FILE_BYTES
-    if (this.#hasNews) this.#changes.emit('news')
+    this.#isDirty ||= isNews || this.#bytes >= FILE_BYTES
+    if (this.#isDirty) this.#changes.emit('news')
     if (this.#bytes >= FILE_BYTES) this.#changes.emit('full')
   }
 

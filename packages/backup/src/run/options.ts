@@ -44,7 +44,7 @@ export interface Settings {
   readonly now: () => number
 }
 
-export interface Runner extends Settings {
+export interface AgentContext extends Settings {
   readonly client: EtcdClient
   readonly archive: Archive
 }

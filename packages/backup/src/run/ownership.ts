@@ -10,14 +10,14 @@ import { type ArchiveFile, parseTime } from '../archive/names.ts'
 import { lastActiveTime } from '../archive/timelines.ts'
 import { fetchVoters, HistoryError } from './history.ts'
 import type { Journal } from './journal.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
 
 /** Extra heartbeat TTL to allow for slow requests. */
 const SLACK_MS = 2_000
 
 export class Ownership {
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #timeline: string
@@ -29,7 +29,7 @@ export class Ownership {
   /** The last delayed heartbeat from a previous agent that overwrote ours. */
   #delayed: Heartbeat | null = null
 
-  constructor(runner: Runner, key: StatusKey, journal: Journal) {
+  constructor(runner: AgentContext, key: StatusKey, journal: Journal) {
     this.#runner = runner
     this.#key = key
     this.#journal = journal

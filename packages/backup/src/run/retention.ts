@@ -4,13 +4,13 @@ import { readHeartbeat } from '../archive/heartbeat.ts'
 import type { ArchiveFile } from '../archive/names.ts'
 import { isCold, isOfFile } from '../base/error.ts'
 import { inBatches, inParallel } from '../base/tasks.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 
 const HOUR_MS = 3_600_000
 const UNITS = { day: 24 * HOUR_MS, hour: HOUR_MS, minute: 60_000, second: 1_000, millisecond: 1 }
 
 /** Logs the retention with its unit spelt out, because `6m` is easily mistaken for six months. */
-export function logRetention({ keepMs, log }: Runner): void {
+export function logRetention({ keepMs, log }: AgentContext): void {
   const [unit, ms] = Object.entries(UNITS).find(([, each]) => keepMs % each === 0) ?? []
   const period = ms ? `for ${keepMs / ms} ${unit}${keepMs === ms ? '' : 's'}` : 'indefinitely'
   const isShort = keepMs <= HOUR_MS
@@ -27,7 +27,7 @@ export function logRetention({ keepMs, log }: Runner): void {
  * full backup deletes files that a running restore needs.
  */
 export async function removeExpired(
-  { archive, keepMs: ownMs, now }: Runner,
+  { archive, keepMs: ownMs, now }: AgentContext,
   previous: ArchiveFile,
   signal: AbortSignal,
 ): Promise<void> {

@@ -8,13 +8,13 @@ import { describe } from '../base/error.ts'
 import { alongside, sleep, type Task, untilAborted, within } from '../base/tasks.ts'
 import type { Batch } from '../follow/copy.ts'
 import { Follower } from '../follow/follower.ts'
-import type { Beginning } from './beginning.ts'
-import { ChainKeeper } from './chain-keeper.ts'
+import type { StartPoint } from './start-point.ts'
+import { ChainManager } from './chain-manager.ts'
 import { takeSnapshot, writeFull } from './full.ts'
 import { compareHistory, HistoryError } from './history.ts'
 import { Housekeeping } from './housekeeping.ts'
 import { Journal } from './journal.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import { Problems } from './problems.ts'
 import { FULL_REQUEST_KEY } from './request-full.ts'
 import { fetchStatus, STATUS_KEY, type StatusKey } from './status.ts'
@@ -36,7 +36,7 @@ const IDLE_PER_SNAPSHOT = 20
  */
 const INTERVALS_PER_SNAPSHOT = 60
 /** Timeout for requests during shutdown, when the cluster may have lost its quorum. */
-const FAREWELL_MS = 500
+const SHUTDOWN_REQUEST_MS = 500
 /** The shutdown timeout is extended by this many round trips, up to `SLOW_LINK_MS`. */
 const ROUND_TRIPS = 4
 const SLOW_LINK_MS = 1_000
@@ -52,30 +52,30 @@ const STALL_MS = 5_000
  * block the others.
  */
 export class Session {
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #follower: Follower
   readonly #problems: Problems
   readonly #events = new EventEmitter()
-  readonly #beginning: Beginning
-  readonly #keeper: ChainKeeper
+  readonly #beginning: StartPoint
+  readonly #keeper: ChainManager
   readonly #housekeeping: Housekeeping
   /** True until the initial snapshot is uploaded. */
   #isUploading: boolean
   #isPublished = false
   #hasPublishedFailure = false
   #hasUnsavedUsers = false
-  #quorumWaitMs = FAREWELL_MS
+  #quorumWaitMs = SHUTDOWN_REQUEST_MS
 
-  constructor(runner: Runner, key: StatusKey, beginning: Beginning) {
+  constructor(runner: AgentContext, key: StatusKey, beginning: StartPoint) {
     this.#runner = runner
     this.#key = key
     this.#beginning = beginning
     this.#isUploading = beginning.snapshot !== null
     const onChange = (): void => this.#outdateStatus()
     this.#problems = new Problems(runner, onChange)
-    const keeper = (this.#keeper = new ChainKeeper(runner, beginning, onChange))
+    const keeper = (this.#keeper = new ChainManager(runner, beginning, onChange))
     const journal = (this.#journal = new Journal(runner, beginning, (file) => keeper.add(file)))
     this.#housekeeping = new Housekeeping(runner, { key, journal, keeper }, onChange)
     this.#follower = new Follower(runner, {
@@ -149,7 +149,7 @@ export class Session {
       const begun = performance.now()
       const { revision } = await this.#runner.client.range(STATUS_KEY, { ...LOCAL, signal: brief })
       this.#quorumWaitMs = Math.min(
-        FAREWELL_MS + ROUND_TRIPS * (performance.now() - begun),
+        SHUTDOWN_REQUEST_MS + ROUND_TRIPS * (performance.now() - begun),
         SLOW_LINK_MS,
       )
       await this.#follower.reached(revision, brief)
@@ -273,7 +273,7 @@ export class Session {
       if (await within(GATHER_MS, signal, (brief) => this.#journal.untilFull(brief)))
         await this.#save(signal)
     for (;;) {
-      await this.#journal.untilNews(signal)
+      await this.#journal.untilDirty(signal)
       const begun = performance.now()
       await this.#save(signal)
       const restMs = this.#runner.intervalMs - (performance.now() - begun)
@@ -304,7 +304,7 @@ export class Session {
         endTime = parseTime(status.timeline)
     }
     // Flush even if the cluster is unreachable. Other loops report that failure.
-    await Promise.allSettled([within(FAREWELL_MS, signal, fetch)])
+    await Promise.allSettled([within(SHUTDOWN_REQUEST_MS, signal, fetch)])
     return endTime
   }
 

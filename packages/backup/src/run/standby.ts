@@ -4,7 +4,7 @@ import { coordination } from '@coracle/coordination'
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
 import { describe } from '../base/error.ts'
 import { sleep, untilAborted } from '../base/tasks.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import { fetchStatus } from './status.ts'
 
 /**
@@ -20,7 +20,7 @@ const MAX_WARNINGS = 10
 const MISSES_BEFORE_WARNING = 4
 
 export async function fetchStandbyWarnings(
-  { client }: Runner,
+  { client }: AgentContext,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const prefix = `${BACKUP_KEYS.prefix}${WARNINGS}/`
@@ -29,7 +29,7 @@ export async function fetchStandbyWarnings(
 }
 
 export class Standby {
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   #misses = 0
   /**
    * Token of the agent that was failing in the previous check while this standby had archive
@@ -39,7 +39,7 @@ export class Standby {
   #warning: { readonly end: AbortController; readonly ended: Promise<void> } | null = null
   #lastFailure: string | null = null
 
-  constructor(runner: Runner) {
+  constructor(runner: AgentContext) {
     this.#runner = runner
   }
 

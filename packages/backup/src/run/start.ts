@@ -6,8 +6,8 @@ import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { BackupError, describe } from '../base/error.ts'
 import { alongside, sleep, untilAborted, within } from '../base/tasks.ts'
-import { begin } from './beginning.ts'
-import { type BackupOptions, resolveSettings, type Runner } from './options.ts'
+import { begin } from './start-point.ts'
+import { type BackupOptions, resolveSettings, type AgentContext } from './options.ts'
 import { isEndOfHistory, toPauseMs } from './problems.ts'
 import { logRetention } from './retention.ts'
 import { Session } from './session.ts'
@@ -75,7 +75,7 @@ export async function prepareBackup(
   return (client) => start({ ...settings, client, archive })
 }
 
-function start(runner: Runner): RunningBackup {
+function start(runner: AgentContext): RunningBackup {
   const [closing, cutOff] = [new AbortController(), new AbortController()]
   const abandoned = new AbortController()
   const state: State = {
@@ -123,7 +123,7 @@ interface State {
 /**
  * Waits briefly for an active agent, so that a short-lived process still gets its writes backed up.
  */
-async function ensureActiveAgent({ client, log }: Runner, state: State): Promise<void> {
+async function ensureActiveAgent({ client, log }: AgentContext, state: State): Promise<void> {
   const wait = async (signal: AbortSignal): Promise<void> => {
     while (state.role === 'standby') {
       const { status, modRevision } = await fetchStatus(client, { serializable: true, signal })
@@ -144,7 +144,7 @@ async function ensureActiveAgent({ client, log }: Runner, state: State): Promise
  * Restarts after failures. The agent leaves the election while backing off, so that a healthy agent
  * can take over.
  */
-async function keepRunning(runner: Runner, state: State): Promise<BackupError | null> {
+async function keepRunning(runner: AgentContext, state: State): Promise<BackupError | null> {
   using _ = runner.archive
   const { log, intervalMs } = runner
   const longestPauseMs = INTERVALS_PER_ATTEMPT * intervalMs
@@ -171,7 +171,7 @@ async function keepRunning(runner: Runner, state: State): Promise<BackupError | 
   return null
 }
 
-async function campaign(runner: Runner, state: State): Promise<void> {
+async function campaign(runner: AgentContext, state: State): Promise<void> {
   const { closing } = state
   const { client, archive, log, intervalMs } = runner
   const { lead, leader } = coordination(client, {
@@ -204,7 +204,7 @@ async function campaign(runner: Runner, state: State): Promise<void> {
 }
 
 async function work(
-  runner: Runner,
+  runner: AgentContext,
   grant: Grant,
   { closing, cutOff, abandon }: State,
 ): Promise<void> {

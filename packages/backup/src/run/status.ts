@@ -5,7 +5,7 @@ import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
 import type { Witness } from '../archive/archive.ts'
 import { HistoryError, toWitness } from './history.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 
 export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
 
@@ -26,7 +26,7 @@ export async function fetchStatus(
  * which never triggers a flush.
  */
 export async function untilSaved(
-  { client }: Runner,
+  { client }: AgentContext,
   stopped: Promise<Error | null>,
   signal: AbortSignal | undefined,
 ): Promise<void> {
@@ -43,13 +43,13 @@ export async function untilSaved(
 export class StatusKey {
   /** Identifies this agent in the election. */
   readonly token: number
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   readonly #held: Condition
   /** The status as last read or written by this agent. */
   #known = { modRevision: 0, timeline: null as string | null }
 
   /** `held` is a transaction condition that is true while this agent is the leader. */
-  constructor(runner: Runner, { held, token }: Pick<Grant, 'held' | 'token'>) {
+  constructor(runner: AgentContext, { held, token }: Pick<Grant, 'held' | 'token'>) {
     this.token = token
     this.#runner = runner
     this.#held = held

@@ -1,7 +1,7 @@
 import { assert, type RaftNode, type ReadOptions, type StoredSnapshot } from '@coracle/raft-core'
 import { encodeBackup } from '../data/backup-format.ts'
 import { LazyStream } from './lazy-stream.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 
 interface Snapshots {
   readSnapshot(): Promise<StoredSnapshot | null>
@@ -14,20 +14,20 @@ interface Snapshots {
 export function streamBackup(
   node: RaftNode,
   snapshots: Snapshots,
-  parts: Parts,
+  context: MemberContext,
   options: ReadOptions,
 ): AsyncIterable<Uint8Array> {
   return new LazyStream(async function* (ended) {
     const signal = options.signal ? AbortSignal.any([ended, options.signal]) : ended
     await node.read({ ...options, signal })
     await node.snapshot({ signal })
-    yield* encodeNewest(snapshots, parts, signal)
+    yield* encodeNewest(snapshots, context, signal)
   })
 }
 
 async function* encodeNewest(
   snapshots: Snapshots,
-  { settings, presence, lifetime }: Parts,
+  { settings, presence, lifetime }: MemberContext,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const snapshot = await snapshots.readSnapshot()

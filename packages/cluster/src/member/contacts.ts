@@ -11,10 +11,10 @@ import type { Lifetime } from './lifetime.ts'
 import type { Presence } from './presence.ts'
 
 /** An outgoing request. `peer` and `clusterId` default to the local member's values. */
-export type Question = Pick<Request, 'type' | 'clusterId'> &
+export type OutgoingRequest = Pick<Request, 'type' | 'clusterId'> &
   Partial<Pick<Request, 'peer' | 'absences' | 'claim'>>
 
-export const PROBE: Question = { type: 'probe' }
+export const PROBE: OutgoingRequest = { type: 'probe' }
 
 /** Resolves the configured contact addresses and sends requests to peers. */
 export class Contacts {
@@ -48,7 +48,7 @@ export class Contacts {
   /** Resolves when all requests have settled, or as soon as `isEnough` returns true. */
   broadcast(
     addresses: readonly string[],
-    ask: (address: string) => Question,
+    ask: (address: string) => OutgoingRequest,
     isEnough: (replies: Replies) => boolean = () => false,
   ): Promise<Replies> {
     const others = this.#others(addresses)
@@ -69,7 +69,7 @@ export class Contacts {
   }
 
   /** Sends a request. Returns an `unreachable` reply instead of rejecting. */
-  async send(address: string, question: Question): Promise<Reply> {
+  async send(address: string, question: OutgoingRequest): Promise<Reply> {
     const { name } = this.#settings
     const from = this.#presence.sender
     const { peer = { id: from.id, address: from.address } } = question

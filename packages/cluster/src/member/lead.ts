@@ -1,5 +1,5 @@
 import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
-import { type Parts, succeeds } from './parts.ts'
+import { type MemberContext, succeeds } from './context.ts'
 
 /** Context passed to the `lead` callback for one leadership term. */
 export interface Leadership {
@@ -18,7 +18,7 @@ export interface Leadership {
  */
 export async function lead(
   node: RaftNode,
-  { settings, lifetime }: Parts,
+  { settings, lifetime }: MemberContext,
   work: (leadership: Leadership) => unknown,
   signal: AbortSignal,
 ): Promise<void> {

@@ -4,37 +4,37 @@ import { describePeer } from '../protocol/describe.ts'
 import type { Report } from '../protocol/messages.ts'
 import { listWarnings } from '../protocol/warnings.ts'
 import { countTolerance } from '../protocol/zones.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 import type { Supervisor } from './supervisor.ts'
-import { describeStranger } from './survey.ts'
-import { Vitals } from './vitals.ts'
+import { describeStranger } from './peer-poller.ts'
+import { ReadinessProbe } from './readiness-probe.ts'
 
 /** Reports a member's health and logs leader changes. */
 export class Monitor {
   readonly #node: RaftNode
-  readonly #parts: Parts
+  readonly #context: MemberContext
   readonly #supervisor: Supervisor
-  readonly #vitals: Vitals
+  readonly #readiness: ReadinessProbe
   #leaderChanges = 0
   /** The in-flight leader request, shared by concurrent callers. */
   #asking: Promise<Report | undefined> | null = null
   readonly #askLeader = bindContext(() => this.#supervisor.askLeader())
 
-  constructor(node: RaftNode, parts: Parts, supervisor: Supervisor) {
+  constructor(node: RaftNode, context: MemberContext, supervisor: Supervisor) {
     this.#node = node
-    this.#parts = parts
+    this.#context = context
     this.#supervisor = supervisor
-    this.#vitals = new Vitals(node, parts)
-    parts.lifetime.spawn(this.#logElections())
+    this.#readiness = new ReadinessProbe(node, context)
+    context.lifetime.spawn(this.#logElections())
   }
 
   health(): Health {
-    return this.#toHealth(this.#supervisor.steward.report())
+    return this.#toHealth(this.#supervisor.autopilot.report())
   }
 
   async fetchHealth({ signal }: Waiting): Promise<Health> {
     signal?.throwIfAborted()
-    if (this.#parts.lifetime.signal.aborted || this.#node.status().role === 'leader')
+    if (this.#context.lifetime.signal.aborted || this.#node.status().role === 'leader')
       return this.health()
     this.#asking ??= this.#askLeader().finally(() => (this.#asking = null))
     const report = await this.#asking
@@ -43,11 +43,11 @@ export class Monitor {
   }
 
   #toHealth(report: Report | undefined): Health {
-    const { settings, presence, lifetime, space } = this.#parts
-    const { survey, claimants } = this.#supervisor
+    const { settings, presence, lifetime, space } = this.#context
+    const { poller, conflicts } = this.#supervisor
     const status = this.#node.status()
     const { id, term, commitIndex, appliedIndex, membership } = status
-    const leader = lifetime.signal.aborted ? null : survey.findLeader(status)
+    const leader = lifetime.signal.aborted ? null : poller.findLeader(status)
     const progress = leader === null ? undefined : report?.progress
     const members = membership.peers.map((peer) => {
       const known = progress?.find((each) => each.id === peer.id)
@@ -56,9 +56,10 @@ export class Monitor {
       const role = peer.id === leader ? 'leader' : part
       return { ...peer, role, lag, silentMs, ...(zone === undefined ? {} : { zone }) } as const
     })
-    const trouble = leader === null ? 'this member has no leader' : this.#vitals.findTrouble(status)
+    const trouble =
+      leader === null ? 'this member has no leader' : this.#readiness.findTrouble(status)
     const isApplied = commitIndex - appliedIndex <= settings.node.maxPromotionLag
-    const isServing = presence.phase === 'serving' && isApplied && !claimants.isOutweighed
+    const isServing = presence.phase === 'serving' && isApplied && !conflicts.isOutweighed
     return {
       id,
       clusterId: presence.sender.clusterId ?? null,
@@ -75,14 +76,14 @@ export class Monitor {
         ...space.warnings(),
         ...(trouble === null ? [] : [trouble]),
         ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
-        ...survey.strangers.map(describeStranger),
-        ...claimants.warnings,
+        ...poller.strangers.map(describeStranger),
+        ...conflicts.warnings,
       ],
     }
   }
 
   async #logElections(): Promise<void> {
-    const { self, settings } = this.#parts
+    const { self, settings } = this.#context
     let known: { readonly leader: NodeId | null; readonly term: number } = { leader: null, term: 0 }
     for await (const { leader, term, membership } of this.#node.watch()) {
       if (leader === known.leader && (leader === null || term === known.term)) continue

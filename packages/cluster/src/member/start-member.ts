@@ -6,18 +6,18 @@ import { type MemberOptions, NO_ADDRESS, resolveSettings, type Settings } from '
 import { parseRequest, type Replies, type Reply, type Request } from '../protocol/messages.ts'
 import { streamBackup } from './backup.ts'
 import { Contacts } from './contacts.ts'
-import { toEndings } from './endings.ts'
+import { shutdownOperations } from './shutdown.ts'
 import { lead } from './lead.ts'
 import { Lifetime } from './lifetime.ts'
 import { Links } from './links.ts'
 import { startListening } from './listening.ts'
 import type { RunningMember } from './member.ts'
 import { Monitor } from './monitor.ts'
-import { Newcomer } from './newcomer.ts'
+import { Bootstrap } from './bootstrap.ts'
 import { openData, openSpace } from './open-data.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 import { Presence } from './presence.ts'
-import { Returner } from './returner.ts'
+import { RejoinCheck } from './rejoin-check.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** Peer request timeout, in election timeouts. */
@@ -84,13 +84,22 @@ async function start<Result>(
   )
   const contacts = new Contacts(port, settings, lifetime, presence)
   const links = new Links(await startListening(port.transport), environment)
-  const parts: Parts = { self, settings, lifetime, data, space, presence, contacts, links }
+  const context: MemberContext = {
+    self,
+    settings,
+    lifetime,
+    data,
+    space,
+    presence,
+    contacts,
+    links,
+  }
 
-  const newcomer = data.isEmpty ? new Newcomer(parts) : null
-  const returner = data.isEmpty || isAlone ? null : new Returner(parts)
-  stage = newcomer ?? returner ?? stage
-  const admission = await newcomer?.admission()
-  const checked: Replies = (await returner?.check()) ?? new Map()
+  const bootstrap = data.isEmpty ? new Bootstrap(context) : null
+  const rejoinCheck = data.isEmpty || isAlone ? null : new RejoinCheck(context)
+  stage = bootstrap ?? rejoinCheck ?? stage
+  const admission = await bootstrap?.admission()
+  const checked: Replies = (await rejoinCheck?.check()) ?? new Map()
   const node = lifetime.own(
     await startNode({
       ...options,
@@ -109,8 +118,8 @@ async function start<Result>(
   presence.node = node
   presence.phase = 'starting'
 
-  const supervisor = new Supervisor(node, parts, checked)
-  const monitor = new Monitor(node, parts, supervisor)
+  const supervisor = new Supervisor(node, context, checked)
+  const monitor = new Monitor(node, context, supervisor)
   stage = supervisor
   // A new member always waits, because it has no local state to serve.
   if (settings.waitForMajority || data.isEmpty) await supervisor.settle()
@@ -124,14 +133,14 @@ async function start<Result>(
   const snapshots = 'persist' in stateMachine ? stateMachine : data.storage
   return {
     node,
-    ...toEndings(node, supervisor, parts, closing),
+    ...shutdownOperations(node, supervisor, context, closing),
     health: () => monitor.health(),
     fetchHealth: (waiting = {}) => monitor.fetchHealth(waiting),
-    backup: (how = {}) => streamBackup(node, snapshots, parts, how),
+    backup: (how = {}) => streamBackup(node, snapshots, context, how),
     async lead(work, waiting = {}) {
       checkFunction('work', work)
       const ends = [signal, closing.signal, ...(waiting.signal ? [waiting.signal] : [])]
-      await lead(node, parts, work, AbortSignal.any(ends))
+      await lead(node, context, work, AbortSignal.any(ends))
     },
   }
 }

@@ -17,11 +17,11 @@ import {
   type Request,
 } from '../protocol/messages.ts'
 import { PROBE } from './contacts.ts'
-import { Claimants } from './claimants.ts'
-import { handVoteOver } from './hand-over.ts'
-import { type Parts, succeeds } from './parts.ts'
-import { isChanging, Steward } from './steward.ts'
-import { Survey, URGENT_TIMEOUTS } from './survey.ts'
+import { ClusterIdConflicts } from './cluster-id-conflicts.ts'
+import { handVoteOver } from './vote-transfer.ts'
+import { type MemberContext, succeeds } from './context.ts'
+import { isChanging, Autopilot } from './autopilot.ts'
+import { PeerPoller, URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /** Waits shorter than this many election timeouts are not logged. */
@@ -29,28 +29,28 @@ const QUIET_TIMEOUTS = 2
 
 /** Manages a running node's cluster membership from startup to shutdown. */
 export class Supervisor {
-  readonly steward: Steward
-  readonly survey: Survey
-  readonly claimants: Claimants
+  readonly autopilot: Autopilot
+  readonly poller: PeerPoller
+  readonly conflicts: ClusterIdConflicts
   readonly #node: RaftNode
-  readonly #parts: Parts
+  readonly #context: MemberContext
   /** The condition blocking startup once a leader exists. Null after startup. */
   #awaited: string | null = 'its log to catch up with the leader'
 
-  constructor(node: RaftNode, parts: Parts, checked: Replies) {
+  constructor(node: RaftNode, context: MemberContext, checked: Replies) {
     this.#node = node
-    this.#parts = parts
-    this.steward = new Steward(node, parts)
-    this.survey = new Survey(node, parts, this.steward, checked)
-    this.claimants = new Claimants(parts)
+    this.#context = context
+    this.autopilot = new Autopilot(node, context)
+    this.poller = new PeerPoller(node, context, this.autopilot, checked)
+    this.conflicts = new ClusterIdConflicts(context)
   }
 
   /** Resolves once the node has caught up and, if that improves fault tolerance, been promoted. */
   async settle(): Promise<void> {
-    const { self, settings, lifetime, presence } = this.#parts
+    const { self, settings, lifetime, presence } = this.#context
     if (self.address !== NO_ADDRESS) {
       lifetime.spawn(this.#follow())
-      lifetime.spawn(this.#patrol())
+      lifetime.spawn(this.#runPeriodicChecks())
     }
     while (!(await lifetime.wait(() => succeeds(this.#node.read()))))
       await lifetime.sleep(settings.node.tickMs)
@@ -64,9 +64,9 @@ export class Supervisor {
    * Announces shutdown. A voter transfers its vote, and a learner becomes ineligible for promotion.
    */
   async resign(): Promise<void> {
-    const { settings, presence } = this.#parts
+    const { settings, presence } = this.#context
     presence.phase = 'closing'
-    if (settings.handOver) await handVoteOver(this.#node, this.#parts, () => this.#sendToLeader())
+    if (settings.handOver) await handVoteOver(this.#node, this.#context, () => this.#sendToLeader())
   }
 
   /**
@@ -79,13 +79,13 @@ export class Supervisor {
   }
 
   async reply(request: Request): Promise<Reply> {
-    const { settings, presence, links } = this.#parts
+    const { settings, presence, links } = this.#context
     const { clusterId } = presence.sender
-    this.claimants.note(request)
+    this.conflicts.note(request)
     if (clusterId === undefined || (request.clusterId ?? clusterId) === clusterId) {
-      this.steward.note(request.from)
-      if (request.absences !== undefined) this.steward.attendance.inherit(request.absences)
-      await this.steward.change(request)
+      this.autopilot.note(request.from)
+      if (request.absences !== undefined) this.autopilot.failureDetector.inherit(request.absences)
+      await this.autopilot.change(request)
     }
     const { membership, durableIndex } = this.#node.status()
     // Do not advertise a membership until it is durable, because peers would act on state that a
@@ -94,12 +94,12 @@ export class Supervisor {
     const heard = membership.peers
       .map(({ id }) => id)
       .filter((id) => links.silentMs(id) < settings.electionMs)
-    return { ...presence.reply, heard, report: this.steward.report(request.from?.id) }
+    return { ...presence.reply, heard, report: this.autopilot.report(request.from?.id) }
   }
 
   /** Resolves when the removal is committed. */
   async remove(peer: Peer, { signal }: Waiting): Promise<void> {
-    const { self, settings, lifetime, contacts } = this.#parts
+    const { self, settings, lifetime, contacts } = this.#context
     const { environment, node, name } = settings
     const deadline = environment.now() + node.requestTimeoutTicks * node.tickMs
     if (this.#node.status().membership.peers.every(({ id }) => id === peer.id))
@@ -123,7 +123,7 @@ export class Supervisor {
   }
 
   async #findAwaited(): Promise<string | null> {
-    const { id, address } = this.#parts.self
+    const { id, address } = this.#context.self
     const status = this.#node.status()
     const { voters, peers } = status.membership
     if (isChanging(status)) return 'the end of a membership change'
@@ -138,15 +138,15 @@ export class Supervisor {
       return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
     // A 0.2 leader sends no report and promotes one learner at a time.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
-    return isBesideVoter || voters.length < (this.#parts.settings.voters ?? DEFAULT_VOTERS)
+    return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
       : null
   }
 
   async #sendToLeader(): Promise<Reply | undefined> {
-    const { self, settings, lifetime, contacts, presence } = this.#parts
+    const { self, settings, lifetime, contacts, presence } = this.#context
     const status = this.#node.status()
-    const id = this.survey.findLeader(status)
+    const id = this.poller.findLeader(status)
     const leader = id === self.id ? self : status.membership.peers.find((peer) => peer.id === id)
     if (leader === undefined) return undefined
     const own: Request = {
@@ -160,44 +160,45 @@ export class Supervisor {
     for (;;) {
       const received = await lifetime.within(settings.electionMs, reply)
       if (received !== undefined || leader === self) return received
-      if (this.survey.findLeader(this.#node.status()) !== id) return undefined
+      if (this.poller.findLeader(this.#node.status()) !== id) return undefined
     }
   }
 
   async #follow(): Promise<void> {
-    const { self, links } = this.#parts
+    const { self, links } = this.#context
     let wasLeader = false
     for await (const { role, membership } of this.#node.watch()) {
       links.spareLearners(self.id, membership)
-      if (role === 'leader' && !wasLeader) this.steward.beginTerm()
-      if (role === 'leader') this.survey.askWhoIsDue()
+      if (role === 'leader' && !wasLeader) this.autopilot.beginTerm()
+      if (role === 'leader') this.poller.pollDuePeers()
       wasLeader = role === 'leader'
     }
   }
 
-  async #patrol(): Promise<never> {
-    const { self, settings, lifetime, links } = this.#parts
+  async #runPeriodicChecks(): Promise<never> {
+    const { self, settings, lifetime, links } = this.#context
     const { environment, electionMs } = settings
     let waiting: { readonly log: WaitingLog; readonly fromMs: number } | null = null
     for (;;) {
       await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
       links.endExpiredDetours()
-      this.steward.attendance.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
-      this.survey.askWhoIsDue()
-      lifetime.spawn(this.steward.change())
+      this.autopilot.failureDetector.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
+      this.poller.pollDuePeers()
+      lifetime.spawn(this.autopilot.change())
       const awaited = this.#describeAwaited(this.#node.status())
       if (awaited === null) waiting = null
       else {
         const fromMs = environment.now() + QUIET_TIMEOUTS * electionMs
         waiting ??= { log: new WaitingLog(self, settings), fromMs }
-        if (environment.now() >= waiting.fromMs) waiting.log.report(awaited, this.#parts.data.last)
+        if (environment.now() >= waiting.fromMs)
+          waiting.log.report(awaited, this.#context.data.last)
       }
     }
   }
 
   #describeAwaited(status: NodeStatus): string | null {
-    return this.survey.findLeader(status) === null
-      ? awaitedByMember(status.membership, this.#parts.data.last, this.survey.replies)
+    return this.poller.findLeader(status) === null
+      ? awaitedByMember(status.membership, this.#context.data.last, this.poller.replies)
       : this.#awaited
   }
 }

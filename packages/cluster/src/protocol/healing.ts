@@ -3,7 +3,7 @@ import type { MembershipChange } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
 import { chooseSpares, listSpares, sortByExpendability } from './placement.ts'
-import type { Roster, Standing } from './roster.ts'
+import type { Roster, MemberStatus } from './roster.ts'
 import {
   hasMajority,
   hasOutlasted,
@@ -17,7 +17,7 @@ import {
   listCandidates,
   listVoters,
   priorityOf,
-} from './standing.ts'
+} from './member-status.ts'
 import { countNeighbours } from './zones.ts'
 
 export interface Policy extends Pick<
@@ -33,8 +33,8 @@ export type Changes = readonly MembershipChange[]
 
 /** A possible vote transfer from a voter to a learner. */
 interface Move {
-  readonly holder: Standing
-  readonly spare: Standing
+  readonly holder: MemberStatus
+  readonly spare: MemberStatus
   /** Reduction in the number of same-zone voters if the transfer is made. */
   readonly spread: number
 }
@@ -225,7 +225,7 @@ function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
  * Removes a voter only if a majority of the remaining voters is responsive and can commit the
  * change.
  */
-function removal(member: Standing, roster: Roster): Changes {
+function removal(member: MemberStatus, roster: Roster): Changes {
   const { id } = member
   if (!member.isVoter) return [{ type: 'remove', id }]
   const others = listOthers(member, roster)
@@ -266,18 +266,18 @@ function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
  * Rules out a full shutdown. Signals arrive at slightly different times, so other members get one
  * election timeout to report that they are closing.
  */
-function closesAlone({ phaseMs }: Standing, { electionMs }: Policy): boolean {
+function closesAlone({ phaseMs }: MemberStatus, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs
 }
 
-function listOthers(voter: Standing, roster: Roster): Roster {
+function listOthers(voter: MemberStatus, roster: Roster): Roster {
   return listVoters(roster).filter((each) => each !== voter)
 }
 
-function promote({ id }: Standing): MembershipChange {
+function promote({ id }: MemberStatus): MembershipChange {
   return { type: 'promote-learner', id }
 }
 
-function demote({ id }: Standing): MembershipChange {
+function demote({ id }: MemberStatus): MembershipChange {
   return { type: 'demote-voter', id }
 }

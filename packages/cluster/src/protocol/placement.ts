@@ -1,6 +1,6 @@
 /** Voter placement: selects learners to promote and voters to demote. */
-import type { Roster, Standing } from './roster.ts'
-import { isClosing, isPreferred, isReady, listCandidates, priorityOf } from './standing.ts'
+import type { Roster, MemberStatus } from './roster.ts'
+import { isClosing, isPreferred, isReady, listCandidates, priorityOf } from './member-status.ts'
 import { countNeighbours } from './zones.ts'
 
 /** The learners that can be promoted now. */
@@ -10,7 +10,7 @@ export function listSpares(roster: Roster): Roster {
 
 /** Greedily selects learners from the zones with the fewest voters. Preferred members win ties. */
 export function chooseSpares(count: number, spares: Roster, voters: Roster): Roster {
-  const cost = (spare: Standing): number =>
+  const cost = (spare: MemberStatus): number =>
     2 * countNeighbours(spare, voters) - Number(isPreferred(spare))
   const [best, ...others] = spares.toSorted(
     (a, b) => cost(a) - cost(b) || priorityOf(b) - priorityOf(a),
@@ -24,9 +24,9 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
  * put the leader last.
  */
 export function sortByExpendability(voters: Roster): Roster {
-  const isStaying = (voter: Standing): number => Number(voter.isResponsive && !isClosing(voter))
+  const isStaying = (voter: MemberStatus): number => Number(voter.isResponsive && !isClosing(voter))
   // Treat priority 0 as the default, because such members often exist only to vote.
-  const priority = (voter: Standing): number => Math.max(1, priorityOf(voter))
+  const priority = (voter: MemberStatus): number => Math.max(1, priorityOf(voter))
   return voters.toSorted(
     (a, b) =>
       isStaying(a) - isStaying(b) ||

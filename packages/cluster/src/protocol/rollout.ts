@@ -5,7 +5,7 @@
 import type { NodeId } from '@coracle/raft-core'
 import { DEFAULT_VOTERS } from '../options.ts'
 import { nextRepair, type Policy } from './healing.ts'
-import type { Roster, Standing } from './roster.ts'
+import type { Roster, MemberStatus } from './roster.ts'
 import {
   hasMajority,
   hasOutlasted,
@@ -14,7 +14,7 @@ import {
   isUnheard,
   listCandidates,
   listVoters,
-} from './standing.ts'
+} from './member-status.ts'
 
 /** A vote transfer is in progress: the successor is catching up or about to be promoted. */
 export const SUCCESSOR = 'another member to take its vote'
@@ -25,13 +25,13 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
   return (isClosing(member) ? awaitedByClose : awaitedByStart)(member, roster, policy)
 }
 
-function awaitedByClose(member: Standing, roster: Roster, policy: Policy): string | undefined {
+function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): string | undefined {
   if (!member.isVoter) return undefined
   if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
   const voters = listVoters(roster)
   // Liveness is uncertain just after an election, or when the leader has no quorum and may itself
   // be partitioned.
-  const mayRun = (each: Standing): boolean =>
+  const mayRun = (each: MemberStatus): boolean =>
     !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
     return 'a learner to answer'
@@ -43,7 +43,7 @@ function awaitedByClose(member: Standing, roster: Roster, policy: Policy): strin
     : undefined
 }
 
-function awaitedByStart(member: Standing, roster: Roster, policy: Policy): string | undefined {
+function awaitedByStart(member: MemberStatus, roster: Roster, policy: Policy): string | undefined {
   if (member.isVoter) return undefined
   if (!member.isCaughtUp || !member.isPrompt) return 'its log to catch up with the leader'
   if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))

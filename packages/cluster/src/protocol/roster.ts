@@ -6,7 +6,7 @@ import type { Phase, Progress, Sender } from './messages.ts'
 /**
  * A member's last advertised state. `sender` is null if a probe returned none, as with release 0.2.
  */
-export interface Statement {
+export interface AdvertisedState {
   readonly sender: Sender | null
   /** When the process was first seen in its current phase. */
   readonly sinceMs: number
@@ -20,7 +20,7 @@ export interface History {
   readonly stalledMs: number
 }
 
-export interface Standing extends Peer, Omit<Progress, 'isStalled'> {
+export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
   readonly isLeader: boolean
   readonly isVoter: boolean
   /**
@@ -42,7 +42,7 @@ export interface Standing extends Peer, Omit<Progress, 'isStalled'> {
 }
 
 /** All members, including the leader. */
-export type Roster = readonly Standing[]
+export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
@@ -53,7 +53,7 @@ const CONFIRMING_TIMEOUTS = 4
 
 export function toRoster(
   status: NodeStatus,
-  statements: ReadonlyMap<NodeId, Statement>,
+  statements: ReadonlyMap<NodeId, AdvertisedState>,
   findHistory: (id: NodeId) => History,
   { node, electionMs, stallMs, environment }: Settings,
 ): Roster {

@@ -8,7 +8,7 @@ import type { Links } from './links.ts'
 import type { Presence } from './presence.ts'
 
 /** Dependencies shared by a member's components, available before the node starts. */
-export interface Parts {
+export interface MemberContext {
   readonly self: Peer
   readonly settings: Settings
   readonly lifetime: Lifetime

@@ -8,13 +8,13 @@ import { lastActiveTime, readOrigin, scanTimeline, type Timeline } from '../arch
 import { BackupError, describe, isUnreadable } from '../base/error.ts'
 import type { ChainFiles } from './chain.ts'
 import { type TakenSnapshot, takeSnapshot, toFullFacts } from './full.ts'
-import { compareHistory, fetchPosition, fetchVoters, type Verdict } from './history.ts'
-import type { Runner } from './options.ts'
+import { compareHistory, fetchPosition, fetchVoters, type HistoryComparison } from './history.ts'
+import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
 /** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
-export interface Beginning {
+export interface StartPoint {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header
   /** The files up to `last` contain every write from before this time. */
@@ -31,7 +31,7 @@ export interface Beginning {
   readonly gapTime: number
 }
 
-type Position = Omit<Beginning, 'intactTime' | 'gapTime'>
+type Position = Omit<StartPoint, 'intactTime' | 'gapTime'>
 
 /**
  * A revision jump this large is treated as a restore. A false positive only starts an extra
@@ -47,10 +47,10 @@ const REREAD_BYTES = 16 << 20
  * cluster.
  */
 export async function begin(
-  runner: Runner,
+  runner: AgentContext,
   key: StatusKey,
   signal: AbortSignal,
-): Promise<Beginning> {
+): Promise<StartPoint> {
   const { client, archive, now } = runner
   const status = await key.read(signal)
   const timeline = await findTimeline(runner, status, signal)
@@ -90,7 +90,7 @@ export async function begin(
  * Returns the updated gap time: now if the saved timeline is missing from the archive, otherwise
  * unchanged.
  */
-function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null): number {
+function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
   const { archive, log, now } = runner
   const { to, revision, timeline, gapTime } = status
   if (to !== archive.address || revision === 0 || found?.name === timeline) return gapTime
@@ -101,7 +101,7 @@ function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null):
 
 /** Finds the timeline recorded in the status, falling back to the newest timeline. */
 async function findTimeline(
-  { archive }: Runner,
+  { archive }: AgentContext,
   status: BackupStatus,
   signal: AbortSignal,
 ): Promise<Timeline | null> {
@@ -115,7 +115,7 @@ async function findTimeline(
 
 /** Returns null if the file is unreadable, so that one bad file cannot block future backups. */
 async function readLastHeader(
-  { archive, log }: Runner,
+  { archive, log }: AgentContext,
   { name }: ArchiveFile,
   signal: AbortSignal,
 ): Promise<Header | null> {
@@ -133,9 +133,9 @@ async function readLastHeader(
  * running.
  */
 async function isSameCluster(
-  { client, agent, now }: Runner,
+  { client, agent, now }: AgentContext,
   { heartbeat, last }: Timeline,
-  verdict: Verdict,
+  verdict: HistoryComparison,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (verdict === 'diverged') return false
@@ -158,7 +158,7 @@ interface TimelineEnd {
 }
 
 async function resume(
-  { archive }: Runner,
+  { archive }: AgentContext,
   status: BackupStatus,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
@@ -182,7 +182,7 @@ async function resume(
 }
 
 async function bridgeGap(
-  runner: Runner,
+  runner: AgentContext,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
 ): Promise<Position> {
@@ -203,7 +203,7 @@ async function bridgeGap(
  * another cluster.
  */
 async function beginTimeline(
-  runner: Runner,
+  runner: AgentContext,
   key: StatusKey,
   before: { readonly status: BackupStatus; readonly timeline: Timeline | null },
   signal: AbortSignal,
@@ -225,7 +225,7 @@ async function beginTimeline(
 }
 
 async function beginWithSnapshot(
-  runner: Runner,
+  runner: AgentContext,
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {

@@ -9,28 +9,28 @@ import {
   awaitedByReturning,
   isConfirmed,
   listAsked,
-  type Return,
+  type RejoinState,
   toClaim,
-} from '../protocol/returning.ts'
-import type { Question } from './contacts.ts'
-import type { Parts } from './parts.ts'
-import { URGENT_TIMEOUTS } from './survey.ts'
+} from '../protocol/rejoin.ts'
+import type { OutgoingRequest } from './contacts.ts'
+import type { MemberContext } from './context.ts'
+import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /** Validates a restarting member's data against its contacts and peers before the node starts. */
-export class Returner {
-  readonly #parts: Parts
+export class RejoinCheck {
+  readonly #context: MemberContext
   readonly #sinceMs: number
   /** Addresses of non-empty members that contacted us but are not in our membership. */
   readonly #callers = new Set<string>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#sinceMs = parts.settings.environment.now()
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.#sinceMs = context.settings.environment.now()
   }
 
   reply({ from }: Request): Reply {
-    const { reply } = this.#parts.presence
+    const { reply } = this.#context.presence
     const isPeer = reply.membership.peers.some(({ id }) => id === from?.id)
     if (from !== undefined && from.phase !== 'empty' && !isPeer && this.#callers.size < MAX_CALLERS)
       this.#callers.add(from.address)
@@ -42,7 +42,7 @@ export class Returner {
    * not be used.
    */
   async check(): Promise<Replies> {
-    const { self, settings, lifetime, contacts, presence } = this.#parts
+    const { self, settings, lifetime, contacts, presence } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()
     for (;;) {
@@ -62,8 +62,8 @@ export class Returner {
   }
 
   async #ask(addresses: readonly string[], claim: Claim): Promise<Replies> {
-    const { settings, contacts, lifetime } = this.#parts
-    const ask = (address: string): Question => ({
+    const { settings, contacts, lifetime } = this.#context
+    const ask = (address: string): OutgoingRequest => ({
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
@@ -78,8 +78,8 @@ export class Returner {
       .finally(stopCalling)
   }
 
-  #situate(replies: Replies): Return {
-    const { self, settings, contacts, presence, data } = this.#parts
+  #situate(replies: Replies): RejoinState {
+    const { self, settings, contacts, presence, data } = this.#context
     return {
       self,
       own: presence.reply,

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
-import { type Parts, succeeds } from './parts.ts'
+import { type MemberContext, succeeds } from './context.ts'
 
 const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is full'
 const COMMITS_STALLED =
@@ -7,7 +7,7 @@ const COMMITS_STALLED =
 const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
 
 /** An index that lags behind the last log index, and when it last advanced. */
-interface Standstill {
+interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
 }
@@ -16,19 +16,19 @@ interface Standstill {
  * Checks that reads and writes make progress. Heartbeats are insufficient, because they involve no
  * disk I/O.
  */
-export class Vitals {
+export class ReadinessProbe {
   readonly #node: RaftNode
-  readonly #parts: Parts
+  readonly #context: MemberContext
   /** Start time of the pending or failing probe read. Null after a successful read. */
   #readingSinceMs: number | null = null
-  #durable: Standstill | null = null
-  #committed: Standstill | null = null
+  #durable: Stall | null = null
+  #committed: Stall | null = null
 
-  constructor(node: RaftNode, parts: Parts) {
+  constructor(node: RaftNode, context: MemberContext) {
     this.#node = node
-    this.#parts = parts
-    parts.lifetime.spawn(this.#tryReads())
-    parts.lifetime.spawn(this.#watchWrites())
+    this.#context = context
+    context.lifetime.spawn(this.#tryReads())
+    context.lifetime.spawn(this.#watchWrites())
   }
 
   /** Returns the reason why requests would fail despite a known leader, or null. */
@@ -43,7 +43,7 @@ export class Vitals {
    * loop.
    */
   async #tryReads(): Promise<never> {
-    const { settings, lifetime } = this.#parts
+    const { settings, lifetime } = this.#context
     const { environment, stallMs, node } = settings
     for (;;) {
       await lifetime.sleep(this.#readingSinceMs === null ? stallMs / 2 : node.tickMs)
@@ -53,11 +53,11 @@ export class Vitals {
   }
 
   async #watchWrites(): Promise<never> {
-    const { settings, lifetime } = this.#parts
+    const { settings, lifetime } = this.#context
     for (let wasStalled = false; ;) {
       await lifetime.sleep(settings.stallMs / 4)
       const { durableIndex, commitIndex, lastIndex } = this.#node.status()
-      const follow = (known: Standstill | null, index: LogIndex): Standstill | null => {
+      const follow = (known: Stall | null, index: LogIndex): Stall | null => {
         if (index >= lastIndex) return null
         return index === known?.index ? known : { index, sinceMs: settings.environment.now() }
       }
@@ -70,12 +70,12 @@ export class Vitals {
     }
   }
 
-  #isStalled(known: Standstill | null, index: LogIndex): boolean {
+  #isStalled(known: Stall | null, index: LogIndex): boolean {
     return index === known?.index && this.#isOverdue(known.sinceMs)
   }
 
   #isOverdue(sinceMs: number | null): boolean {
-    const { environment, stallMs } = this.#parts.settings
+    const { environment, stallMs } = this.#context.settings
     return sinceMs !== null && environment.now() - sinceMs >= stallMs
   }
 }

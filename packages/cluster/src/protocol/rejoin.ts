@@ -12,10 +12,10 @@ import {
   throwIfCopy,
   throwIfRemoved,
 } from './identity.ts'
-import { ANNOUNCED_TIMEOUTS } from './founding.ts'
+import { ANNOUNCED_TIMEOUTS } from './bootstrap.ts'
 import { type Claim, hasData, type MemberReply, type Replies } from './messages.ts'
 
-export interface Return {
+export interface RejoinState {
   readonly self: Peer
   /** The member's locally persisted state. */
   readonly own: MemberReply
@@ -38,7 +38,7 @@ const MAX_OUSTED = 32
 /**
  * Returns the reason to wait, or null if the node may start. Throws if the data must never be used.
  */
-export function awaitedByReturning(situation: Return): string | null {
+export function awaitedByReturning(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   throwIfRemoved(self, replies)
   const newest = newestReply([own, ...repliesOfCluster(own, replies)])
@@ -54,7 +54,7 @@ export function awaitedByReturning(situation: Return): string | null {
 }
 
 /** Whether the outcome is certain regardless of outstanding replies. */
-export function isConfirmed(situation: Return): boolean {
+export function isConfirmed(situation: RejoinState): boolean {
   const { self, own, founders, contacts, replies } = situation
   if (isBeginning(situation) || !isRunning(own, replies)) return false
   if (
@@ -78,18 +78,18 @@ export function listAsked({
   recoveredAt,
   contacts,
   replies,
-}: Return): readonly string[] {
+}: RejoinState): readonly string[] {
   const members = [own, ...repliesOfCluster(own, replies)].flatMap((each) => each.membership.peers)
   const ousted = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_OUSTED)
   return [
     ...contacts,
     ...[...members, ...ousted].map(({ address }) => address),
     ...listFormerAddresses(self, own, replies),
-    ...listHearsay(pick(contacts, replies)),
+    ...listReportedPeers(pick(contacts, replies)),
   ]
 }
 
-export function toClaim({ self, own, recoveredAt }: Return): Claim {
+export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
   // Unlike restored data, a standalone member's data still has its membership at index 1.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
@@ -107,7 +107,13 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
  * The configured contacts identify the intended cluster. A majority decides, so one stale address
  * is tolerated.
  */
-function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Return): string | null {
+function awaitedAmongStrangers({
+  self,
+  own,
+  founders,
+  contacts,
+  replies,
+}: RejoinState): string | null {
   const { friends, strangers } = sortContacts(own, contacts, replies)
   if (strangers.length === 0) return null
   const selves = Number(founders.includes(self.address))
@@ -124,7 +130,7 @@ function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Retur
  * Prevents split brain within a deployment, for example after a partial restore. A running cluster
  * continues, but a stopped cluster cannot start while a member of another cluster is running.
  */
-function awaitedBesideRivals(situation: Return): string | null {
+function awaitedBesideRivals(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   const { contacts: options = [] } = own
   if (options.length === 0 || isRunning(own, replies)) return null
@@ -144,7 +150,7 @@ function awaitedBesideRivals(situation: Return): string | null {
  * Standalone or restored data starts a new cluster, so the member waits for its peers as in a
  * bootstrap.
  */
-function awaitedAfterRunningAlone(situation: Return): string | null {
+function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const { self, own, founders, contacts, replies } = situation
   if (findAddress(self.id, own) !== NO_ADDRESS) return null
   const absent = describeUnreachable(pick(founders, replies))
@@ -159,7 +165,7 @@ function awaitedAfterRunningAlone(situation: Return): string | null {
 /**
  * A member may change address only if neither it nor its peers can reach its ID at the old address.
  */
-function awaitedAfterMove({ self, own, replies }: Return): string | null {
+function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const former = listFormerAddresses(self, own, replies)
   if (former.length === 0) return null
   const unasked = former.find((address) => !replies.has(address))
@@ -179,7 +185,7 @@ function awaitedAfterMove({ self, own, replies }: Return): string | null {
  * Blocks a recovered member while the members it removed have newer logs or a quorum, to avoid
  * losing their writes.
  */
-function awaitedAfterRecovery({ self, own, recoveredAt, replies }: Return): string | null {
+function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
   const ousted = listOusted(own, replies)
   const { voters = [], peers = [] } = newestReply(ousted)?.membership ?? {}
   const unasked = peers.find(({ address }) => address !== self.address && !replies.has(address))
@@ -206,10 +212,10 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: Return): stri
 }
 
 /** Waits for probes from the previous cluster, which may still be running at unknown addresses. */
-function awaitedByListener(situation: Return): string | null {
+function awaitedByListener(situation: RejoinState): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
   if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
-  const unasked = listHearsay(pick(contacts, replies)).find(
+  const unasked = listReportedPeers(pick(contacts, replies)).find(
     (address) => address !== self.address && !replies.has(address),
   )
   if (unasked !== undefined) return `a reply from ${unasked}`
@@ -217,7 +223,7 @@ function awaitedByListener(situation: Return): string | null {
 }
 
 /** True for a recovered, restored or standalone member, which forms a quorum by itself. */
-function isBeginning({ self, own, recoveredAt }: Return): boolean {
+function isBeginning({ self, own, recoveredAt }: RejoinState): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
 }
 
@@ -235,7 +241,7 @@ function isAhead(a: Position, b: Position): boolean {
 }
 
 /** Lists the cluster addresses reported by empty contacts. */
-function listHearsay(replies: Replies): readonly string[] {
+function listReportedPeers(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],
   )

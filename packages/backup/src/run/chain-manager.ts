@@ -3,16 +3,16 @@ import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { describe, isUnreadable } from '../base/error.ts'
 import { sleep, type Task } from '../base/tasks.ts'
-import type { Beginning } from './beginning.ts'
+import type { StartPoint } from './start-point.ts'
 import { Chain } from './chain.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import type { Problems } from './problems.ts'
 
 /** Minimum change volume that triggers a full backup. Smaller volumes replay quickly anyway. */
 const LEAST_CHANGE_BYTES = 32 << 20
 const VERIFYING = 'verifying the archive'
 
-export class ChainKeeper {
+export class ChainManager {
   /** Null while the latest state cannot be restored. */
   chain: Chain | null
   /** Why the chain was abandoned. Cleared when a new chain starts. */
@@ -20,14 +20,14 @@ export class ChainKeeper {
   /** The last time at which the archive was known to be restorable. */
   intactTime: number
   gapTime: number
-  readonly #runner: Runner
+  readonly #runner: AgentContext
   readonly #onChange: () => void
   readonly #events = new EventEmitter()
   /** The change files that were saved during the current upload. */
   #duringUpload: ArchiveFile[] | null = null
   #requestedRevision = 0
 
-  constructor(runner: Runner, beginning: Beginning, onChange: () => void) {
+  constructor(runner: AgentContext, beginning: StartPoint, onChange: () => void) {
     this.#runner = runner
     this.#onChange = onChange
     this.chain = beginning.chain && new Chain(runner.archive, beginning.chain)

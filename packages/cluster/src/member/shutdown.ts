@@ -1,13 +1,13 @@
 /** Shutdown and removal operations: `close`, `leave` and `remove`. */
 import { type NodeId, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
 import type { Operations, RunningMember } from './member.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 import type { Supervisor } from './supervisor.ts'
 
-export function toEndings(
+export function shutdownOperations(
   node: RaftNode,
   supervisor: Supervisor,
-  { self, lifetime }: Parts,
+  { self, lifetime }: MemberContext,
   closing: AbortController,
 ): Omit<RunningMember, 'node' | keyof Operations> {
   let retired: Promise<void> | undefined

@@ -7,7 +7,7 @@ import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
-import { findAdmission, foundingMembership } from '../src/protocol/founding.ts'
+import { findAdmission, foundingMembership } from '../src/protocol/bootstrap.ts'
 import type { Reply } from '../src/protocol/messages.ts'
 import { start, virtualNetwork } from './support.ts'
 

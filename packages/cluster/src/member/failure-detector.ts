@@ -1,7 +1,7 @@
 import type { LogIndex, NodeId, NodeStatus } from '@coracle/raft-core'
 import { type Absence, MAX_ABSENCES } from '../protocol/messages.ts'
 import type { History } from '../protocol/roster.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 
 /** Maximum interval between a leader's probes of each member, in election timeouts. */
 export const IDLE_TIMEOUTS = 30
@@ -18,10 +18,10 @@ interface Mark {
  * the current term. Every member caches the leader's downtime list so that it survives a leader
  * change.
  */
-export class Attendance {
+export class FailureDetector {
   /** When the set of unresponsive members last changed. */
   changedAtMs: number = -Infinity
-  readonly #parts: Parts
+  readonly #context: MemberContext
   #latest: { readonly absences: readonly Absence[]; readonly atMs: number } = {
     absences: [],
     atMs: 0,
@@ -29,12 +29,12 @@ export class Attendance {
   #election = { atMs: 0, absences: new Map<NodeId, number>() }
   #marks = new Map<NodeId, Mark>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(context: MemberContext) {
+    this.#context = context
   }
 
   inherit(absences: readonly Absence[]): void {
-    this.#latest = { absences, atMs: this.#parts.settings.environment.now() }
+    this.#latest = { absences, atMs: this.#context.settings.environment.now() }
   }
 
   /**
@@ -42,7 +42,7 @@ export class Attendance {
    * periods.
    */
   beginTerm(): void {
-    const { environment, electionMs } = this.#parts.settings
+    const { environment, electionMs } = this.#context.settings
     const atMs = environment.now()
     const ageMs = Math.min(atMs - this.#latest.atMs, IDLE_TIMEOUTS * electionMs)
     const absences = new Map(this.#latest.absences.map(({ id, ms }) => [id, ms + ageMs]))
@@ -82,7 +82,7 @@ export class Attendance {
 
   /** Lists unresponsive members and their downtime. Empty unless this node is the leader. */
   listAbsences({ peers }: NodeStatus): readonly Absence[] {
-    const { electionMs, node } = this.#parts.settings
+    const { electionMs, node } = this.#context.settings
     return peers
       .map(({ id, silentTicks }) => ({
         id,
@@ -94,7 +94,7 @@ export class Attendance {
   }
 
   #findEarlierSilentMs(id: NodeId): number {
-    const { settings, links } = this.#parts
+    const { settings, links } = this.#context
     const hasAnswered = links.silentMs(id) <= settings.environment.now() - this.#election.atMs
     return hasAnswered ? 0 : (this.#election.absences.get(id) ?? 0)
   }

@@ -7,7 +7,7 @@ import type { AuthState, Lease } from '@coracle/kv-state-machine'
 import type { ChangeRecord } from '../archive/records.ts'
 import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
 
-export class Ledger {
+export class LeaseAuthState {
   auth: AuthState
   readonly #ttls: Map<bigint, number>
   /** The last revision that attached a key to each lease. */

@@ -7,46 +7,47 @@ import type {
   RaftNode,
 } from '@coracle/raft-core'
 import { describePeer } from '../protocol/describe.ts'
-import { ANNOUNCED_TIMEOUTS } from '../protocol/founding.ts'
+import { ANNOUNCED_TIMEOUTS } from '../protocol/bootstrap.ts'
 import { type Changes, nextRepair, type Policy, requestedChange } from '../protocol/healing.ts'
 import type { Phase, Report, Request, Sender } from '../protocol/messages.ts'
 import { awaitedInRollout } from '../protocol/rollout.ts'
-import { type History, type Roster, type Statement, toRoster } from '../protocol/roster.ts'
-import { Attendance } from './attendance.ts'
-import type { Question } from './contacts.ts'
-import { type Parts, succeeds } from './parts.ts'
+import { type History, type Roster, type AdvertisedState, toRoster } from '../protocol/roster.ts'
+import { FailureDetector } from './failure-detector.ts'
+import type { OutgoingRequest } from './contacts.ts'
+import { type MemberContext, succeeds } from './context.ts'
 
 /** Tracks each member's advertised state and, on the leader, makes automatic membership changes. */
-export class Steward {
-  readonly attendance: Attendance
+export class Autopilot {
+  readonly failureDetector: FailureDetector
   readonly #node: RaftNode
-  readonly #parts: Parts
-  readonly #statements = new Map<NodeId, Statement>()
+  readonly #context: MemberContext
+  readonly #statements = new Map<NodeId, AdvertisedState>()
   #twoVotersSinceMs: number | null = null
   /** Learners with a pre-promotion probe in flight. */
   readonly #consulted = new Set<NodeId>()
 
-  constructor(node: RaftNode, parts: Parts) {
+  constructor(node: RaftNode, context: MemberContext) {
     this.#node = node
-    this.#parts = parts
-    this.attendance = new Attendance(parts)
+    this.#context = context
+    this.failureDetector = new FailureDetector(context)
   }
 
   /**
    * The probe request to send. A leader includes member downtimes so that the next leader inherits
    * them.
    */
-  get probe(): Question {
+  get probe(): OutgoingRequest {
     const status = this.#node.status()
-    const absences = status.role === 'leader' ? this.attendance.listAbsences(status) : undefined
+    const absences =
+      status.role === 'leader' ? this.failureDetector.listAbsences(status) : undefined
     return { type: 'probe', absences }
   }
 
   note(sender: Sender | undefined): void {
     if (sender === undefined) return
-    const { self, settings, links } = this.#parts
+    const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
-    if (id === self.id && process !== this.#parts.presence.process) return
+    if (id === self.id && process !== this.#context.presence.process) return
     // Override the address only while the peer is starting. Earlier it could be a clone, and later
     // the membership is up to date.
     if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
@@ -61,7 +62,7 @@ export class Steward {
 
   /** Marks the members at this address as probed, even if they reported no state. */
   noteAsked(address: string): void {
-    const sinceMs = this.#parts.settings.environment.now()
+    const sinceMs = this.#context.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)
       if (peer.address === address && !this.#statements.has(peer.id))
         this.#statements.set(peer.id, { sender: null, sinceMs })
@@ -78,7 +79,7 @@ export class Steward {
    * the leader.
    */
   beginTerm(): void {
-    this.attendance.beginTerm()
+    this.failureDetector.beginTerm()
     this.#statements.clear()
     this.#twoVotersSinceMs = null
   }
@@ -102,7 +103,7 @@ export class Steward {
     const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
     const { voters, learners } = this.#node.status().membership
     const fields = { voters: voters.length, learners: learners.length }
-    this.#parts.settings.log({ level: 'info', type: 'membership-changed', message, fields })
+    this.#context.settings.log({ level: 'info', type: 'membership-changed', message, fields })
   }
 
   /** Returns the replication report, or undefined if this node is not the leader. */
@@ -130,7 +131,7 @@ export class Steward {
    * reply.
    */
   async #consult(ids: readonly NodeId[]): Promise<boolean> {
-    const { contacts } = this.#parts
+    const { contacts } = this.#context
     if (ids.some((id) => this.#consulted.has(id))) return false
     const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
     const ask = async ({ id, address }: Peer): Promise<boolean> => {
@@ -152,16 +153,16 @@ export class Steward {
   }
 
   #toRoster(status: NodeStatus): Roster {
-    const { settings, presence } = this.#parts
+    const { settings, presence } = this.#context
     this.note(presence.sender)
     for (const id of this.#statements.keys())
       if (!status.membership.peers.some((peer) => peer.id === id)) this.#statements.delete(id)
-    const findHistory = (id: NodeId): History => this.attendance.findHistory(id, status)
+    const findHistory = (id: NodeId): History => this.failureDetector.findHistory(id, status)
     return toRoster(status, this.#statements, findHistory, settings)
   }
 
   #toPolicy({ membership }: NodeStatus): Policy {
-    const { settings } = this.#parts
+    const { settings } = this.#context
     const nowMs = settings.environment.now()
     this.#twoVotersSinceMs =
       membership.voters.length === 2 ? (this.#twoVotersSinceMs ?? nowMs) : null

@@ -7,7 +7,7 @@ import {
   foundingDelayMs,
   foundingMembership,
   isSameList,
-} from '../protocol/founding.ts'
+} from '../protocol/bootstrap.ts'
 import {
   findAddress,
   isDeployedWith,
@@ -25,8 +25,8 @@ import {
   type Reply,
   type Request,
 } from '../protocol/messages.ts'
-import { PROBE, type Question } from './contacts.ts'
-import type { Parts } from './parts.ts'
+import { PROBE, type OutgoingRequest } from './contacts.ts'
+import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
@@ -38,8 +38,8 @@ import { WaitingLog } from './waiting-log.ts'
  * two rounds with identical IDs, proving that all initial members were empty at the same time. The
  * second round also makes each member discard replies to its earlier requests.
  */
-export class Newcomer {
-  readonly #parts: Parts
+export class Bootstrap {
+  readonly #context: MemberContext
   readonly #foundsFromMs: number
   /**
    * Expiry times of members that contacted us. They block bootstrap unless they belong to an
@@ -58,13 +58,13 @@ export class Newcomer {
   /** If true, in-flight replies are stale and must be discarded. */
   #isFenced = false
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#foundsFromMs = parts.settings.environment.now() + foundingDelayMs(parts.settings)
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.#foundsFromMs = context.settings.environment.now() + foundingDelayMs(context.settings)
   }
 
   reply({ type, peer, from: caller }: Request): Reply {
-    const { self, settings, presence } = this.#parts
+    const { self, settings, presence } = this.#context
     const from = presence.sender
     if (this.#isAdmitted) return { state: 'starting', from }
     if (type === 'found') this.#isFenced = true
@@ -80,7 +80,7 @@ export class Newcomer {
 
   /** Resolves once this member has bootstrapped a cluster or been added to one. */
   async admission(): Promise<Admission> {
-    const { self, settings, lifetime } = this.#parts
+    const { self, settings, lifetime } = this.#context
     if (settings.founders.length + settings.join.length === 0)
       throw new TypeError('a member with an address and an empty storage requires founders or join')
     const waiting = new WaitingLog(self, settings)
@@ -100,7 +100,7 @@ export class Newcomer {
   }
 
   #enter(replies: Replies): Admission | null {
-    const { self } = this.#parts
+    const { self } = this.#context
     throwIfRemoved(self, replies)
     const listed = findAddress(self.id, newestReply(membersAmong(replies)))
     throwIfCopy(self, listed, replies)
@@ -108,7 +108,7 @@ export class Newcomer {
   }
 
   async #found(replies: Replies): Promise<Admission | null> {
-    const { self, settings } = this.#parts
+    const { self, settings } = this.#context
     const { founders, environment, log } = settings
     if (environment.now() < this.#foundsFromMs) return null
     const membership = foundingMembership(self, founders, replies)
@@ -124,15 +124,15 @@ export class Newcomer {
    * Sends join requests to known cluster members and `question` to other contacts. Omits replies
    * from unrelated clusters.
    */
-  async #ask(question: Question): Promise<Replies> {
-    const { self, contacts } = this.#parts
+  async #ask(question: OutgoingRequest): Promise<Replies> {
+    const { self, contacts } = this.#context
     await contacts.resolve()
     const cluster = this.#cluster
     const members = [
       ...this.#survivors,
       ...(cluster?.membership.peers ?? []).map(({ address }) => address),
     ]
-    const join: Question = { type: 'join', clusterId: cluster?.from?.clusterId }
+    const join: OutgoingRequest = { type: 'join', clusterId: cluster?.from?.clusterId }
     const isFromLeader = (reply: MemberReply): boolean =>
       cluster !== undefined && reply.report !== undefined && isSameCluster(cluster, reply)
     const replies = await contacts.broadcast(
@@ -147,7 +147,7 @@ export class Newcomer {
   }
 
   #learn(replies: Replies): Replies {
-    const { settings, contacts } = this.#parts
+    const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
@@ -177,7 +177,7 @@ export class Newcomer {
 
   /** Lists addresses where this member's cluster may still exist. */
   #listAwaited(): readonly string[] {
-    const nowMs = this.#parts.settings.environment.now()
+    const nowMs = this.#context.settings.environment.now()
     for (const [address, untilMs] of this.#callers) {
       if (untilMs > nowMs) continue
       this.#callers.delete(address)
@@ -188,7 +188,7 @@ export class Newcomer {
   }
 
   #describeAwaited(replies: Replies): string {
-    const { self, settings } = this.#parts
+    const { self, settings } = this.#context
     const silent = this.#listAwaited().filter((at) => replies.get(at)?.state === 'unreachable')
     return silent.length === 0 || [...replies.values()].some(hasData)
       ? awaitedByEmpty(self, settings.founders, replies)
@@ -200,6 +200,6 @@ export class Newcomer {
    * be probed first.
    */
   #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
-    return listed === undefined || listed === this.#parts.self.address || replies.has(listed)
+    return listed === undefined || listed === this.#context.self.address || replies.has(listed)
   }
 }

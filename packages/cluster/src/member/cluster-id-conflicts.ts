@@ -1,5 +1,5 @@
 import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 
 /** Outlasts a process manager's restart backoff, which can reach five minutes. */
 const REMEMBERED_MS = 600_000
@@ -7,7 +7,7 @@ const REMEMBERED_MS = 600_000
 /** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
 const RAISED_TERM = 1_000_000
 
-interface Claimant {
+interface Conflict {
   readonly message: string
   readonly isOutweighing: boolean
   readonly untilMs: number
@@ -18,12 +18,12 @@ interface Claimant {
  * start, yet their data may be authoritative: this cluster may have been bootstrapped while they
  * were down.
  */
-export class Claimants {
-  readonly #parts: Parts
-  readonly #byAddress = new Map<string, Claimant>()
+export class ClusterIdConflicts {
+  readonly #context: MemberContext
+  readonly #byAddress = new Map<string, Conflict>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(context: MemberContext) {
+    this.#context = context
   }
 
   get warnings(): readonly string[] {
@@ -39,14 +39,14 @@ export class Claimants {
   }
 
   note({ from, claim }: Request): void {
-    const { clusterId } = this.#parts.presence.sender
+    const { clusterId } = this.#context.presence.sender
     if (from === undefined || clusterId === undefined) return
     if ((from.clusterId ?? clusterId) === clusterId) this.#byAddress.delete(from.address)
     else if (claim !== undefined) this.#add(from.address, claim)
   }
 
   #add(address: string, { lastIndex, origin }: Claim): void {
-    const { settings, data } = this.#parts
+    const { settings, data } = this.#context
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
     // Ignore a restored member with a shorter log, because its backup may come from this cluster.
@@ -60,8 +60,8 @@ export class Claimants {
       settings.log({ level: 'error', type: 'other-cluster', message, fields: { address } })
   }
 
-  get #current(): ReadonlyMap<string, Claimant> {
-    const nowMs = this.#parts.settings.environment.now()
+  get #current(): ReadonlyMap<string, Conflict> {
+    const nowMs = this.#context.settings.environment.now()
     for (const [address, { untilMs }] of this.#byAddress)
       if (untilMs <= nowMs) this.#byAddress.delete(address)
     return this.#byAddress

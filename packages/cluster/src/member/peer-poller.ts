@@ -8,9 +8,9 @@ import {
   throwIfRemoved,
 } from '../protocol/identity.ts'
 import { hasData, type MemberReply, type Replies, type Reply } from '../protocol/messages.ts'
-import { IDLE_TIMEOUTS } from './attendance.ts'
-import type { Parts } from './parts.ts'
-import type { Steward } from './steward.ts'
+import { IDLE_TIMEOUTS } from './failure-detector.ts'
+import type { MemberContext } from './context.ts'
+import type { Autopilot } from './autopilot.ts'
 
 /** Polling intervals, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
@@ -32,38 +32,38 @@ const MAX_PENDING = 2
  * removal, cloned data directories and address changes. It also prevents initial members that lost
  * their disks from bootstrapping a second cluster.
  */
-export class Survey {
+export class PeerPoller {
   /** The latest reply from each polled address. */
   readonly replies: Map<string, Reply>
   readonly #node: RaftNode
-  readonly #parts: Parts
-  readonly #steward: Steward
+  readonly #context: MemberContext
+  readonly #autopilot: Autopilot
   readonly #askedAtMs = new Map<string, number>()
   /** Number of in-flight requests per address. */
   readonly #pending = new Map<string, number>()
   #resolvedAtMs: number
 
-  constructor(node: RaftNode, parts: Parts, steward: Steward, checked: Replies) {
+  constructor(node: RaftNode, context: MemberContext, autopilot: Autopilot, checked: Replies) {
     this.#node = node
-    this.#parts = parts
-    this.#steward = steward
+    this.#context = context
+    this.#autopilot = autopilot
     this.replies = new Map(checked)
-    this.#resolvedAtMs = parts.settings.environment.now()
+    this.#resolvedAtMs = context.settings.environment.now()
     for (const [address, reply] of checked) {
       this.#askedAtMs.set(address, this.#resolvedAtMs)
-      steward.note(reply.from)
+      autopilot.note(reply.from)
     }
   }
 
   /** Configured contacts that belong to a different cluster. */
   get strangers(): readonly string[] {
-    const { contacts } = this.#parts
+    const { contacts } = this.#context
     return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
   }
 
   /** Returns the leader's ID if it is this member or was in contact within an election timeout. */
   findLeader({ id, leader }: NodeStatus): string | null {
-    const { links, settings } = this.#parts
+    const { links, settings } = this.#context
     const { electionMs, node } = settings
     if (leader === null || leader === id) return leader
     const patienceMs = Math.max(electionMs, 2 * node.heartbeatTicks * node.tickMs)
@@ -74,8 +74,8 @@ export class Survey {
    * Sends all due requests without waiting for replies, since a request may block until it times
    * out.
    */
-  askWhoIsDue(): void {
-    const { self, settings, contacts, lifetime, presence } = this.#parts
+  pollDuePeers(): void {
+    const { self, settings, contacts, lifetime, presence } = this.#context
     const status = this.#node.status()
     const leader = this.findLeader(status)
     const own = presence.reply
@@ -111,13 +111,13 @@ export class Survey {
       if (!isDue(this.#askedAtMs.get(address), Math.max(timeouts, least))) continue
       this.#pending.set(address, pending + 1)
       this.#askedAtMs.set(address, nowMs)
-      const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#steward.probe)
+      const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#autopilot.probe)
       lifetime.spawn(reply.then((each) => this.#receive(address, each)))
     }
   }
 
   #chooseInterval(address: string, { role, membership, peers }: NodeStatus): number {
-    const { contacts, settings } = this.#parts
+    const { contacts, settings } = this.#context
     const here = membership.peers.filter((peer) => peer.address === address).map(({ id }) => id)
     const isSilent = peers.some(
       ({ id, silentTicks }) => here.includes(id) && silentTicks > 2 * settings.node.heartbeatTicks,
@@ -132,15 +132,16 @@ export class Survey {
     // A restored member also waits only briefly before it starts.
     if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
-    const phases = here.map((id) => this.#steward.findPhase(id))
+    const phases = here.map((id) => this.#autopilot.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
-    const isOutdated = (this.#askedAtMs.get(address) ?? 0) < this.#steward.attendance.changedAtMs
+    const isOutdated =
+      (this.#askedAtMs.get(address) ?? 0) < this.#autopilot.failureDetector.changedAtMs
     if (isOutdated && here.some((id) => membership.voters.includes(id))) return URGENT_TIMEOUTS
     return phases.every((phase) => phase === 'serving') ? IDLE_TIMEOUTS : TROUBLED_TIMEOUTS
   }
 
   #receive(address: string, reply: Reply): void {
-    const { self, settings, contacts, presence } = this.#parts
+    const { self, settings, contacts, presence } = this.#context
     const pending = (this.#pending.get(address) ?? 1) - 1
     if (pending === 0) this.#pending.delete(address)
     else this.#pending.set(address, pending)
@@ -152,8 +153,8 @@ export class Survey {
     // A clone in the `checking` phase will fail its own startup check.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
-    this.#steward.note(reply.from)
-    this.#steward.noteAsked(address)
+    this.#autopilot.note(reply.from)
+    this.#autopilot.noteAsked(address)
     if (!wasStranger && this.#isStranger(reply) && contacts.named.includes(address))
       settings.log({
         level: 'error',
@@ -173,7 +174,7 @@ export class Survey {
    */
   #isStranger(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false
-    const { self, presence } = this.#parts
+    const { self, presence } = this.#context
     const isLeadingCopy = reply.from?.id === self.id && reply.report !== undefined
     return isLeadingCopy || !isSameCluster(presence.reply, reply)
   }

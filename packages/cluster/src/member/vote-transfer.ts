@@ -3,7 +3,7 @@ import { DEFAULT_VOTERS } from '../options.ts'
 import { describePeer } from '../protocol/describe.ts'
 import { hasData, type Reply } from '../protocol/messages.ts'
 import { SUCCESSOR } from '../protocol/rollout.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /** Idle timeout for a vote transfer, in election timeouts. Long enough for an election. */
@@ -19,7 +19,7 @@ const LEADER = 'a leader to answer'
 /** Transfers a closing member's vote to a learner if possible. Logs a warning on timeout. */
 export async function handVoteOver(
   node: RaftNode,
-  { self, settings, lifetime }: Parts,
+  { self, settings, lifetime }: MemberContext,
   askLeader: () => Promise<Reply | undefined>,
 ): Promise<void> {
   const { environment, electionMs } = settings

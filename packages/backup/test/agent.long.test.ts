@@ -18,7 +18,7 @@ import {
   listPairs,
   newBackedUp,
   newDirectory,
-  newRunner,
+  newAgent,
   newServer,
   restore,
   saved,
@@ -72,7 +72,7 @@ test('records lease grants and revocations, including unused leases and revocati
   await eventually(async () => expect(await leases()).not.toContainEqual({ ...used }))
   await runner.close()
   await client.leases.revoke(bare)
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await eventually(async () => expect(await leases()).toHaveLength(1))
 })
 
@@ -84,7 +84,7 @@ test('backs up users, roles and password changes with authentication enabled', a
   await client.users.add({ name: 'ada', password: 'first' })
   await client.auth.enable()
   const root = connect({ user })
-  await newRunner(root, { to })
+  await newAgent(root, { to })
   await saved(root)
   const before = (await restore({ from: to })).auth.user('ada')?.passwordHash
   await root.roles.add('reader')
@@ -107,7 +107,7 @@ test('writes nothing to the cluster or archive while the cluster is idle', async
 
 test('a standby agent continues the same backup chain after failover', async () => {
   const { client, to, runner } = await newBackedUp()
-  const second = await newRunner(client, { to })
+  const second = await newAgent(client, { to })
   await second.logged('backup-waiting')
   await saved(client)
   expect(second.events.map(({ type }) => type)).toEqual(['backup-retention', 'backup-waiting'])
@@ -121,7 +121,7 @@ test('a standby agent continues the same backup chain after failover', async () 
 
 test('saved() on a standby waits for the backup, and rejects after close', async () => {
   const { client, to, runner } = await newBackedUp()
-  const second = await newRunner(client, { to })
+  const second = await newAgent(client, { to })
   const { revision } = await client.put('a', '')
   await second.saved()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
@@ -131,7 +131,7 @@ test('saved() on a standby waits for the backup, and rejects after close', async
 
 test('close flushes pending writes to the archive', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
-  const runner = await newRunner(client, { to, intervalMs: 60_000 })
+  const runner = await newAgent(client, { to, intervalMs: 60_000 })
   await until('the first file', async () => (await listFiles(to)).length === 2)
   const { revision } = await client.put('last', '')
   await runner.close()
@@ -160,7 +160,7 @@ test('a compaction during agent downtime is reported as a gap and triggers a ful
   await runner.close()
   const { revision } = await client.put('lost', '')
   await client.compact((await client.put('kept', '')).revision)
-  await (await newRunner(client, { to })).logged('backup-gap')
+  await (await newAgent(client, { to })).logged('backup-gap')
   const last = await saved(client)
   expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
   expect(await verifyBackups({ from: to })).toMatchObject({
@@ -183,7 +183,7 @@ test('rewrites a lost change file if its revisions are not yet compacted', async
   const last = await saved(client)
   await runner.close()
   await rm(join(to, await findFile(to, lost)))
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await saved(client)
   expect(listPairs(await restore({ from: to, revision: last }))).toEqual(
     await fetchPairs(client, last),
@@ -194,7 +194,7 @@ test('warns if the current timeline is missing from the archive', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   await rm(to, { recursive: true })
-  const next = await newRunner(client, { to })
+  const next = await newAgent(client, { to })
   expect((await next.logged('backup-gap')).message).toContain('do not share this directory')
   await saved(client)
   expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
@@ -205,9 +205,9 @@ test('rejects an archive from another cluster even if the cluster ID matches', a
   await runner.close()
   const [files, { client }] = [await listFiles(to), await newServer()]
   for (let count = 0; count < 30; count++) await client.put('other', '')
-  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
   expect((await fetchStatus(client))?.problem).toContain('another cluster')
-  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
   expect(await listFiles(to)).toEqual(files)
 })
 
@@ -226,7 +226,7 @@ test.for([
     let { revision } = await copy.put(BACKUP_KEYS.status, status)
     for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
     if (compacts) await copy.compact(revision)
-    await (await newRunner(copy, { to })).logged('backup-timeline')
+    await (await newAgent(copy, { to })).logged('backup-timeline')
     const [first, second] = (await listBackups({ from: to })).timelines
     expect(second?.parent?.timeline).toBe(first?.name)
   },
@@ -238,7 +238,7 @@ test.for(['agent running', 'agent stopped'])(
     const { client, to, runner } = await newBackedUp()
     if (when === 'agent stopped') await runner.close()
     await client.delete({ prefix: '' })
-    if (when === 'agent stopped') await newRunner(client, { to })
+    if (when === 'agent stopped') await newAgent(client, { to })
     await saved(client)
     expect(await verifyBackups({ from: to })).toMatchObject({
       timelines: [{ fullBackups: 1, spans: [{}] }],
@@ -302,8 +302,8 @@ test('an agent that cannot reach its archive does not block a healthy agent', as
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await mkdir(join(to, 'good'))
   await writeFile(join(to, 'bad'), '')
-  await (await newRunner(client, { to: join(to, 'bad') })).logged('backup-failing')
-  await newRunner(client, { to: join(to, 'good') })
+  await (await newAgent(client, { to: join(to, 'bad') })).logged('backup-failing')
+  await newAgent(client, { to: join(to, 'good') })
   await saved(client)
 })
 

@@ -1,6 +1,6 @@
 /** Roster predicates shared by the repair and rollout rules. */
 import type { Settings } from '../options.ts'
-import type { Roster, Standing } from './roster.ts'
+import type { Roster, MemberStatus } from './roster.ts'
 
 type Timing = Pick<Settings, 'electionMs' | 'node'>
 
@@ -26,14 +26,14 @@ export function hasMajority(voters: Roster): boolean {
   return 2 * voters.filter(({ isResponsive }) => isResponsive).length > voters.length
 }
 
-export function isReady(member: Standing): boolean {
+export function isReady(member: MemberStatus): boolean {
   return !member.isVoter && member.isPrompt && member.isCaughtUp && !isClosing(member)
 }
 
 /**
  * True if the member has been unresponsive for `ms`, or another member has taken over its address.
  */
-export function isGone(member: Standing, ms: number, roster: Roster, timing: Timing): boolean {
+export function isGone(member: MemberStatus, ms: number, roster: Roster, timing: Timing): boolean {
   if (isSilent(member, ms)) return true
   return (
     isSilent(member, timing.electionMs) &&
@@ -45,30 +45,34 @@ export function isGone(member: Standing, ms: number, roster: Roster, timing: Tim
  * Whether the voter has responded since the member entered its current phase. `isResponsive` alone
  * would include a voter that exited just before.
  */
-export function hasOutlasted(voter: Standing, { phaseMs }: Standing, { node }: Timing): boolean {
+export function hasOutlasted(
+  voter: MemberStatus,
+  { phaseMs }: MemberStatus,
+  { node }: Timing,
+): boolean {
   return voter.isResponsive && voter.silentMs + node.tickMs <= phaseMs
 }
 
-export function isSilent({ isReceivingSnapshot, silentMs }: Standing, ms: number): boolean {
+export function isSilent({ isReceivingSnapshot, silentMs }: MemberStatus, ms: number): boolean {
   return !isReceivingSnapshot && silentMs >= ms
 }
 
-export function isBesideVoter(learner: Standing, roster: Roster): boolean {
+export function isBesideVoter(learner: MemberStatus, roster: Roster): boolean {
   return roster.some(({ isVoter, address }) => isVoter && address === learner.address)
 }
 
-export function isUnheard({ isResponsive, sender }: Standing): boolean {
+export function isUnheard({ isResponsive, sender }: MemberStatus): boolean {
   return isResponsive && sender === undefined
 }
 
-export function isClosing({ phase }: Standing): boolean {
+export function isClosing({ phase }: MemberStatus): boolean {
   return phase === 'closing'
 }
 
-export function isPreferred({ sender }: Standing): boolean {
+export function isPreferred({ sender }: MemberStatus): boolean {
   return sender?.isPreferred === true
 }
 
-export function priorityOf({ sender }: Standing): number {
+export function priorityOf({ sender }: MemberStatus): number {
   return sender?.leaderPriority ?? 1
 }
