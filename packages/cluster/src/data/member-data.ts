@@ -98,7 +98,7 @@ export class MemberData {
     if (own !== null && stored !== null && !mayBeSameCluster(own.membership, stored.membership))
       throw new RaftError(
         'WRONG_STORAGE',
-        'the state machine and the storage belong to different clusters; neither was modified:' +
+        'the state machine and the storage belong to different clusters; neither was modified: ' +
           'after restoring a backup, start with an empty state machine',
       )
     if ((own?.position.index ?? 0) > (this.#snapshot?.position.index ?? 0)) this.#snapshot = own
