@@ -8,7 +8,7 @@ import {
   listPairs,
   newBackedUp,
   newDirectory,
-  newRunner,
+  newAgent,
   newServerWith,
   restore,
   saved,
@@ -16,7 +16,7 @@ import {
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
-/** What both archives of a sample hold, at the end and at a revision. */
+/** Summarises both sample archives at their latest state and at `revision`. */
 async function takeInventory(directory: string, revision: number) {
   const read = async (name: string, keyFile?: string) => {
     const options = { from: join(directory, name), keyFile }
@@ -35,7 +35,7 @@ async function takeInventory(directory: string, revision: number) {
   }
 }
 
-test('an archive of this version has keys, leases, users and roles', async () => {
+test('a newly written archive contains keys, leases, users and roles', async () => {
   const directory = await newDirectory()
   await writeFile(join(directory, 'key'), '5a'.repeat(32))
   let revision = 0
@@ -67,7 +67,7 @@ test('an archive of this version has keys, leases, users and roles', async () =>
   await released.maybeRecord(directory, inventory)
 })
 
-test.for(released.releases())('the archives of %s are restored whole', async (release) => {
+test.for(released.releases())('restores archives written by %s intact', async (release) => {
   const into = await newDirectory()
   const inventory = (await released.unpack(release, { into })) as { revision: number }
   expect(await takeInventory(into, inventory.revision)).toEqual(inventory)
@@ -80,7 +80,7 @@ test.for(released.releases())('a new agent continues the timeline of %s', async 
   await using state = await openBackup({ from, keyFile })
   const client = await newServerWith(state.contents)
   await client.delete({ prefix: '.coracle/backup/runners/' })
-  await newRunner(client, { to: from, keyFile, keepMs: Infinity })
+  await newAgent(client, { to: from, keyFile, keepMs: Infinity })
   await expectRestorable(client, { from, keyFile })
   expect(await verifyBackups({ from, keyFile })).toMatchObject({
     timelines: [{ name: state.moment.timeline, spans: [{}] }],

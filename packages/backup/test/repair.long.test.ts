@@ -19,7 +19,7 @@ import {
   newBackedUp,
   newDirectory,
   newRestored,
-  newRunner,
+  newAgent,
   newServer,
   restore,
   s3Error,
@@ -60,7 +60,7 @@ test.for([
   if (agent === 'restarted') await runner.close()
   const release = blockFulls()
   await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
-  if (agent === 'restarted') await newRunner(client, { to, ...FAST })
+  if (agent === 'restarted') await newAgent(client, { to, ...FAST })
   await until(async () => (await fetchStatus(client))?.revision === 0)
   expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
   release()
@@ -68,7 +68,7 @@ test.for([
   expect((await fetchStatus(client))?.problem).toBeNull()
 })
 
-test('an emptied archive of an idle cluster gets a new full backup', async () => {
+test('takes a new full backup if the archive is wiped while the cluster is idle', async () => {
   const { client, to } = await newBackedUp(FAST)
   await rename(to, join(await newDirectory(), 'moved'))
   await until(async () => (await fetchStatus(client))!.gapTime > 0)
@@ -87,9 +87,9 @@ test('a compaction during the first upload leaves no gap', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const release = blockFulls()
   using applying = vi.spyOn(Journal.prototype, 'apply')
-  await (await newRunner(client, { to })).logged('backup-working')
+  await (await newAgent(client, { to })).logged('backup-working')
   let revision = 0
-  // More than the journal buffers.
+  // Write enough to overflow the journal's buffer.
   for (let count = 0; count < 12; count++)
     ({ revision } = await client.put('k', 'v'.repeat(1 << 20)))
   await until(() =>
@@ -112,18 +112,18 @@ test('a cluster restored from an archive with a corrupt last file is backed up',
   await runner.close()
   await truncate(join(to, (await listFiles(to)).at(-1)!), 5)
   const restored = await newRestored({ from: to, revision })
-  await newRunner(restored, { to })
+  await newAgent(restored, { to })
   await expectRestorable(restored, { from: to })
 })
 
-test('a requested full backup is taken, by the next agent if none is running', async () => {
+test('a full backup request is served by the active agent or the next agent to start', async () => {
   const { client, to, runner } = await newBackedUp()
   const before = await saved(client)
   const { revision } = await requestFullBackup(client)
   expect(revision).toBeGreaterThan(before)
   await runner.close()
   await expect(requestFullBackup(client)).rejects.toThrow('no backup agent is running')
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await until(async () => (await fetchStatus(client))!.fullRevision > revision)
 })
 
@@ -134,7 +134,7 @@ test('a healthy standby replaces a failing agent', async () => {
     if ((broken ??= archive) === archive && isFailing) throw s3Error('ExpiredToken')
   })
   const { client, to } = await newBackedUp(FAST)
-  const standby = await newRunner(client, { to, ...FAST })
+  const standby = await newAgent(client, { to, ...FAST })
   isFailing = true
   await expectRestorable(client, { from: to })
   await standby.logged('backup-takeover')
@@ -144,7 +144,7 @@ test('a healthy standby replaces a failing agent', async () => {
 
 test('a standby with its own directory causes a warning for as long as it runs', async () => {
   const { client } = await newBackedUp(FAST)
-  const standby = await newRunner(client, { to: await newDirectory(), ...FAST })
+  const standby = await newAgent(client, { to: await newDirectory(), ...FAST })
   await until(async () => (await fetchStatus(client))?.warnings !== undefined)
   await saved(client)
   expect((await fetchStatus(client))?.warnings).toEqual([expect.stringContaining('must share')])
@@ -152,7 +152,7 @@ test('a standby with its own directory causes a warning for as long as it runs',
   await until(async () => (await fetchStatus(client))?.warnings === undefined)
 })
 
-test('failed deletions are a warning in the status until they succeed', async () => {
+test('the status warns about failed deletions until a retry succeeds', async () => {
   let isDenied = true
   intercept('remove', () => isDenied && Promise.reject(s3Error('AccessDenied')))
   const { client } = await newBackedUp({ keepMs: 1 })
@@ -170,17 +170,17 @@ test('failed deletions are a warning in the status until they succeed', async ()
 test('an agent that is closed immediately saves the earlier writes, or warns', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('k', '')
-  const runner = await newRunner(client, { to })
+  const runner = await newAgent(client, { to })
   await runner.close()
   expect(runner.events.some(({ type }) => ['backup-full', 'backup-failing'].includes(type))).toBe(
     true,
   )
 })
 
-test('an agent that is closed while a dead agent holds the election warns', async () => {
+test('an agent warns if it closes while a dead agent is still the leader', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
-  const runner = await newRunner(client, { to })
+  const runner = await newAgent(client, { to })
   await runner.close()
   expect((await runner.logged('backup-failing')).message).toContain('may not be in the archive')
 })
@@ -189,7 +189,7 @@ test.for([
   [360_000, 'warn', 'for 6 minutes;'],
   [86_400_000, 'info', 'for 1 day'],
   [Infinity, 'info', 'indefinitely'],
-] as const)('a retention of %d ms is logged in words', async ([keepMs, level, words]) => {
+] as const)('logs a retention of %d ms in human-readable form', async ([keepMs, level, words]) => {
   const { runner } = await newBackedUp({ keepMs })
   expect(await runner.logged('backup-retention')).toMatchObject({
     level,
@@ -197,7 +197,7 @@ test.for([
   })
 })
 
-test('retention keeps the files that make up for a truncated full backup', async () => {
+test('retention keeps the files needed to bypass a truncated full backup', async () => {
   const { client, to, runner } = await newBackedUp()
   await requestFullBackup(client)
   await requestFullBackup(client)

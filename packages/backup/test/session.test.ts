@@ -3,7 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
-import { begin } from '../src/run/beginning.ts'
+import { begin } from '../src/run/start-point.ts'
 import { HistoryError, toWitness } from '../src/run/history.ts'
 import { resolveSettings } from '../src/run/options.ts'
 import { Session } from '../src/run/session.ts'
@@ -18,7 +18,10 @@ import {
   untilIdle,
 } from './support.ts'
 
-/** A runner that has taken its first snapshot, and leads while the key `rival` is missing. */
+/**
+ * Creates an agent that has taken its first snapshot. It is the leader until the key `rival` is
+ * created.
+ */
 async function newLeader() {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const archive = await openArchive(to, {})
@@ -29,19 +32,19 @@ async function newLeader() {
   return { client, to, runner, key, beginning, status: (await fetchStatus(client))! }
 }
 
-test('a runner that no longer leads does not write the status', async () => {
+test('an agent cannot write the status after losing leadership', async () => {
   const { client, key, status } = await newLeader()
   await client.put('rival', '')
   await expect(key.write(status, NEVER)).rejects.toThrow('taken over')
 })
 
-test('a runner does not write over the status of a cluster that was restored under it', async () => {
+test('an agent does not overwrite the status after the cluster is restored', async () => {
   const { client, key, status } = await newLeader()
   await client.put(BACKUP_KEYS.status, JSON.stringify({ ...status, timeline: null }))
   await expect(key.write(status, NEVER)).rejects.toThrow(HistoryError)
 })
 
-test('a session saves nothing of a cluster that contradicts its history', async () => {
+test('a session saves no changes if the cluster history has diverged', async () => {
   const { client, to, runner, key, beginning } = await newLeader()
   const { revision } = await client.put('k', 'of the restored cluster')
   const witnesses = [toWitness(Buffer.from('k'), revision, Buffer.from('of the old one'))]

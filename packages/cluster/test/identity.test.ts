@@ -1,10 +1,10 @@
-/** The rules for addresses that lead to somebody else. The simulated operator has the common cases. */
+/** Edge cases of address reuse. The operator simulation covers the common cases. */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
-import { awaitedByReturning } from '../src/protocol/returning.ts'
+import { awaitedByReturning } from '../src/protocol/rejoin.ts'
 import { start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
@@ -21,7 +21,7 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** What member a of cluster 1 waits for at this address. */
+/** Returns the wait reason for member a of cluster 1 when it starts at `address`. */
 const awaited = (address: string, replies: Record<string, Reply>) =>
   awaitedByReturning({
     self: { id: 'a1', address },
@@ -33,23 +33,23 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     replies: new Map(Object.entries(replies)),
   })
 
-test('one contact of another cluster does not keep a member from its own', () => {
+test('a single contact from another cluster does not block a rejoin', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
   expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 
-test('a member that has moved and reaches nobody waits, and says why', () => {
+test('a member with a new address waits until it can reach a peer', () => {
   expect(awaited('a', { b: DOWN, c: DOWN })).toBeNull()
   expect(awaited('x', { a: DOWN, b: DOWN, c: DOWN })).toMatch(/moved from a.*new addresses/)
   expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
 })
 
-test('the copy of a member of release 0.2 is refused', () => {
+test('rejects a clone of a member running release 0.2', () => {
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
-test('a request to join that is meant for another cluster adds nobody', async () => {
+test('ignores a join request with a different cluster ID', async () => {
   const network = virtualNetwork()
   const { node, health } = await start({ network, address: 'a', founders: ['a'] })
   const peer = { id: 'b', address: 'b' }
@@ -62,7 +62,7 @@ test('a request to join that is meant for another cluster adds nobody', async ()
   expect(await join(health().clusterId)).toEqual(['b'])
 })
 
-test('a founder that has seen a survivor does not found when it falls silent', async () => {
+test('does not bootstrap after a discovered cluster member becomes unreachable', async () => {
   const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false
@@ -75,17 +75,17 @@ test('a founder that has seen a survivor does not found when it falls silent', a
   const events: LogEvent[] = []
   const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c' }
   start({ ...options, log: (event) => events.push(event) }).catch(() => {})
-  // A warning comes later than a founding would.
+  // The warning is logged only after the bootstrap delay has passed.
   const warning = { level: 'warn', message: expect.stringMatching('where its cluster was seen') }
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('two clusters among the contacts are reported, and admit nobody', async () => {
+test('contacts from two different clusters are reported and block joining', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
-  // Its contacts are not those of a, so it takes the calls of a for those of a stranger.
+  // b has different contacts, so it treats a as part of an unrelated deployment.
   await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
   await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
   expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])

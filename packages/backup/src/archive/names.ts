@@ -1,18 +1,23 @@
-/** The names of the files, which tell enough to plan a restore from a listing. This is a stored format. */
+/**
+ * Archive file naming scheme (persistent). Names carry enough metadata to plan a restore from a
+ * listing alone.
+ */
 import type { StoredFile } from '../store/store.ts'
 
-export interface FileFacts {
+export interface FileMetadata {
   readonly timeline: string
   readonly kind: 'full' | 'changes'
-  /** A file of changes has the revisions after this one. For a full backup, it equals `revision`. */
+  /** Exclusive start revision of a change file. Equals `revision` for a full backup. */
   readonly after: number
-  /** The last revision. Changes of leases and users alone have no revision, so it may equal `after`. */
+  /**
+   * The last revision in the file. Equals `after` if the file contains only lease or auth changes.
+   */
   readonly revision: number
-  /** Of the last thing in the file, in milliseconds since 1970. */
+  /** Timestamp of the last record, in Unix milliseconds. */
   readonly time: number
 }
 
-export interface ArchiveFile extends FileFacts, StoredFile {}
+export interface ArchiveFile extends FileMetadata, StoredFile {}
 
 const NAME =
   /^(\d{8}T\d{9}Z-[\da-f]{8})\/(\d{16})-(\d{8}T\d{9}Z)(?:\.full|-after-(\d{16})\.changes)$/
@@ -36,18 +41,18 @@ export function formatTimeline(time: number, randomHex: string): string {
   return `${formatTime(time)}-${randomHex}`
 }
 
-export function formatName({ timeline, kind, after, revision, time }: FileFacts): string {
+export function formatName({ timeline, kind, after, revision, time }: FileMetadata): string {
   const end = kind === 'full' ? '.full' : `-after-${pad(after)}.changes`
   return `${nameBefore(timeline, revision)}-${formatTime(time)}${end}`
 }
 
-/** Sorts before the files of the timeline that reach this revision, and after its others. */
+/** Returns a listing cursor that sorts just before the files ending at or after `revision`. */
 export function nameBefore(timeline: string, revision: number): string {
   return `${timeline}/${pad(revision)}`
 }
 
-/** Null for a name that no runner gives. */
-export function parseName(name: string): FileFacts | null {
+/** Returns null if the name does not follow the naming scheme. */
+export function parseName(name: string): FileMetadata | null {
   const [, timeline, revision, time = '', after] = NAME.exec(name) ?? []
   if (timeline === undefined || Number.isNaN(parseTime(time) + parseTime(timeline))) return null
   return {
@@ -59,7 +64,7 @@ export function parseName(name: string): FileFacts | null {
   }
 }
 
-/** The time with which the text begins, or NaN. */
+/** Parses the timestamp at the start of the string. Returns NaN if it is invalid. */
 export function parseTime(text: string): number {
   return Date.parse(text.replace(/(....)(..)(..T..)(..)(..)(...).*/, '$1-$2-$3:$4:$5.$6Z'))
 }

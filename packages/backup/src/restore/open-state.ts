@@ -1,4 +1,4 @@
-/** The state of a cluster at one moment of its archive. */
+/** Opens the cluster state at a restore point. */
 import { setImmediate } from 'node:timers/promises'
 import { etcdSnapshotPieces } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
@@ -13,30 +13,34 @@ import { dropCompacted } from './compact.ts'
 import { asDamage, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
 import { describeForeign, withReader } from './reader.ts'
-import { Disagreement } from './replay.ts'
+import { RevisionConflict } from './replay.ts'
 import { seekFull } from './seek.ts'
 import { type MomentOptions, resolveTarget, type Target, toMoment } from './target.ts'
 
 export interface BumpOptions {
   /**
-   * Added to the revision, up to which the history then counts as compacted; 0 keeps both. By default the
-   * revision is at least a billion above all that the archive has, so that fencing tokens keep growing.
+   * Amount to add to the revision. Earlier history is marked as compacted; 0 keeps the revision and
+   * history. By default the revision is raised at least one billion above every archived revision,
+   * so that fencing tokens stay monotonic.
    */
   readonly bumpRevision?: number | undefined
 }
 
 export interface BackupState extends AsyncDisposable {
   readonly moment: Moment
-  /** Sentences about files that are damaged but not needed, and about writes that the state may lack. */
+  /**
+   * Warnings about possibly missing writes, and about corrupt files that this restore does not
+   * need.
+   */
   readonly warnings: readonly string[]
-  /** True if the archive cannot show that the state has every write up to the requested time. */
+  /** True if the state may be missing writes from before the requested time. */
   readonly mayBeStale?: boolean
-  /** The bytes of a snapshot, which `coracle snapshot restore` and `etcdutl snapshot restore` take. */
+  /** Streams a snapshot file for `coracle snapshot restore` or `etcdutl snapshot restore`. */
   snapshot(options?: BumpOptions): AsyncIterable<Uint8Array>
-  /** Frees the space in `scratch`. */
+  /** Releases the temporary files in `scratch`. */
   close(): Promise<void>
   /**
-   * Exactly as the cluster held it.
+   * The unmodified cluster state at the restore point.
    *
    * @internal
    */
@@ -48,7 +52,7 @@ export interface BackupState extends AsyncDisposable {
    */
   readonly presumedEnded?: readonly string[]
   /**
-   * The first state of a new cluster. Equal archives and options give equal ones.
+   * Returns the initial state for a new cluster. Deterministic for a given archive and options.
    *
    * @internal
    */
@@ -56,11 +60,13 @@ export interface BackupState extends AsyncDisposable {
 }
 
 /**
- * Reads and checks every file that the moment needs, and keeps them in `scratch`. Rejects with a
- * {@link BackupError} instead of giving another moment; its `lastWhole` is the nearest one before.
+ * Downloads all files needed for a restore point to `scratch` and verifies them. If the point
+ * cannot be restored, rejects with a {@link BackupError} whose `lastWhole` is the nearest earlier
+ * restore point.
  *
  * @example
- * await using state = await openBackup({ from: 's3://bucket/prod', at: new Date('2026-12-24T17:59Z') })
+ * await using state = await openBackup({ from: 's3://bucket/prod', at: new
+ * Date('2026-12-24T17:59Z') })
  * await writeFile('snapshot.db', state.snapshot())
  */
 export async function openBackup(options: MomentOptions): Promise<BackupState> {
@@ -106,7 +112,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
 interface Base {
   readonly timeline: Timeline
   readonly full: Full
-  /** Of the newer full backups. */
+  /** Errors from newer full backups that were skipped. */
   readonly damage: readonly BackupError[]
 }
 
@@ -120,7 +126,9 @@ async function findBase(reader: Reader, timeline: Timeline, target: Target): Pro
   return await findFull(reader, complete ?? timeline, target)
 }
 
-/** The newest that is intact. The changes lead past one that is not. */
+/**
+ * Finds the newest intact full backup. Corrupt backups are bypassed by replaying more change files.
+ */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   const damage: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {
@@ -144,9 +152,9 @@ async function findFull(reader: Reader, timeline: Timeline, target: Target): Pro
 
 async function buildWhole(reader: Reader, base: Base, target: Target): Promise<Built> {
   const { name: timeline, last } = base.timeline
-  let disagreement: Disagreement | undefined
+  let disagreement: RevisionConflict | undefined
   const built = await build(reader, base, target).catch((error: unknown) => {
-    if (!(error instanceof Disagreement)) throw error
+    if (!(error instanceof RevisionConflict)) throw error
     disagreement = error
     return build(reader, base, { ...target, revision: error.revision - 1 })
   })
@@ -160,13 +168,13 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
   const problem =
     revision === last.revision
       ? `timeline ${timeline} ends at revision ${revision}`
-      : `the archive has a gap after revision ${revision}: the cluster had compacted what followed`
+      : `the archive has a gap after revision ${revision}: later revisions were compacted before they were saved`
   throw new BackupError('NOT_FOUND', problem, { lastWhole })
 }
 
 function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Iterable<string> {
   for (const message of listMessages([...damage, ...replay.damage]))
-    yield `${message}, but this moment does not need it`
+    yield `${message}, but this restore does not need it`
 }
 
 function describeStaleness(
@@ -176,7 +184,7 @@ function describeStaleness(
 ): readonly string[] {
   if (replay.isApproximate)
     return [
-      `the backup was behind at that time, so revisions after ${replay.revision} may also be from before it: choose those by revision`,
+      `the backup was behind at that time, so revisions after ${replay.revision} may also predate it: restore by revision to include them`,
     ]
   if (target.revision !== Infinity || replay.hasPassedTarget) return []
   if (target.time === Infinity) return describeLostTail(timeline)
@@ -192,7 +200,7 @@ function describeClock({ clockResets }: Timeline, { time }: Target): readonly st
   const again = clockResets.find(({ from, to }) => to <= time && time < from)
   if (!again) return []
   return [
-    `the clock of the backup was set back after revision ${again.after}, and has shown that time twice: if this is the wrong state, choose one by revision`,
+    `the backup agent's clock was set back after revision ${again.after}, so the requested time is ambiguous: if this is the wrong state, restore by revision`,
   ]
 }
 

@@ -1,24 +1,30 @@
-/** Heartbeats and retention. Their failures leave the archive restorable, so they are warnings in the status. */
+/**
+ * Heartbeats and retention. Failures are reported as warnings, because the archive remains
+ * restorable.
+ */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { alongside, sleep, type Task } from '../base/tasks.ts'
-import type { ChainKeeper } from './chain-keeper.ts'
+import type { ChainManager } from './chain-manager.ts'
 import type { Journal } from './journal.ts'
-import type { Runner } from './options.ts'
+import type { AgentContext } from './options.ts'
 import { Ownership } from './ownership.ts'
 import { Problems } from './problems.ts'
 import { removeExpired } from './retention.ts'
 import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
 
-/** Each attempt lists the archive, and a policy that forbids deletions is not fixed quickly. */
+/**
+ * Back off for a long time: each attempt lists the archive, and permission errors are rarely fixed
+ * quickly.
+ */
 const INTERVALS_PER_DELETION = 720
 
 export class Housekeeping {
   /** Describes another cluster that writes to the archive. */
   conflict: string | null = null
-  readonly #runner: Runner
-  readonly #keeper: ChainKeeper
+  readonly #runner: AgentContext
+  readonly #keeper: ChainManager
   readonly #ownership: Ownership
   readonly #problems: Problems
   readonly #onChange: () => void
@@ -27,8 +33,8 @@ export class Housekeeping {
   #expireFrom: ArchiveFile | null = null
 
   constructor(
-    runner: Runner,
-    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainKeeper },
+    runner: AgentContext,
+    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainManager },
     onChange: () => void,
   ) {
     this.#runner = runner
@@ -42,7 +48,7 @@ export class Housekeeping {
     return [...this.#problems.all, ...this.#standbyWarnings]
   }
 
-  /** Separate loops, because a long listing must not delay a heartbeat. */
+  /** Runs the tasks in separate loops, so that a long listing cannot delay a heartbeat. */
   run(signal: AbortSignal): Promise<never> {
     const repeat =
       (what: string, task: Task<void>): Task<never> =>
@@ -64,7 +70,7 @@ export class Housekeeping {
     return this.#renew(true, signal)
   }
 
-  /** Schedules the removal of expired files. `previous` is the full backup before the newest. */
+  /** Schedules the removal of expired files. `previous` is the second-newest full backup. */
   expire(previous: ArchiveFile): void {
     if (this.#runner.keepMs === Infinity) return
     this.#expireFrom = previous

@@ -17,40 +17,40 @@ import {
   type Request,
 } from '../protocol/messages.ts'
 import { PROBE } from './contacts.ts'
-import { Claimants } from './claimants.ts'
-import { handVoteOver } from './hand-over.ts'
-import { type Parts, succeeds } from './parts.ts'
-import { isChanging, Steward } from './steward.ts'
-import { Survey, URGENT_TIMEOUTS } from './survey.ts'
+import { ClusterIdConflicts } from './cluster-id-conflicts.ts'
+import { handVoteOver } from './vote-transfer.ts'
+import { type MemberContext, succeeds } from './context.ts'
+import { isChanging, Autopilot } from './autopilot.ts'
+import { PeerPoller, URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** A member says nothing of a wait that is as short as an election. */
+/** Waits shorter than this many election timeouts are not logged. */
 const QUIET_TIMEOUTS = 2
 
-/** Keeps a running node in its cluster, from its start to its close. */
+/** Manages a running node's cluster membership from startup to shutdown. */
 export class Supervisor {
-  readonly steward: Steward
-  readonly survey: Survey
-  readonly claimants: Claimants
+  readonly autopilot: Autopilot
+  readonly poller: PeerPoller
+  readonly conflicts: ClusterIdConflicts
   readonly #node: RaftNode
-  readonly #parts: Parts
-  /** What the start waits for once there is a leader; null after the start. */
-  #awaited: string | null = 'the log of the leader'
+  readonly #context: MemberContext
+  /** The condition blocking startup once a leader exists. Null after startup. */
+  #awaited: string | null = 'its log to catch up with the leader'
 
-  constructor(node: RaftNode, parts: Parts, checked: Replies) {
+  constructor(node: RaftNode, context: MemberContext, checked: Replies) {
     this.#node = node
-    this.#parts = parts
-    this.steward = new Steward(node, parts)
-    this.survey = new Survey(node, parts, this.steward, checked)
-    this.claimants = new Claimants(parts)
+    this.#context = context
+    this.autopilot = new Autopilot(node, context)
+    this.poller = new PeerPoller(node, context, this.autopilot, checked)
+    this.conflicts = new ClusterIdConflicts(context)
   }
 
-  /** Resolves when the node has caught up, and has taken a vote if that makes the cluster safer. */
+  /** Resolves once the node has caught up and, if that improves fault tolerance, been promoted. */
   async settle(): Promise<void> {
-    const { self, settings, lifetime, presence } = this.#parts
+    const { self, settings, lifetime, presence } = this.#context
     if (self.address !== NO_ADDRESS) {
       lifetime.spawn(this.#follow())
-      lifetime.spawn(this.#patrol())
+      lifetime.spawn(this.#runPeriodicChecks())
     }
     while (!(await lifetime.wait(() => succeeds(this.#node.read()))))
       await lifetime.sleep(settings.node.tickMs)
@@ -60,40 +60,46 @@ export class Supervisor {
     if (presence.phase === 'starting') presence.phase = 'serving'
   }
 
-  /** Gives the vote of this member to a learner. A learner only says that it cannot take one. */
+  /**
+   * Announces shutdown. A voter transfers its vote, and a learner becomes ineligible for promotion.
+   */
   async resign(): Promise<void> {
-    const { settings, presence } = this.#parts
+    const { settings, presence } = this.#context
     presence.phase = 'closing'
-    if (settings.handOver) await handVoteOver(this.#node, this.#parts, () => this.#sendToLeader())
+    if (settings.handOver) await handVoteOver(this.#node, this.#context, () => this.#sendToLeader())
   }
 
-  /** Undefined if there is no leader, if it is of release 0.2, or if it does not respond. */
+  /**
+   * Fetches the leader's report. Returns undefined if the leader is unknown, unresponsive or
+   * running release 0.2.
+   */
   async askLeader(): Promise<Report | undefined> {
     const reply = await this.#sendToLeader()
     return hasData(reply) ? reply.report : undefined
   }
 
   async reply(request: Request): Promise<Reply> {
-    const { settings, presence, links } = this.#parts
+    const { settings, presence, links } = this.#context
     const { clusterId } = presence.sender
-    this.claimants.note(request)
+    this.conflicts.note(request)
     if (clusterId === undefined || (request.clusterId ?? clusterId) === clusterId) {
-      this.steward.note(request.from)
-      if (request.absences !== undefined) this.steward.attendance.inherit(request.absences)
-      await this.steward.change(request)
+      this.autopilot.note(request.from)
+      if (request.absences !== undefined) this.autopilot.failureDetector.inherit(request.absences)
+      await this.autopilot.change(request)
     }
     const { membership, durableIndex } = this.#node.status()
-    // After a crash this member would be empty again, while others acted on its reply.
+    // Do not advertise a membership until it is durable, because peers would act on state that a
+    // crash could erase.
     if (durableIndex === 0) return { state: 'starting', from: presence.sender }
     const heard = membership.peers
       .map(({ id }) => id)
       .filter((id) => links.silentMs(id) < settings.electionMs)
-    return { ...presence.reply, heard, report: this.steward.report(request.from?.id) }
+    return { ...presence.reply, heard, report: this.autopilot.report(request.from?.id) }
   }
 
   /** Resolves when the removal is committed. */
   async remove(peer: Peer, { signal }: Waiting): Promise<void> {
-    const { self, settings, lifetime, contacts } = this.#parts
+    const { self, settings, lifetime, contacts } = this.#context
     const { environment, node, name } = settings
     const deadline = environment.now() + node.requestTimeoutTicks * node.tickMs
     if (this.#node.status().membership.peers.every(({ id }) => id === peer.id))
@@ -117,30 +123,30 @@ export class Supervisor {
   }
 
   async #findAwaited(): Promise<string | null> {
-    const { id, address } = this.#parts.self
+    const { id, address } = this.#context.self
     const status = this.#node.status()
     const { voters, peers } = status.membership
     if (isChanging(status)) return 'the end of a membership change'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // A voter reports too: the leader may still hold that it is closing, and would give its vote away.
+    // Voters must report too, or the leader could demote them based on a stale `closing` phase.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply of the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
     if (reply.from !== undefined)
       return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
-    // A leader of release 0.2 gives no advice, and promotes one learner at a time.
+    // A 0.2 leader sends no report and promotes one learner at a time.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
-    return isBesideVoter || voters.length < (this.#parts.settings.voters ?? DEFAULT_VOTERS)
+    return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
       : null
   }
 
   async #sendToLeader(): Promise<Reply | undefined> {
-    const { self, settings, lifetime, contacts, presence } = this.#parts
+    const { self, settings, lifetime, contacts, presence } = this.#context
     const status = this.#node.status()
-    const id = this.survey.findLeader(status)
+    const id = this.poller.findLeader(status)
     const leader = id === self.id ? self : status.membership.peers.find((peer) => peer.id === id)
     if (leader === undefined) return undefined
     const own: Request = {
@@ -150,48 +156,49 @@ export class Supervisor {
       peer: self,
     }
     const reply = leader === self ? this.reply(own) : contacts.send(leader.address, PROBE)
-    // With its handshakes, a request to a distant leader can take longer than an election timeout.
+    // Including handshakes, a request to a distant leader can take longer than an election timeout.
     for (;;) {
       const received = await lifetime.within(settings.electionMs, reply)
       if (received !== undefined || leader === self) return received
-      if (this.survey.findLeader(this.#node.status()) !== id) return undefined
+      if (this.poller.findLeader(this.#node.status()) !== id) return undefined
     }
   }
 
   async #follow(): Promise<void> {
-    const { self, links } = this.#parts
+    const { self, links } = this.#context
     let wasLeader = false
     for await (const { role, membership } of this.#node.watch()) {
       links.spareLearners(self.id, membership)
-      if (role === 'leader' && !wasLeader) this.steward.beginTerm()
-      if (role === 'leader') this.survey.askWhoIsDue()
+      if (role === 'leader' && !wasLeader) this.autopilot.beginTerm()
+      if (role === 'leader') this.poller.pollDuePeers()
       wasLeader = role === 'leader'
     }
   }
 
-  async #patrol(): Promise<never> {
-    const { self, settings, lifetime, links } = this.#parts
+  async #runPeriodicChecks(): Promise<never> {
+    const { self, settings, lifetime, links } = this.#context
     const { environment, electionMs } = settings
     let waiting: { readonly log: WaitingLog; readonly fromMs: number } | null = null
     for (;;) {
       await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
       links.endExpiredDetours()
-      this.steward.attendance.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
-      this.survey.askWhoIsDue()
-      lifetime.spawn(this.steward.change())
+      this.autopilot.failureDetector.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
+      this.poller.pollDuePeers()
+      lifetime.spawn(this.autopilot.change())
       const awaited = this.#describeAwaited(this.#node.status())
       if (awaited === null) waiting = null
       else {
         const fromMs = environment.now() + QUIET_TIMEOUTS * electionMs
         waiting ??= { log: new WaitingLog(self, settings), fromMs }
-        if (environment.now() >= waiting.fromMs) waiting.log.report(awaited, this.#parts.data.last)
+        if (environment.now() >= waiting.fromMs)
+          waiting.log.report(awaited, this.#context.data.last)
       }
     }
   }
 
   #describeAwaited(status: NodeStatus): string | null {
-    return this.survey.findLeader(status) === null
-      ? awaitedByMember(status.membership, this.#parts.data.last, this.survey.replies)
+    return this.poller.findLeader(status) === null
+      ? awaitedByMember(status.membership, this.#context.data.last, this.poller.replies)
       : this.#awaited
   }
 }

@@ -1,11 +1,11 @@
 /**
- * What a member must wait for before it completes its start or its close. Until then the cluster
- * tolerates fewer failures than it could, so a rollout must not continue.
+ * Conditions that block a member's startup or shutdown. They pause a rolling restart while fault
+ * tolerance is reduced.
  */
 import type { NodeId } from '@coracle/raft-core'
 import { DEFAULT_VOTERS } from '../options.ts'
 import { nextRepair, type Policy } from './healing.ts'
-import type { Roster, Standing } from './roster.ts'
+import type { Roster, MemberStatus } from './roster.ts'
 import {
   hasMajority,
   hasOutlasted,
@@ -14,9 +14,9 @@ import {
   isUnheard,
   listCandidates,
   listVoters,
-} from './standing.ts'
+} from './member-status.ts'
 
-/** The hand-over is under way: a successor is catching up, or is about to be promoted. */
+/** A vote transfer is in progress: the successor is catching up or about to be promoted. */
 export const SUCCESSOR = 'another member to take its vote'
 
 export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
@@ -25,13 +25,13 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
   return (isClosing(member) ? awaitedByClose : awaitedByStart)(member, roster, policy)
 }
 
-function awaitedByClose(member: Standing, roster: Roster, policy: Policy): string | undefined {
+function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): string | undefined {
   if (!member.isVoter) return undefined
   if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
   const voters = listVoters(roster)
-  // A leader that was just elected does not know yet which learners run, and which voters are gone. One that
-  // hears no majority may be cut off itself.
-  const mayRun = (each: Standing): boolean =>
+  // Liveness is uncertain just after an election, or when the leader has no quorum and may itself
+  // be partitioned.
+  const mayRun = (each: MemberStatus): boolean =>
     !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
     return 'a learner to answer'
@@ -43,9 +43,9 @@ function awaitedByClose(member: Standing, roster: Roster, policy: Policy): strin
     : undefined
 }
 
-function awaitedByStart(member: Standing, roster: Roster, policy: Policy): string | undefined {
+function awaitedByStart(member: MemberStatus, roster: Roster, policy: Policy): string | undefined {
   if (member.isVoter) return undefined
-  if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
+  if (!member.isCaughtUp || !member.isPrompt) return 'its log to catch up with the leader'
   if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))
     return 'its promotion'
   if (roster.some(isUnheard)) return 'the leader to ask all members for their options'

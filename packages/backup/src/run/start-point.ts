@@ -1,4 +1,4 @@
-/** Decides where an agent continues: after the last file, after a gap, or in a new timeline. */
+/** Determines where an agent resumes: after the last file, after a gap, or in a new timeline. */
 import { randomBytes } from 'node:crypto'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
@@ -8,13 +8,13 @@ import { lastActiveTime, readOrigin, scanTimeline, type Timeline } from '../arch
 import { BackupError, describe, isUnreadable } from '../base/error.ts'
 import type { ChainFiles } from './chain.ts'
 import { type TakenSnapshot, takeSnapshot, toFullFacts } from './full.ts'
-import { compareHistory, fetchPosition, fetchVoters, type Verdict } from './history.ts'
-import type { Runner } from './options.ts'
+import { compareHistory, fetchPosition, fetchVoters, type HistoryComparison } from './history.ts'
+import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
-/** The point from which a session follows the cluster. Exactly one of `chain`, `damage` and `snapshot` is set. */
-export interface Beginning {
+/** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
+export interface StartPoint {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header
   /** The files up to `last` contain every write from before this time. */
@@ -22,29 +22,35 @@ export interface Beginning {
   readonly chain: ChainFiles | null
   /** Why the files up to `last` cannot be restored. */
   readonly damage: string | null
-  /** The session uploads it as `last`, and disposes of it. */
+  /** A snapshot that the session must upload as `last` and then dispose. */
   readonly snapshot: TakenSnapshot | null
-  /** The newest full backup that the timeline already has. */
+  /** The timeline's newest existing full backup. */
   readonly previousFull: ArchiveFile | undefined
   /** The last time at which the archive was known to be restorable. */
   readonly intactTime: number
   readonly gapTime: number
 }
 
-type Position = Omit<Beginning, 'intactTime' | 'gapTime'>
+type Position = Omit<StartPoint, 'intactTime' | 'gapTime'>
 
-/** Restores raise the revision by much more. Mistaking a long gap for a restore only costs a timeline. */
+/**
+ * A revision jump this large is treated as a restore. A false positive only starts an extra
+ * timeline.
+ */
 const RESTORE_JUMP = 1_000_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** A smaller full backup is read at every start, even if it has the right size. */
+/** Full backups up to this size are re-verified on every start, even if their size matches. */
 const REREAD_BYTES = 16 << 20
 
-/** Rejects with `OTHER_CLUSTER` before it writes anything. */
+/**
+ * Rejects with `OTHER_CLUSTER`, without writing anything, if the archive belongs to another
+ * cluster.
+ */
 export async function begin(
-  runner: Runner,
+  runner: AgentContext,
   key: StatusKey,
   signal: AbortSignal,
-): Promise<Beginning> {
+): Promise<StartPoint> {
   const { client, archive, now } = runner
   const status = await key.read(signal)
   const timeline = await findTimeline(runner, status, signal)
@@ -80,19 +86,22 @@ export async function begin(
   return { ...(await beginTimeline(runner, key, before, signal)), ...times }
 }
 
-/** The present time if the archive lacks what was saved at its address, and otherwise the last gap's time. */
-function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | null): number {
+/**
+ * Returns the updated gap time: now if the saved timeline is missing from the archive, otherwise
+ * unchanged.
+ */
+function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
   const { archive, log, now } = runner
   const { to, revision, timeline, gapTime } = status
   if (to !== archive.address || revision === 0 || found?.name === timeline) return gapTime
-  const message = `${archive.address} lacks timeline ${timeline}, which was saved there: it was deleted, or the runners do not share this directory`
+  const message = `${archive.address} no longer contains timeline ${timeline}: it was deleted, or the agents do not share this directory`
   log({ level: 'warn', type: 'backup-gap', message })
   return now()
 }
 
-/** The timeline that the status names, or else the newest. */
+/** Finds the timeline recorded in the status, falling back to the newest timeline. */
 async function findTimeline(
-  { archive }: Runner,
+  { archive }: AgentContext,
   status: BackupStatus,
   signal: AbortSignal,
 ): Promise<Timeline | null> {
@@ -104,9 +113,9 @@ async function findTimeline(
   return null
 }
 
-/** Null if the file is unreadable, which must not stop all future backups. */
+/** Returns null if the file is unreadable, so that one bad file cannot block future backups. */
 async function readLastHeader(
-  { archive, log }: Runner,
+  { archive, log }: AgentContext,
   { name }: ArchiveFile,
   signal: AbortSignal,
 ): Promise<Header | null> {
@@ -119,11 +128,14 @@ async function readLastHeader(
   }
 }
 
-/** A recovered cluster has the ID and the history of the original, which may still be running. */
+/**
+ * Detects a recovered cluster, which shares its ID and history with an original that may still be
+ * running.
+ */
 async function isSameCluster(
-  { client, agent, now }: Runner,
+  { client, agent, now }: AgentContext,
   { heartbeat, last }: Timeline,
-  verdict: Verdict,
+  verdict: HistoryComparison,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (verdict === 'diverged') return false
@@ -133,7 +145,8 @@ async function isSameCluster(
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
   if (verdict === 'continues') return true
-  // Skipped revisions look like a compaction, but a real gap requires that no agent was keeping up.
+  // A revision bump looks like a compaction, but a compaction gap cannot occur while another agent
+  // is keeping up.
   if (heartbeat?.agent !== agent && remainingMs(heartbeat, now()) > 0) return false
   return (await fetchPosition(client, signal)).revision - last.revision < RESTORE_JUMP
 }
@@ -145,7 +158,7 @@ interface TimelineEnd {
 }
 
 async function resume(
-  { archive }: Runner,
+  { archive }: AgentContext,
   status: BackupStatus,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
@@ -169,7 +182,7 @@ async function resume(
 }
 
 async function bridgeGap(
-  runner: Runner,
+  runner: AgentContext,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
 ): Promise<Position> {
@@ -185,15 +198,18 @@ async function bridgeGap(
   }
 }
 
-/** The cluster learns its lineage first, or the next agent would take these files for another cluster's. */
+/**
+ * Stores the lineage in the cluster before writing files, or the next agent would attribute them to
+ * another cluster.
+ */
 async function beginTimeline(
-  runner: Runner,
+  runner: AgentContext,
   key: StatusKey,
   before: { readonly status: BackupStatus; readonly timeline: Timeline | null },
   signal: AbortSignal,
 ): Promise<Position> {
   const { client, archive, now } = runner
-  // If this clock is behind the previous agent's, the two timelines must still not appear to overlap.
+  // Compensate for clock skew so that the new timeline does not appear to overlap the previous one.
   const ended = before.timeline
     ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
     : 0
@@ -209,11 +225,11 @@ async function beginTimeline(
 }
 
 async function beginWithSnapshot(
-  runner: Runner,
+  runner: AgentContext,
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {
-  // The mark comes first, so that a change during the snapshot is noticed.
+  // Read the auth fingerprint first, so that changes during the snapshot are detected.
   const header = { ...next.header, usersMark: await fetchUsersMark(runner, signal) }
   const snapshot = await takeSnapshot(runner, signal)
   const facts = toFullFacts(timeline, snapshot)

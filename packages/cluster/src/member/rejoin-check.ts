@@ -9,37 +9,40 @@ import {
   awaitedByReturning,
   isConfirmed,
   listAsked,
-  type Return,
+  type RejoinState,
   toClaim,
-} from '../protocol/returning.ts'
-import type { Question } from './contacts.ts'
-import type { Parts } from './parts.ts'
-import { URGENT_TIMEOUTS } from './survey.ts'
+} from '../protocol/rejoin.ts'
+import type { OutgoingRequest } from './contacts.ts'
+import type { MemberContext } from './context.ts'
+import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** A member with data. It runs no node until its contacts, its peers and its callers agree with that. */
-export class Returner {
-  readonly #parts: Parts
+/** Validates a restarting member's data against its contacts and peers before the node starts. */
+export class RejoinCheck {
+  readonly #context: MemberContext
   readonly #sinceMs: number
-  /** The members with data of another cluster or another membership that have called. */
+  /** Addresses of non-empty members that contacted us but are not in our membership. */
   readonly #callers = new Set<string>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#sinceMs = parts.settings.environment.now()
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.#sinceMs = context.settings.environment.now()
   }
 
   reply({ from }: Request): Reply {
-    const { reply } = this.#parts.presence
+    const { reply } = this.#context.presence
     const isPeer = reply.membership.peers.some(({ id }) => id === from?.id)
     if (from !== undefined && from.phase !== 'empty' && !isPeer && this.#callers.size < MAX_CALLERS)
       this.#callers.add(from.address)
     return reply
   }
 
-  /** Resolves, with the last replies, when the member may run its node. Rejects if it must not. */
+  /**
+   * Resolves with the latest replies once it is safe to start the node. Rejects if the data must
+   * not be used.
+   */
   async check(): Promise<Replies> {
-    const { self, settings, lifetime, contacts, presence } = this.#parts
+    const { self, settings, lifetime, contacts, presence } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()
     for (;;) {
@@ -52,18 +55,20 @@ export class Returner {
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // In the same turn as the decision: whoever calls from now on must give way.
+    // Set synchronously with the decision, so that any conflicting member that probes later backs
+    // off.
     presence.phase = 'starting'
     return replies
   }
 
   async #ask(addresses: readonly string[], claim: Claim): Promise<Replies> {
-    const { settings, contacts, lifetime } = this.#parts
-    const ask = (address: string): Question => ({
+    const { settings, contacts, lifetime } = this.#context
+    const ask = (address: string): OutgoingRequest => ({
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // A request to a machine that is down takes longer than an empty founder listens after its start.
+    // Resend periodically, because a request to a down host takes longer to time out than the
+    // bootstrap delay.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
@@ -73,8 +78,8 @@ export class Returner {
       .finally(stopCalling)
   }
 
-  #situate(replies: Replies): Return {
-    const { self, settings, contacts, presence, data } = this.#parts
+  #situate(replies: Replies): RejoinState {
+    const { self, settings, contacts, presence, data } = this.#context
     return {
       self,
       own: presence.reply,

@@ -1,16 +1,22 @@
-/** Races that need several lost disks or crashes within one request, with the other founder scripted. */
+/**
+ * Bootstrap races involving several disk losses or crashes during one request. The second member is
+ * a stub.
+ */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
-import { findAdmission, foundingMembership } from '../src/protocol/founding.ts'
+import { findAdmission, foundingMembership } from '../src/protocol/bootstrap.ts'
 import type { Reply } from '../src/protocol/messages.ts'
 import { start, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b']
 
-/** Starts a, while b replies that it is empty. Returns a function that asks a for its state. */
+/**
+ * Starts member a with a stub b that reports empty storage. Returns a function that queries a's
+ * state.
+ */
 function startFirstFounder(
   nextId: (requestType: string) => string,
   options: ClusterOptions = {},
@@ -20,14 +26,14 @@ function startFirstFounder(
   const reply = async (request: string) =>
     JSON.stringify({ state: 'empty', id: nextId(JSON.parse(request).type), founders })
   const port = network.attach({ ...peer, timeoutMs: 0, reply })
-  // It waits for the vote of b until the test aborts it.
+  // Startup blocks on b's vote until the test aborts it.
   start({ ...options, network, address: 'a', founders }).catch(() => {})
   return async () =>
     JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
 }
 
-test('founding starts over if a founder has another id in the second round', async () => {
-  // The first round is repeated while the founder listens, so only the second one counts.
+test('bootstrap restarts if a member ID changes between rounds', async () => {
+  // Count only second rounds, because the first round repeats during the bootstrap delay.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
     if (type === 'found' && ++secondRounds === 1) return 'second'
@@ -37,7 +43,7 @@ test('founding starts over if a founder has another id in the second round', asy
   expect(await ask()).toMatchObject({ membership: { voters: expect.arrayContaining(['third']) } })
 })
 
-test('a founder tells of the founding only when it is durable', async () => {
+test('the initial membership is advertised only after it is durable', async () => {
   const states: string[] = []
   let isAsked = false
   const sync = async (): Promise<void> => {
@@ -59,13 +65,13 @@ const [a, b] = [
 const EMPTY: Reply = { state: 'empty', id: 'b', founders }
 const byAddress = (replies: Record<string, Reply>) => new Map(Object.entries(replies))
 
-test('no cluster is founded with a founder that has another list', () => {
+test('does not bootstrap if the founders lists differ', () => {
   expect(foundingMembership(a, founders, byAddress({ b: EMPTY }))).not.toBeNull()
   const other = { ...EMPTY, founders: ['b', 'c'] }
   expect(foundingMembership(a, founders, byAddress({ b: other }))).toBeNull()
 })
 
-test('no cluster is founded while a contact that is no founder has one', () => {
+test('does not bootstrap if another contact already belongs to a cluster', () => {
   const replies = byAddress({ b: EMPTY, c: { state: 'starting' } })
   expect(foundingMembership(a, founders, replies)).toBeNull()
 })

@@ -7,76 +7,87 @@ import type {
   RaftNode,
 } from '@coracle/raft-core'
 import { describePeer } from '../protocol/describe.ts'
-import { ANNOUNCED_TIMEOUTS } from '../protocol/founding.ts'
+import { ANNOUNCED_TIMEOUTS } from '../protocol/bootstrap.ts'
 import { type Changes, nextRepair, type Policy, requestedChange } from '../protocol/healing.ts'
 import type { Phase, Report, Request, Sender } from '../protocol/messages.ts'
 import { awaitedInRollout } from '../protocol/rollout.ts'
-import { type History, type Roster, type Statement, toRoster } from '../protocol/roster.ts'
-import { Attendance } from './attendance.ts'
-import type { Question } from './contacts.ts'
-import { type Parts, succeeds } from './parts.ts'
+import { type History, type Roster, type AdvertisedState, toRoster } from '../protocol/roster.ts'
+import { FailureDetector } from './failure-detector.ts'
+import type { OutgoingRequest } from './contacts.ts'
+import { type MemberContext, succeeds } from './context.ts'
 
-/** Keeps what the members say of themselves, and changes the membership while the node leads. */
-export class Steward {
-  readonly attendance: Attendance
+/** Tracks each member's advertised state and, on the leader, makes automatic membership changes. */
+export class Autopilot {
+  readonly failureDetector: FailureDetector
   readonly #node: RaftNode
-  readonly #parts: Parts
-  readonly #statements = new Map<NodeId, Statement>()
+  readonly #context: MemberContext
+  readonly #statements = new Map<NodeId, AdvertisedState>()
   #twoVotersSinceMs: number | null = null
-  /** The learners that are being asked before their promotion. */
+  /** Learners with a pre-promotion probe in flight. */
   readonly #consulted = new Set<NodeId>()
 
-  constructor(node: RaftNode, parts: Parts) {
+  constructor(node: RaftNode, context: MemberContext) {
     this.#node = node
-    this.#parts = parts
-    this.attendance = new Attendance(parts)
+    this.#context = context
+    this.failureDetector = new FailureDetector(context)
   }
 
-  /** The probe of this member. That of a leader passes on what its successor must know. */
-  get probe(): Question {
+  /**
+   * The probe request to send. A leader includes member downtimes so that the next leader inherits
+   * them.
+   */
+  get probe(): OutgoingRequest {
     const status = this.#node.status()
-    const absences = status.role === 'leader' ? this.attendance.listAbsences(status) : undefined
+    const absences =
+      status.role === 'leader' ? this.failureDetector.listAbsences(status) : undefined
     return { type: 'probe', absences }
   }
 
   note(sender: Sender | undefined): void {
     if (sender === undefined) return
-    const { self, settings, links } = this.#parts
+    const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
-    if (id === self.id && process !== this.#parts.presence.process) return
-    // Before that phase it may be a copy, and after it the membership has its address.
+    if (id === self.id && process !== this.#context.presence.process) return
+    // Override the address only while the peer is starting. Earlier it could be a clone, and later
+    // the membership is up to date.
     if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return
     const known = this.#statements.get(id)
     const isSameProcess = known?.sender?.process === process
-    // A process does not return from closing, so any other word of it was overtaken.
+    // `closing` is a terminal phase, so any other phase from the same process is stale.
     if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
     this.#statements.set(id, { sender, sinceMs: settings.environment.now() })
   }
 
-  /** The members at this address have had their chance to speak. */
+  /** Marks the members at this address as probed, even if they reported no state. */
   noteAsked(address: string): void {
-    const sinceMs = this.#parts.settings.environment.now()
+    const sinceMs = this.#context.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)
       if (peer.address === address && !this.#statements.has(peer.id))
         this.#statements.set(peer.id, { sender: null, sinceMs })
   }
 
-  /** Undefined if the member has not been asked. */
+  /** Returns undefined if the member has not been probed. */
   findPhase(id: NodeId): Phase | undefined {
     const statement = this.#statements.get(id)
     return statement && (statement.sender?.phase ?? 'serving')
   }
 
-  /** Only the leader is told of every change, so a new one asks anew. */
+  /**
+   * Clears cached state after an election. It may be stale, because members report changes only to
+   * the leader.
+   */
   beginTerm(): void {
-    this.attendance.beginTerm()
+    this.failureDetector.beginTerm()
     this.#statements.clear()
     this.#twoVotersSinceMs = null
   }
 
-  /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
+  /**
+   * Attempts one membership change if this node is the leader. Callers retry until the change takes
+   * effect.
+   */
   async change(request?: Request): Promise<void> {
     let status = this.#node.status()
     let changes = this.#plan(status, request)
@@ -92,10 +103,10 @@ export class Steward {
     const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
     const { voters, learners } = this.#node.status().membership
     const fields = { voters: voters.length, learners: learners.length }
-    this.#parts.settings.log({ level: 'info', type: 'membership-changed', message, fields })
+    this.#context.settings.log({ level: 'info', type: 'membership-changed', message, fields })
   }
 
-  /** Undefined unless the node leads. */
+  /** Returns the replication report, or undefined if this node is not the leader. */
   report(to?: NodeId): Report | undefined {
     const status = this.#node.status()
     if (status.role !== 'leader') return undefined
@@ -115,9 +126,12 @@ export class Steward {
     return { progress, awaited }
   }
 
-  /** A learner may have begun to close since its last word. False unless all of them have replied. */
+  /**
+   * Probes learners before promotion in case they are shutting down. Returns true if all of them
+   * reply.
+   */
   async #consult(ids: readonly NodeId[]): Promise<boolean> {
-    const { contacts } = this.#parts
+    const { contacts } = this.#context
     if (ids.some((id) => this.#consulted.has(id))) return false
     const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
     const ask = async ({ id, address }: Peer): Promise<boolean> => {
@@ -125,7 +139,7 @@ export class Steward {
       const reply = await contacts.send(address, this.probe)
       this.#consulted.delete(id)
       this.note(reply.from)
-      // Another member may answer at that address. One of release 0.2 does not name itself.
+      // Check the ID, because the address may have been reused. Release 0.2 does not send its ID.
       return reply.state === 'member' && (reply.from?.id ?? id) === id
     }
     return (await Promise.all(learners.map(ask))).every(Boolean)
@@ -139,16 +153,16 @@ export class Steward {
   }
 
   #toRoster(status: NodeStatus): Roster {
-    const { settings, presence } = this.#parts
+    const { settings, presence } = this.#context
     this.note(presence.sender)
     for (const id of this.#statements.keys())
       if (!status.membership.peers.some((peer) => peer.id === id)) this.#statements.delete(id)
-    const findHistory = (id: NodeId): History => this.attendance.findHistory(id, status)
+    const findHistory = (id: NodeId): History => this.failureDetector.findHistory(id, status)
     return toRoster(status, this.#statements, findHistory, settings)
   }
 
   #toPolicy({ membership }: NodeStatus): Policy {
-    const { settings } = this.#parts
+    const { settings } = this.#context
     const nowMs = settings.environment.now()
     this.#twoVotersSinceMs =
       membership.voters.length === 2 ? (this.#twoVotersSinceMs ?? nowMs) : null
@@ -156,7 +170,10 @@ export class Steward {
   }
 }
 
-/** A change is not complete while it is uncommitted or joint, or while a leader without a vote hands over. */
+/**
+ * True while the membership is uncommitted or joint, or a demoted leader is still transferring
+ * leadership.
+ */
 export function isChanging(status: NodeStatus): boolean {
   const { id, role, membership, membershipIndex, commitIndex } = status
   if (membershipIndex > commitIndex || membership.outgoing.length > 0) return true

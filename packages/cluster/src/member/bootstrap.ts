@@ -7,7 +7,7 @@ import {
   foundingDelayMs,
   foundingMembership,
   isSameList,
-} from '../protocol/founding.ts'
+} from '../protocol/bootstrap.ts'
 import {
   findAddress,
   isDeployedWith,
@@ -25,40 +25,46 @@ import {
   type Reply,
   type Request,
 } from '../protocol/messages.ts'
-import { PROBE, type Question } from './contacts.ts'
-import type { Parts } from './parts.ts'
+import { PROBE, type OutgoingRequest } from './contacts.ts'
+import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * A member with an empty storage. It runs no node until it knows its cluster.
+ * Bootstraps or joins a cluster for a member with empty storage, before its node starts.
  *
- * Replies can outlive the disk of their sender. A founds, tells B, loses its disk, and finds B and C
- * empty, since the reply to B is still in flight. If A founded again and B then accepted that reply,
- * their logs would start with different entries. So founding takes two rounds with the same ids,
- * which prove that all founders were empty at one moment, and the second round makes each of them
- * discard the replies to its earlier requests.
+ * Bootstrap must tolerate stale replies. Suppose A bootstraps, replies to B and loses its disk.
+ * While that reply is in flight, B and C still appear empty. If A bootstrapped again and B then
+ * accepted the old reply, their logs would start with different entries. Bootstrap therefore needs
+ * two rounds with identical IDs, proving that all initial members were empty at the same time. The
+ * second round also makes each member discard replies to its earlier requests.
  */
-export class Newcomer {
-  readonly #parts: Parts
+export class Bootstrap {
+  readonly #context: MemberContext
   readonly #foundsFromMs: number
-  /** Members that have called, and until when they are waited for unless they prove to be strangers. */
+  /**
+   * Expiry times of members that contacted us. They block bootstrap unless they belong to an
+   * unrelated cluster.
+   */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
-  /** The cluster to enter, as it was last seen. */
+  /** Last known state of the cluster to join. */
   #cluster: MemberReply | undefined
-  /** Where members of it have replied. One that falls silent may be its last survivor. */
+  /**
+   * Addresses where that cluster was seen. Unreachable addresses are kept, because they may hold
+   * the last copy of the data.
+   */
   readonly #survivors = new Set<string>()
   #isAdmitted = false
-  /** The replies in flight are void. */
+  /** If true, in-flight replies are stale and must be discarded. */
   #isFenced = false
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#foundsFromMs = parts.settings.environment.now() + foundingDelayMs(parts.settings)
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.#foundsFromMs = context.settings.environment.now() + foundingDelayMs(context.settings)
   }
 
   reply({ type, peer, from: caller }: Request): Reply {
-    const { self, settings, presence } = this.#parts
+    const { self, settings, presence } = this.#context
     const from = presence.sender
     if (this.#isAdmitted) return { state: 'starting', from }
     if (type === 'found') this.#isFenced = true
@@ -72,9 +78,9 @@ export class Newcomer {
     return { state: 'empty', from, id: self.id, founders: settings.founders, isJoining, callers }
   }
 
-  /** Resolves when this member has founded a cluster, or one lists it. */
+  /** Resolves once this member has bootstrapped a cluster or been added to one. */
   async admission(): Promise<Admission> {
-    const { self, settings, lifetime } = this.#parts
+    const { self, settings, lifetime } = this.#context
     if (settings.founders.length + settings.join.length === 0)
       throw new TypeError('a member with an address and an empty storage requires founders or join')
     const waiting = new WaitingLog(self, settings)
@@ -94,7 +100,7 @@ export class Newcomer {
   }
 
   #enter(replies: Replies): Admission | null {
-    const { self } = this.#parts
+    const { self } = this.#context
     throwIfRemoved(self, replies)
     const listed = findAddress(self.id, newestReply(membersAmong(replies)))
     throwIfCopy(self, listed, replies)
@@ -102,7 +108,7 @@ export class Newcomer {
   }
 
   async #found(replies: Replies): Promise<Admission | null> {
-    const { self, settings } = this.#parts
+    const { self, settings } = this.#context
     const { founders, environment, log } = settings
     if (environment.now() < this.#foundsFromMs) return null
     const membership = foundingMembership(self, founders, replies)
@@ -114,16 +120,19 @@ export class Newcomer {
     return { membership }
   }
 
-  /** Asks the members of its cluster to add it, and everybody else `question`. Leaves out strangers. */
-  async #ask(question: Question): Promise<Replies> {
-    const { self, contacts } = this.#parts
+  /**
+   * Sends join requests to known cluster members and `question` to other contacts. Omits replies
+   * from unrelated clusters.
+   */
+  async #ask(question: OutgoingRequest): Promise<Replies> {
+    const { self, contacts } = this.#context
     await contacts.resolve()
     const cluster = this.#cluster
     const members = [
       ...this.#survivors,
       ...(cluster?.membership.peers ?? []).map(({ address }) => address),
     ]
-    const join: Question = { type: 'join', clusterId: cluster?.from?.clusterId }
+    const join: OutgoingRequest = { type: 'join', clusterId: cluster?.from?.clusterId }
     const isFromLeader = (reply: MemberReply): boolean =>
       cluster !== undefined && reply.report !== undefined && isSameCluster(cluster, reply)
     const replies = await contacts.broadcast(
@@ -138,7 +147,7 @@ export class Newcomer {
   }
 
   #learn(replies: Replies): Replies {
-    const { settings, contacts } = this.#parts
+    const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
@@ -147,7 +156,7 @@ export class Newcomer {
       (this.#callers.has(address) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
-    // The options outweigh whoever else has been heard of.
+    // Configured contacts take precedence over discovered peers.
     const chosen = membersAmong(new Map([...intended].filter(([at]) => named.includes(at))))
     const cluster = chooseCluster(chosen.length > 0 ? chosen : membersAmong(intended))
     for (const [address, reply] of replies) {
@@ -166,9 +175,9 @@ export class Newcomer {
     return intended
   }
 
-  /** The addresses at which a cluster of this member may live on. */
+  /** Lists addresses where this member's cluster may still exist. */
   #listAwaited(): readonly string[] {
-    const nowMs = this.#parts.settings.environment.now()
+    const nowMs = this.#context.settings.environment.now()
     for (const [address, untilMs] of this.#callers) {
       if (untilMs > nowMs) continue
       this.#callers.delete(address)
@@ -179,15 +188,18 @@ export class Newcomer {
   }
 
   #describeAwaited(replies: Replies): string {
-    const { self, settings } = this.#parts
+    const { self, settings } = this.#context
     const silent = this.#listAwaited().filter((at) => replies.get(at)?.state === 'unreachable')
     return silent.length === 0 || [...replies.values()].some(hasData)
       ? awaitedByEmpty(self, settings.founders, replies)
-      : `${silent.join(' or ')}, where its cluster was seen. If that is gone for good, restart this member`
+      : `${silent.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, restart this member`
   }
 
-  /** An empty directory can be copied, too: the id in it may belong to a process at another address. */
+  /**
+   * Even an empty data directory contains an ID and can be cloned, so the registered address must
+   * be probed first.
+   */
   #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
-    return listed === undefined || listed === this.#parts.self.address || replies.has(listed)
+    return listed === undefined || listed === this.#context.self.address || replies.has(listed)
   }
 }

@@ -1,51 +1,55 @@
 import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
-import type { Parts } from './parts.ts'
+import type { MemberContext } from './context.ts'
 
-/** A process manager may wait five minutes before it starts a refused member again. */
+/** Outlasts a process manager's restart backoff, which can reach five minutes. */
 const REMEMBERED_MS = 600_000
 
-/** A recovery raises the term by this, and a restore by more. Elections do not come that far. */
+/** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
 const RAISED_TERM = 1_000_000
 
-interface Claimant {
+interface Conflict {
   readonly message: string
   readonly isOutweighing: boolean
   readonly untilMs: number
 }
 
 /**
- * The members that name this one in their options, and have the data of another cluster. They do not
- * start, but this cluster may be the wrong one: empty founders cannot know of a survivor that is down.
+ * Tracks members that list this member as a contact but have a different cluster ID. They fail to
+ * start, yet their data may be authoritative: this cluster may have been bootstrapped while they
+ * were down.
  */
-export class Claimants {
-  readonly #parts: Parts
-  readonly #byAddress = new Map<string, Claimant>()
+export class ClusterIdConflicts {
+  readonly #context: MemberContext
+  readonly #byAddress = new Map<string, Conflict>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(context: MemberContext) {
+    this.#context = context
   }
 
   get warnings(): readonly string[] {
     return [...this.#current.values()].map(({ message }) => message)
   }
 
-  /** This cluster began empty, and an operator has recovered or restored other data for it. */
+  /**
+   * True if this cluster was bootstrapped empty and a conflicting member has recovered or restored
+   * data.
+   */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
   }
 
   note({ from, claim }: Request): void {
-    const { clusterId } = this.#parts.presence.sender
+    const { clusterId } = this.#context.presence.sender
     if (from === undefined || clusterId === undefined) return
     if ((from.clusterId ?? clusterId) === clusterId) this.#byAddress.delete(from.address)
     else if (claim !== undefined) this.#add(from.address, claim)
   }
 
   #add(address: string, { lastIndex, origin }: Claim): void {
-    const { settings, data } = this.#parts
+    const { settings, data } = this.#context
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    // A backup may be one of this very cluster, which then has the longer log.
+    // Ignore a restored member with a shorter log, because its backup may come from this cluster.
     const isBetter =
       origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
     const isOutweighing = isBetter && data.last.term < RAISED_TERM
@@ -56,8 +60,8 @@ export class Claimants {
       settings.log({ level: 'error', type: 'other-cluster', message, fields: { address } })
   }
 
-  get #current(): ReadonlyMap<string, Claimant> {
-    const nowMs = this.#parts.settings.environment.now()
+  get #current(): ReadonlyMap<string, Conflict> {
+    const nowMs = this.#context.settings.environment.now()
     for (const [address, { untilMs }] of this.#byAddress)
       if (untilMs <= nowMs) this.#byAddress.delete(address)
     return this.#byAddress
@@ -70,5 +74,5 @@ function describeClaim(address: string, origin: Claim['origin'], isOutweighing: 
     ? `${conflict}. This one began empty, so this member is not ready. To go on with that data, stop all ` +
         `members of this cluster, move their directories aside, and start ${address} first. ` +
         'Otherwise start it with an empty directory'
-    : `${conflict}, and does not start: its log tells the ways out`
+    : `${conflict}, and does not start: see its log for recovery steps`
 }

@@ -8,65 +8,74 @@ import {
   throwIfRemoved,
 } from '../protocol/identity.ts'
 import { hasData, type MemberReply, type Replies, type Reply } from '../protocol/messages.ts'
-import { IDLE_TIMEOUTS } from './attendance.ts'
-import type { Parts } from './parts.ts'
-import type { Steward } from './steward.ts'
+import { IDLE_TIMEOUTS } from './failure-detector.ts'
+import type { MemberContext } from './context.ts'
+import type { Autopilot } from './autopilot.ts'
 
-/** The intervals at which an address is asked, in election timeouts. */
+/** Polling intervals, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
-/** For a process that may only be slow, since each request costs it a handshake. Founders listen longer. */
+/**
+ * Interval for possibly overloaded peers, since each request costs a handshake. Shorter than the
+ * bootstrap delay.
+ */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
 
-/** A request to a machine that is gone takes its whole timeout, so one alone could miss its successor. */
+/**
+ * A request to a down host blocks until it times out, so a second request is needed to detect a
+ * replacement in time.
+ */
 const MAX_PENDING = 2
 
 /**
- * The questions of a running member. The leader asks all members and contacts, and so does a member
- * that hears no leader; all others ask nobody. So a member learns that it was removed or copied, the
- * leader learns who has moved, and founders that lost their disks learn that their cluster exists.
+ * Polls all members and contacts while this member is the leader or has no leader. Polling detects
+ * removal, cloned data directories and address changes. It also prevents initial members that lost
+ * their disks from bootstrapping a second cluster.
  */
-export class Survey {
-  /** The latest reply of each address that is asked. */
+export class PeerPoller {
+  /** The latest reply from each polled address. */
   readonly replies: Map<string, Reply>
   readonly #node: RaftNode
-  readonly #parts: Parts
-  readonly #steward: Steward
+  readonly #context: MemberContext
+  readonly #autopilot: Autopilot
   readonly #askedAtMs = new Map<string, number>()
-  /** The requests in flight, by address. */
+  /** Number of in-flight requests per address. */
   readonly #pending = new Map<string, number>()
   #resolvedAtMs: number
 
-  constructor(node: RaftNode, parts: Parts, steward: Steward, checked: Replies) {
+  constructor(node: RaftNode, context: MemberContext, autopilot: Autopilot, checked: Replies) {
     this.#node = node
-    this.#parts = parts
-    this.#steward = steward
+    this.#context = context
+    this.#autopilot = autopilot
     this.replies = new Map(checked)
-    this.#resolvedAtMs = parts.settings.environment.now()
+    this.#resolvedAtMs = context.settings.environment.now()
     for (const [address, reply] of checked) {
       this.#askedAtMs.set(address, this.#resolvedAtMs)
-      steward.note(reply.from)
+      autopilot.note(reply.from)
     }
   }
 
-  /** The contacts of the options at which another cluster runs. */
+  /** Configured contacts that belong to a different cluster. */
   get strangers(): readonly string[] {
-    const { contacts } = this.#parts
+    const { contacts } = this.#context
     return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
   }
 
-  /** The leader, if it is this member or was heard within an election timeout. */
+  /** Returns the leader's ID if it is this member or was in contact within an election timeout. */
   findLeader({ id, leader }: NodeStatus): string | null {
-    const { links, settings } = this.#parts
+    const { links, settings } = this.#context
     const { electionMs, node } = settings
     if (leader === null || leader === id) return leader
     const patienceMs = Math.max(electionMs, 2 * node.heartbeatTicks * node.tickMs)
     return links.silentMs(leader) <= patienceMs ? leader : null
   }
 
-  /** Sends the requests that are due. It does not wait for them, since one may take its whole timeout. */
-  askWhoIsDue(): void {
-    const { self, settings, contacts, lifetime, presence } = this.#parts
+  /**
+   * Sends all due requests without waiting for replies, since a request may block until it times
+   * out.
+   */
+  pollDuePeers(): void {
+    const { self, settings, contacts, lifetime, presence } = this.#context
     const status = this.#node.status()
     const leader = this.findLeader(status)
     const own = presence.reply
@@ -91,7 +100,8 @@ export class Survey {
       this.#resolvedAtMs = nowMs
       lifetime.spawn(contacts.resolve())
     }
-    // If another process answered with this id at the listed address, this one would have stopped.
+    // Once the old address has been probed, moving is safe: a duplicate ID there would have stopped
+    // this member.
     const mayMove = isMoving && this.replies.has(listed)
     for (const address of addresses) {
       const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
@@ -101,36 +111,37 @@ export class Survey {
       if (!isDue(this.#askedAtMs.get(address), Math.max(timeouts, least))) continue
       this.#pending.set(address, pending + 1)
       this.#askedAtMs.set(address, nowMs)
-      const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#steward.probe)
+      const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#autopilot.probe)
       lifetime.spawn(reply.then((each) => this.#receive(address, each)))
     }
   }
 
   #chooseInterval(address: string, { role, membership, peers }: NodeStatus): number {
-    const { contacts, settings } = this.#parts
+    const { contacts, settings } = this.#context
     const here = membership.peers.filter((peer) => peer.address === address).map(({ id }) => id)
     const isSilent = peers.some(
       ({ id, silentTicks }) => here.includes(id) && silentTicks > 2 * settings.node.heartbeatTicks,
     )
     const reply = this.replies.get(address)
     if (!hasData(reply) && reply?.state !== 'self') {
-      // Founders that return empty listen only for a short time.
+      // Poll often enough to reach a wiped initial member within its bootstrap delay.
       const mayFound =
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    // A restored member listens only for a short time, too.
+    // A restored member also waits only briefly before it starts.
     if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
-    const phases = here.map((id) => this.#steward.findPhase(id))
+    const phases = here.map((id) => this.#autopilot.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
-    const isOutdated = (this.#askedAtMs.get(address) ?? 0) < this.#steward.attendance.changedAtMs
+    const isOutdated =
+      (this.#askedAtMs.get(address) ?? 0) < this.#autopilot.failureDetector.changedAtMs
     if (isOutdated && here.some((id) => membership.voters.includes(id))) return URGENT_TIMEOUTS
     return phases.every((phase) => phase === 'serving') ? IDLE_TIMEOUTS : TROUBLED_TIMEOUTS
   }
 
   #receive(address: string, reply: Reply): void {
-    const { self, settings, contacts, presence } = this.#parts
+    const { self, settings, contacts, presence } = this.#context
     const pending = (this.#pending.get(address) ?? 1) - 1
     if (pending === 0) this.#pending.delete(address)
     else this.#pending.set(address, pending)
@@ -139,11 +150,11 @@ export class Survey {
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
-    // A copy that is still checking will refuse itself.
+    // A clone in the `checking` phase will fail its own startup check.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
-    this.#steward.note(reply.from)
-    this.#steward.noteAsked(address)
+    this.#autopilot.note(reply.from)
+    this.#autopilot.noteAsked(address)
     if (!wasStranger && this.#isStranger(reply) && contacts.named.includes(address))
       settings.log({
         level: 'error',
@@ -157,10 +168,13 @@ export class Survey {
     return newestReply([...repliesOfCluster(own, this.replies), own]) ?? own
   }
 
-  /** A copy that has led on its own has the id of this cluster, but another history. */
+  /**
+   * A clone that became leader independently counts as foreign: it has the same cluster ID but a
+   * divergent history.
+   */
   #isStranger(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false
-    const { self, presence } = this.#parts
+    const { self, presence } = this.#context
     const isLeadingCopy = reply.from?.id === self.id && reply.report !== undefined
     return isLeadingCopy || !isSameCluster(presence.reply, reply)
   }

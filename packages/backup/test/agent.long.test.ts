@@ -18,7 +18,7 @@ import {
   listPairs,
   newBackedUp,
   newDirectory,
-  newRunner,
+  newAgent,
   newServer,
   restore,
   saved,
@@ -27,7 +27,9 @@ import {
 
 const HOUR = 3_600_000
 
-/** Puts a file where the archive is. Resolves with the function that brings it back. */
+/**
+ * Makes the archive unavailable by replacing it with a file. Returns a function that undoes this.
+ */
 async function takeAway(to: string): Promise<() => Promise<void>> {
   const aside = join(await newDirectory(), 'archive')
   await rename(to, aside)
@@ -38,7 +40,7 @@ async function takeAway(to: string): Promise<() => Promise<void>> {
   }
 }
 
-test('every revision is restored as the cluster held it', async () => {
+test('the restored state matches the cluster at every revision', async () => {
   const { client, to } = await newBackedUp()
   const first = await saved(client)
   const lease = await client.leases.grant(600)
@@ -57,7 +59,7 @@ test('every revision is restored as the cluster held it', async () => {
     )
 })
 
-test('leases come and go, also those without keys, and those that end while no runner works', async () => {
+test('records lease grants and revocations, including unused leases and revocations during agent downtime', async () => {
   const { client, to, runner } = await newBackedUp()
   const leases = async () =>
     (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
@@ -70,11 +72,11 @@ test('leases come and go, also those without keys, and those that end while no r
   await eventually(async () => expect(await leases()).not.toContainEqual({ ...used }))
   await runner.close()
   await client.leases.revoke(bare)
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await eventually(async () => expect(await leases()).toHaveLength(1))
 })
 
-test('users, roles and new passwords are saved, with authentication', async () => {
+test('backs up users, roles and password changes with authentication enabled', async () => {
   const [{ client, connect }, to] = [await newServer(), await newDirectory()]
   const user = { name: 'root', password: 'secret' }
   await client.users.add(user)
@@ -82,7 +84,7 @@ test('users, roles and new passwords are saved, with authentication', async () =
   await client.users.add({ name: 'ada', password: 'first' })
   await client.auth.enable()
   const root = connect({ user })
-  await newRunner(root, { to })
+  await newAgent(root, { to })
   await saved(root)
   const before = (await restore({ from: to })).auth.user('ada')?.passwordHash
   await root.roles.add('reader')
@@ -96,16 +98,16 @@ test('users, roles and new passwords are saved, with authentication', async () =
   })
 })
 
-test('an idle cluster gets no write, and its archive no file', async () => {
+test('writes nothing to the cluster or archive while the cluster is idle', async () => {
   const { client, to } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const { pairs, revision } = await client.range(BACKUP_KEYS.status)
   expect(pairs[0]?.modRevision).toBe(revision)
 })
 
-test('one of two runners works, and the other goes on in the same chain', async () => {
+test('a standby agent continues the same backup chain after failover', async () => {
   const { client, to, runner } = await newBackedUp()
-  const second = await newRunner(client, { to })
+  const second = await newAgent(client, { to })
   await second.logged('backup-waiting')
   await saved(client)
   expect(second.events.map(({ type }) => type)).toEqual(['backup-retention', 'backup-waiting'])
@@ -117,9 +119,9 @@ test('one of two runners works, and the other goes on in the same chain', async 
   })
 })
 
-test('saved waits for the archive, also at a runner that only stands by, and ends with the runner', async () => {
+test('saved() on a standby waits for the backup, and rejects after close', async () => {
   const { client, to, runner } = await newBackedUp()
-  const second = await newRunner(client, { to })
+  const second = await newAgent(client, { to })
   const { revision } = await client.put('a', '')
   await second.saved()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
@@ -127,9 +129,9 @@ test('saved waits for the archive, also at a runner that only stands by, and end
   await expect(second.saved()).rejects.toThrow('was closed')
 })
 
-test('close saves the last writes', async () => {
+test('close flushes pending writes to the archive', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
-  const runner = await newRunner(client, { to, intervalMs: 60_000 })
+  const runner = await newAgent(client, { to, intervalMs: 60_000 })
   await until('the first file', async () => (await listFiles(to)).length === 2)
   const { revision } = await client.put('last', '')
   await runner.close()
@@ -137,7 +139,7 @@ test('close saves the last writes', async () => {
   expect(await runner.stopped).toBeNull()
 })
 
-test('while the archive is away the status says so, and what was read outlasts a compaction', async () => {
+test('reports an archive outage and keeps buffered changes across a compaction', async () => {
   const { client, to, runner } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const bringBack = await takeAway(to)
@@ -153,12 +155,12 @@ test('while the archive is away the status says so, and what was read outlasts a
   expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
 })
 
-test('a compaction while no runner works is reported as a gap, and bridged by a full backup', async () => {
+test('a compaction during agent downtime is reported as a gap and triggers a full backup', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   const { revision } = await client.put('lost', '')
   await client.compact((await client.put('kept', '')).revision)
-  await (await newRunner(client, { to })).logged('backup-gap')
+  await (await newAgent(client, { to })).logged('backup-gap')
   const last = await saved(client)
   expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
   expect(await verifyBackups({ from: to })).toMatchObject({
@@ -175,46 +177,46 @@ test('a compaction while no runner works is reported as a gap, and bridged by a 
   )
 })
 
-test('a runner saves a lost file again, while the cluster has its revisions', async () => {
+test('rewrites a lost change file if its revisions are not yet compacted', async () => {
   const { client, to, runner } = await newBackedUp()
   const lost = await saved(client)
   const last = await saved(client)
   await runner.close()
   await rm(join(to, await findFile(to, lost)))
-  await newRunner(client, { to })
+  await newAgent(client, { to })
   await saved(client)
   expect(listPairs(await restore({ from: to, revision: last }))).toEqual(
     await fetchPairs(client, last),
   )
 })
 
-test('a runner warns if the archive has lost the timeline, as a directory of another machine has', async () => {
+test('warns if the current timeline is missing from the archive', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   await rm(to, { recursive: true })
-  const next = await newRunner(client, { to })
+  const next = await newAgent(client, { to })
   expect((await next.logged('backup-gap')).message).toContain('do not share this directory')
   await saved(client)
   expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
 })
 
-test('an archive refuses another cluster, though it has the same id', async () => {
+test('rejects an archive from another cluster even if the cluster ID matches', async () => {
   const { to, runner } = await newBackedUp()
   await runner.close()
   const [files, { client }] = [await listFiles(to), await newServer()]
   for (let count = 0; count < 30; count++) await client.put('other', '')
-  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
   expect((await fetchStatus(client))?.problem).toContain('another cluster')
-  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
   expect(await listFiles(to)).toEqual(files)
 })
 
 test.for([
   ['is behind', 0, false],
-  ['has given out the same revisions again', 30, false],
-  ['has also compacted them', 30, true],
+  ['has reused revisions', 30, false],
+  ['has reused and compacted revisions', 30, true],
 ] as const)(
-  'a cluster that was restored from a file and %s begins a timeline',
+  'starts a new timeline for a snapshot-restored cluster that %s',
   async ([, writes, compacts]) => {
     const { client, to, runner } = await newBackedUp()
     const status = (await client.get(BACKUP_KEYS.status))!.text
@@ -224,19 +226,19 @@ test.for([
     let { revision } = await copy.put(BACKUP_KEYS.status, status)
     for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
     if (compacts) await copy.compact(revision)
-    await (await newRunner(copy, { to })).logged('backup-timeline')
+    await (await newAgent(copy, { to })).logged('backup-timeline')
     const [first, second] = (await listBackups({ from: to })).timelines
     expect(second?.parent?.timeline).toBe(first?.name)
   },
 )
 
-test.for(['a runner works', 'none works'])(
-  'a deletion of all keys while %s does not end the chain',
+test.for(['agent running', 'agent stopped'])(
+  'deleting all keys does not break the backup chain (%s)',
   async (when) => {
     const { client, to, runner } = await newBackedUp()
-    if (when === 'none works') await runner.close()
+    if (when === 'agent stopped') await runner.close()
     await client.delete({ prefix: '' })
-    if (when === 'none works') await newRunner(client, { to })
+    if (when === 'agent stopped') await newAgent(client, { to })
     await saved(client)
     expect(await verifyBackups({ from: to })).toMatchObject({
       timelines: [{ fullBackups: 1, spans: [{}] }],
@@ -245,7 +247,10 @@ test.for(['a runner works', 'none works'])(
   },
 )
 
-/** `saveAt` sets the clock to an hour, and resolves with a revision when a full backup has it. */
+/**
+ * The returned `saveAt` sets the clock to the given hour, writes a key and returns its revision
+ * once it is in a full backup.
+ */
 async function newWithRetention(keepHours: number) {
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
   onTestFinished(() => void vi.useRealTimers())
@@ -262,7 +267,7 @@ async function newWithRetention(keepHours: number) {
   return { ...backedUp, toDate, saveAt }
 }
 
-test('old files are removed, and each moment within the retention stays', async () => {
+test('deletes expired files and keeps every restore point in the retention period', async () => {
   const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
   const revisions: number[] = []
   for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
@@ -277,28 +282,28 @@ test('old files are removed, and each moment within the retention stays', async 
   await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
     code: 'NOT_FOUND',
   })
-  // A restore that began before the last full backup may still read this moment.
+  // A restore that started before the last full backup may still need this restore point.
   const { revision } = await restore({ from: to, at: toDate(2.5) })
   expect([revision >= revisions[1]!, revision < revisions[2]!]).toEqual([true, true])
 })
 
 test.for([-10_000, 10_000])(
-  'a clock that is wrong by %i hours for a while removes nothing',
+  'a temporary clock error of %i hours does not delete backups',
   async (hours) => {
     const { client, to, saveAt } = await newWithRetention(100)
     const revision = await saved(client)
-    // A full backup shows that the removal after the one before it has ended.
+    // Each full backup proves that the previous retention pass has finished.
     for (const hour of [1, hours, 2, 3, 4]) await saveAt(hour)
     expect((await restore({ from: to, revision })).revision).toBe(revision)
   },
 )
 
-test('a runner that cannot reach its archive leaves the work to one that can', async () => {
+test('an agent that cannot reach its archive does not block a healthy agent', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await mkdir(join(to, 'good'))
   await writeFile(join(to, 'bad'), '')
-  await (await newRunner(client, { to: join(to, 'bad') })).logged('backup-failing')
-  await newRunner(client, { to: join(to, 'good') })
+  await (await newAgent(client, { to: join(to, 'bad') })).logged('backup-failing')
+  await newAgent(client, { to: join(to, 'good') })
   await saved(client)
 })
 
@@ -313,7 +318,7 @@ test.for<[Partial<BackupOptions> | object, RegExp]>([
   [{ keepMs: 0 }, /^keepMs/],
   [{ intervalMs: '5s' }, /^intervalMs/],
   [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],
-])('%j is refused', async ([options, message]) => {
+])('rejects the options %j', async ([options, message]) => {
   const client = { txn() {}, snapshot() {} } as never
   await expect(startBackup(client, { to: 'unused', ...options })).rejects.toThrow(message)
 })
