@@ -1,4 +1,7 @@
-/** The directory of a member: the log in `raft` and the keys in `state`, as the server has them. */
+/**
+ * Data directory layout. As in the standalone server, the log is in `raft` and the key-value store
+ * is in `state`.
+ */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
@@ -13,14 +16,17 @@ export interface Keys extends AsyncDisposable {
 const LOG = 'raft'
 const KEYS = 'state'
 
-/** The absolute path, which stays right when the process changes its working directory. */
+/** Returns an absolute path, so that later working directory changes have no effect. */
 export function resolveLocation(location: string): string {
   checkString('location', location)
   if (location === '') throw new RangeError('location must not be empty')
   return resolve(location)
 }
 
-/** The folder of the log. Rejects for a directory with data in which a member would start as a new one. */
+/**
+ * Returns the log directory. Rejects if the location contains data that the member would ignore at
+ * startup.
+ */
 export async function locateLog(location: string): Promise<string> {
   const log = join(resolveLocation(location), LOG)
   const refuse = (what: string, advice: string): RaftError =>
@@ -40,7 +46,7 @@ export async function locateLog(location: string): Promise<string> {
   return log
 }
 
-/** The folder is created, and locked, at the first use. */
+/** Opens the key-value store. Its directory is created and locked on first use. */
 export function openKeys(location: string, waitForSpace?: WaitForSpace): Keys {
   const files = fileStateFiles({ location: join(location, KEYS), waitForSpace })
   const stateMachine = durableKvStateMachine(files, {

@@ -1,17 +1,17 @@
 /**
- * Carries the calls that one member's server forwards to another, such as the console's question for its
- * status. They share the peer port with the requests of the cluster, and with that its authentication.
+ * Forwards server requests, such as console status queries, between members. They use the same peer
+ * port and authentication as cluster requests.
  */
 import type { Network, Port } from '@coracle/cluster'
 import type { EtcdServer, Forward } from '@coracle/etcd-api'
 
-/** The requests of the cluster are JSON, and never begin like this. */
+/** Prefix that distinguishes forwarded requests from cluster requests, which are JSON. */
 const MARK = 'forward '
 
 type Reply = { response: string } | { code: number; message: string } | null
 
 export class Forwarding {
-  /** Until it is set, a forwarded call is told that it was not executed. */
+  /** Until this is set, forwarded requests are reported as not executed. */
   server: Pick<EtcdServer, 'answerForwarded'> | null = null
   #port: Port | null = null
 

@@ -1,5 +1,5 @@
 /**
- * A durable, replicated key-value server with the API of etcd, inside the processes of a service.
+ * A durable, replicated, etcd-compatible key-value server that runs inside your application.
  *
  * @packageDocumentation
  */

@@ -1,14 +1,17 @@
-/** One page of metrics for a process: those of its server, of its cluster, and of what the service adds. */
+/** Combines server, cluster and application metrics into a single Prometheus response. */
 import type { Log } from '@coracle/cluster'
 import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
 import { mergeMetrics } from '@coracle/etcd-protocol/metrics'
 import type { Environment } from '@coracle/raft-core'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'
 
-/** Returns metrics in the text format of Prometheus, as `metrics` of a database of tables does. */
+/**
+ * A function that returns metrics in Prometheus text format, such as `db.metrics` from
+ * `@coracle/tables`.
+ */
 export type MetricsSource = () => string | Promise<string>
 
-/** Half the time for which Prometheus waits by default. */
+/** Half of the default Prometheus scrape timeout. */
 const SOURCE_TIMEOUT_MS = 5_000
 
 export class MetricsPage {
@@ -37,7 +40,9 @@ export class MetricsPage {
     return mergeMetrics([own, ...texts])
   }
 
-  /** A source that fails or hangs must not hide the others. */
+  /**
+   * Collects metrics from one source. Errors and timeouts are logged and do not fail the scrape.
+   */
   async #ask(source: MetricsSource): Promise<string> {
     try {
       const text = await this.#waitFor(source)

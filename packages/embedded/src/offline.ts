@@ -1,4 +1,4 @@
-/** What an operator does with the directory of a member that is not running. */
+/** Offline restore and recovery of a member's data directory. */
 import {
   type BackupState,
   type MomentOptions,
@@ -28,8 +28,9 @@ import { locateLog, openKeys, resolveLocation } from './directory.ts'
 export interface RecoverEmbeddedOptions {
   readonly location: string
   /**
-   * Added to the revision, up to which the history then counts as compacted; 0 keeps both. By default
-   * the revision is taken from the time of day, so that it exceeds all that were lost.
+   * Amount to add to the revision. History before the new revision is marked as compacted; 0
+   * preserves the revision and the history. By default, the new revision is derived from the
+   * current time so that it exceeds any lost revision.
    */
   readonly bumpRevision?: number
 }
@@ -41,18 +42,18 @@ export interface RestoreEmbeddedAtOptions extends RestoreEmbeddedOptions, Moment
 
 export type RestoredMoment = Pick<BackupState, 'moment' | 'warnings'>
 
-/** For a snapshot of a server, which names neither its cluster nor a place in the log. */
+/** Placeholder for server snapshots, which contain no cluster ID or log position. */
 const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
-/** A revision that was raised is far beyond any log. */
+/** Caps the initial log index, because a bumped revision far exceeds any real log length. */
 const MAX_FIRST_INDEX = 1_000_000_000
 
 /**
- * Makes an empty directory the only member of a new cluster, with a higher term and revision. Start the
- * other members empty: they join it. The backup is that of `member.backup()`, or a snapshot of a server
- * or of etcd.
+ * Restores a backup into an empty directory, creating a single-member cluster with a higher term
+ * and revision. Start the other members with empty directories to join it. Accepts the output of
+ * `member.backup()`, or a Coracle or etcd snapshot.
  *
- * Rejects with a RangeError if the backup is damaged or of another state machine, and with
- * `WRONG_STORAGE` if the directory has data. It restores nothing then.
+ * Rejects with a RangeError if the backup is corrupt or belongs to a different state machine, and
+ * with `WRONG_STORAGE` if the directory contains data. In these cases nothing is restored.
  *
  * @example
  * await restoreEmbedded(createReadStream('shop.backup'), { location: './data' })
@@ -83,11 +84,13 @@ export async function restoreEmbedded(
 }
 
 /**
- * Like {@link restoreEmbedded}, from the archive of a continuous backup: the state at a time, at a revision, or
- * the latest. Rejects with a {@link BackupError} if the archive does not have that state whole.
+ * Performs point-in-time recovery from a continuous backup archive. Works like
+ * {@link restoreEmbedded}, but restores a given time, a given revision or the latest state. Rejects
+ * with a {@link BackupError} if the required archive data is missing or corrupt.
  *
  * @example
- * await restoreEmbeddedAt({ from: 's3://bucket/shop', at: new Date('2026-12-24T17:59Z'), location: './data' })
+ * await restoreEmbeddedAt({ from: 's3://bucket/shop', at: new Date('2026-12-24T17:59Z'), location:
+ * './data' })
  */
 export async function restoreEmbeddedAt(
   options: RestoreEmbeddedAtOptions,
@@ -99,7 +102,8 @@ export async function restoreEmbeddedAt(
   const location = await locateEmptyLog(directory)
   await using state = await openBackup({ ...source, scratch: source.scratch ?? directory })
   const first = state.toFirstContents({ bumpRevision })
-  // The clock also exceeds the revisions of an earlier restore that was never backed up.
+  // A time-based revision also exceeds the revisions of any previously restored cluster that was
+  // never backed up.
   const revision = raiseRevision(
     first.revision,
     bumpRevision === undefined ? undefined : 0,
@@ -114,9 +118,10 @@ export async function restoreEmbeddedAt(
 }
 
 /**
- * After the permanent loss of a majority, makes one stopped survivor the only member, with a higher term
- * and revision. Writes that it lacks are lost, even acknowledged ones. Rejects as `recoverMember` of
- * `@coracle/cluster` does. If it is interrupted, call it again.
+ * Recovers from permanent quorum loss by turning a stopped member into a single-member cluster with
+ * a higher term and revision. Writes that were not replicated to this member are lost, even if
+ * acknowledged. Rejects with the same errors as `recoverMember` from `@coracle/cluster`. Call it
+ * again if it is interrupted.
  */
 export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<Recovery> {
   checkObject('options', options)
@@ -138,14 +143,17 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   return recovery
 }
 
-/** Refuses before a copy of the backup takes the space of a member that may be running. */
+/**
+ * Rejects a non-empty directory early, before the temporary backup copy can fill a running member's
+ * disk.
+ */
 async function locateEmptyLog(directory: string): Promise<string> {
   const location = await locateLog(directory)
   if (await isFileStorage(location)) await checkEmpty({ location })
   return location
 }
 
-/** Members compare the lengths of their logs, and each revision has taken an entry. */
+/** Estimates the log index as one entry per revision, because members compare their log lengths. */
 function toInfo({ revision }: KvContents): BackupInfo {
   return { ...NO_INFO, index: Math.min(revision, MAX_FIRST_INDEX) }
 }

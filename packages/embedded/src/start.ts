@@ -1,4 +1,7 @@
-/** Composes a member of a cluster, a key-value store on disk and etcd's services. */
+/**
+ * Assembles an embedded server from a cluster member, an on-disk key-value store and the etcd
+ * services.
+ */
 import { setTimeout } from 'node:timers/promises'
 import type { RunningBackup } from '@coracle/backup'
 import {
@@ -24,7 +27,7 @@ import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
 import { MetricsPage, type MetricsSource } from './metrics.ts'
 
-/** The options of a member of `@coracle/cluster`, and those of its server. */
+/** Options for {@link startEmbedded}: the `@coracle/cluster` member options plus server options. */
 export interface EmbeddedOptions
   extends
     Omit<ClusterOptions, 'storage' | 'environment' | 'location'>,
@@ -38,41 +41,48 @@ export interface EmbeddedOptions
       | 'corsOrigins'
       | 'browserHosts'
     > {
-  /** The data directory. An empty one makes a new member. */
+  /** The data directory. If it is empty, a new member is created. */
   readonly location: string
   /**
-   * Addresses for clients in other processes, such as `coracle status`: `127.0.0.1:2379`. They have no
-   * TLS, and `secret` does not protect them. Web pages are rejected unless `corsOrigins` or `browserHosts`
-   * allows them. Default: none.
+   * Listen addresses for external clients such as `coracle status`, for example `127.0.0.1:2379`.
+   * These listeners do not use TLS and are not protected by `secret`. Browser requests are rejected
+   * unless allowed by `corsOrigins` or `browserHosts`. Default: none.
    */
   readonly listenClients?: readonly string[]
-  /** The history to keep, or null for all. Default: five minutes. */
+  /** History retention policy, or null to disable automatic compaction. Default: five minutes. */
   readonly autoCompaction?: NonNullable<EtcdServerOptions['autoCompaction']> | null
   /**
-   * Backs the cluster up continuously. Give all members the same: one works at a time. `restoreEmbeddedAt`
-   * restores any moment. Default: no backup.
+   * Enables continuous backup. Use the same settings on all members; one backup agent is active at
+   * a time. Use `restoreEmbeddedAt` for point-in-time recovery. Default: disabled.
    */
   readonly backup?: EmbeddedBackupOptions | undefined
-  /** The same on all members. Default: etcd's, but a quota of 8 GiB, and transactions of 65,536 operations and 16 MiB. */
+  /**
+   * Request and storage limits. Use the same values on all members. The defaults match etcd, except
+   * for an 8 GiB quota and a transaction limit of 65,536 operations and 16 MiB.
+   */
   readonly limits?: NonNullable<EtcdServerOptions['limits']>
 }
 
-/** A running member. `client` reaches its server without sockets; `member` has its health and backups. */
+/**
+ * A running embedded server. `client` is an in-process client, and `member` provides health checks
+ * and backups.
+ */
 export type Embedded = Pick<
   ClusteredServer<RunningMember<KvResult>>,
   'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
 >
 
-/** What {@link startEmbedded} returns. */
+/** The server handle returned by {@link startEmbedded}. */
 export interface RunningEmbedded extends Embedded {
   /**
-   * The metrics of the server, of the cluster and of all added sources, in the text format of Prometheus.
-   * `listenClients` serves the same as `/metrics`.
+   * Returns server, cluster and custom metrics in Prometheus text format. They are also served at
+   * `/metrics` on the `listenClients` addresses.
    */
   metrics(this: void): Promise<string>
   /**
-   * Adds a source to those metrics, until the returned function is called. If it fails, or takes over 5 s, that
-   * is logged, and it is left out. So is, silently, a series that the server or an earlier source has.
+   * Registers a custom metrics source, and returns a function that unregisters it. A source that
+   * fails or takes longer than 5 s is logged and skipped. Series already exported by the server or
+   * an earlier source are silently dropped.
    *
    * @example
    * server.addMetrics(db.metrics)
@@ -89,9 +99,9 @@ const MAX_TXN_OPS = 65_536
 const MAX_REQUEST_BYTES = 16 << 20
 
 /**
- * Starts a member with its keys on disk: alone, or with `address`, `founders` and `secret` as one of a
- * cluster. Resolves when it has caught up, and by default waits for a majority until `signal` aborts. Rejects as
- * `startMember` of `@coracle/cluster` does.
+ * Starts an embedded server with on-disk storage. Set `address`, `founders` and `secret` to run it
+ * as part of a cluster. Resolves once the member has caught up. By default, waits for a quorum
+ * until `signal` is aborted. Rejects with the same errors as `startMember` from `@coracle/cluster`.
  *
  * @example
  * await using server = await startEmbedded({ location: './data' })
@@ -106,7 +116,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<RunningEm
     try {
       return await start({ ...attempt, location })
     } catch (error) {
-      // The member waits for the log, but a process that ends releases the keys a moment later.
+      // `startMember` only waits for the log lock. An exiting process releases the store lock
+      // slightly later, so retry.
       const isLocked = error instanceof StorageError && error.code === 'LOCKED'
       if (!isLocked || clock.now() >= deadline) throw error
     }
@@ -205,16 +216,17 @@ function toEmbedded(
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = keys
-    // The other members hear of the shutdown at once, while the backup reads its last writes.
+    // Announce the shutdown to peers while the backup agent flushes the final writes.
     if (backup !== undefined) await Promise.all([server.member.retire?.(), backup.close()])
     await server.close()
   }
   const close = (): Promise<void> => (closed ??= stop())
   const { client, member, addresses } = server
-  // A member that has left, was removed or has failed frees the rest too. `close` reports a failure of that.
+  // Release all resources when the member leaves, is removed or fails. Cleanup errors are reported
+  // by `close`.
   member.stopped.then(close).catch(() => {})
   const leave = async (waiting?: Waiting): Promise<void> => {
-    // A removed member no longer learns what has become of its writes.
+    // Drain first, because a removed member cannot determine the outcome of in-flight writes.
     using _ = await server.drain?.()
     await member.leave(waiting)
     await close()
@@ -222,7 +234,7 @@ function toEmbedded(
   return {
     client,
     connect: (options) => server.connect(options),
-    // However the member is ended, its server drains first.
+    // Override every method that stops the member, so that the server always drains first.
     member: {
       ...member,
       leave,

@@ -23,7 +23,7 @@ async function restore(backup: Uint8Array, bumps = {}): Promise<Embedded> {
   return await start({ location })
 }
 
-/** What a client is told after a write. */
+/** Writes a key, and returns the resulting revision, cluster ID and term. */
 async function observe({ client, member }: Embedded) {
   const { revision } = await eventually(() => client.put('b', '2'))
   const { clusterId } = await client.members.list()

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { type Embedded, recoverEmbedded, restoreEmbeddedAt, startEmbedded } from '../src/index.ts'
 import { listKeys, newDirectory, start } from './support.ts'
 
-/** Resolves with the revision of the write when the archive has it. */
+/** Writes a key, waits until it is archived, and returns its revision. */
 async function save(client: Embedded['client'], from: string, key: string): Promise<number> {
   const { revision } = await client.put(key, '')
   await eventually(async () => {

@@ -16,7 +16,7 @@ import {
 } from '../src/index.ts'
 import { listKeys, newDirectory, QUIET, start, startWithLearner } from './support.ts'
 
-/** Leaves `a` in the files of the keys, with no entry in the log, and `b` only in the log. */
+/** Writes two keys, so that `a` exists only in the state files and `b` only in the log. */
 async function fill(server: Pick<Embedded, 'client' | 'member'>): Promise<void> {
   await server.client.put('a', '1')
   await server.member.node.reconfigure({ keepEntries: 0 })

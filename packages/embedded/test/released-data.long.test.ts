@@ -1,4 +1,7 @@
-/** The directories and the backup of every release open in this version. Only add to what is written. */
+/**
+ * Verifies that this version opens the data directories and backups of every release. Changes to
+ * the fixture data must be additive.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +33,9 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-/** The addresses are in the data, so they are names in a network without ports. */
+/**
+ * Uses an in-process network with fixed addresses, because addresses are persisted in the fixture.
+ */
 async function startCluster(): Promise<Cluster> {
   const founders = ['a', 'b', 'c']
   const shared = { ...OPTIONS, founders, network: inProcessNetwork(memoryNetwork()) }
@@ -43,12 +48,15 @@ async function startCluster(): Promise<Cluster> {
   return { servers, [Symbol.asyncDispose]: close }
 }
 
-/** Repeats a write, since a slow machine may have an election at any time. */
+/** Writes with retries, because a slow machine can trigger an election at any time. */
 async function put({ client }: Embedded, ...args: Parameters<Embedded['client']['put']>) {
   return await eventually(() => client.put(...args))
 }
 
-/** `a` and `b` have most keys only in the folder `state`. `c` has taken no snapshot. */
+/**
+ * Writes the fixture. On members `a` and `b`, most keys exist only in the `state` directory. Member
+ * `c` has no snapshot.
+ */
 async function write(): Promise<Inventory> {
   await using cluster = await startCluster()
   const [a, b] = cluster.servers as [Embedded, Embedded]
@@ -59,7 +67,7 @@ async function write(): Promise<Inventory> {
   await put(a, Uint8Array.of(0xff, 0), Uint8Array.of(0x80))
   const lease = await eventually(() => client.leases.grant(TEN_YEARS))
   await put(a, 'leased', 'значение', { lease })
-  // An attempt whose answer was lost may have succeeded.
+  // An earlier attempt may have succeeded even though its response was lost.
   const compact = () =>
     client.compact(revision).catch((error) => expect(`${error}`).toMatch('compacted'))
   await eventually<unknown>(compact)
@@ -79,7 +87,7 @@ function listIds({ servers }: Cluster): string[] {
   return servers.map(({ member }) => member.node.id)
 }
 
-/** The keys at the oldest revision that is kept and at the latest, and the lease. */
+/** Reads all leases, and all keys at the oldest retained revision and the latest revision. */
 async function readContents({ client }: Embedded, oldest: number): Promise<object> {
   await expect(client.get('changed', { revision: oldest - 1 })).rejects.toThrow('compacted')
   const list = async (revision: number) =>

@@ -13,14 +13,14 @@ export async function newDirectory(): Promise<string> {
   return directory
 }
 
-/** Starts a member that ends with the test. */
+/** Starts a member that is closed when the test finishes. */
 export async function start(options: EmbeddedOptions): Promise<Embedded> {
   const server = await startEmbedded({ ...QUIET, ...options })
   onTestFinished(server.close)
   return server
 }
 
-/** The only voter of a cluster, and a learner with these options. */
+/** Starts a cluster with one voter and one learner. `options` applies to the learner. */
 export async function startWithLearner(
   options: Partial<EmbeddedOptions> = {},
 ): Promise<{ readonly voter: Embedded; readonly learner: Embedded }> {

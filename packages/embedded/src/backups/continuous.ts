@@ -1,4 +1,4 @@
-/** The runner of a continuous backup in each member. */
+/** Runs a continuous backup agent in each member. */
 import { type BackupOptions, prepareBackup, type RunningBackup } from '@coracle/backup'
 import type { ClusterOptions } from '@coracle/cluster'
 import type { EmbeddedServer } from '@coracle/etcd-api'
@@ -6,13 +6,16 @@ import { checkObject, checkString } from '@coracle/raft-core/checks'
 
 type Server = Pick<EmbeddedServer, 'connect'>
 
-/** Events go to the `log` of the member. `scratch` is its `location` by default. */
+/**
+ * Continuous backup options. Backup events go to the member's `log`, and `scratch` defaults to its
+ * `location`.
+ */
 export interface EmbeddedBackupOptions extends Omit<BackupOptions, 'log'> {
-  /** With authentication: a user with the role root. */
+  /** Credentials of a user with the root role. Required if authentication is enabled. */
   readonly user?: { readonly name: string; readonly password: string } | undefined
 }
 
-/** Checks the options and reads the key before the member starts. */
+/** Validates the options and loads the encryption key before the member starts. */
 export async function prepareRunner(
   backup: EmbeddedBackupOptions,
   { location, log }: Pick<ClusterOptions, 'log'> & { readonly location: string },

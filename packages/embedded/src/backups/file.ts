@@ -1,4 +1,4 @@
-/** The formats in which a key-value server is backed up. */
+/** Readers for the supported backup file formats. */
 import { createHash } from 'node:crypto'
 import { readRange } from '@coracle/backup'
 import { type BackupInfo, BackupReader, findFormat } from '@coracle/cluster'
@@ -28,11 +28,17 @@ import { readFully } from '@coracle/storage-file'
  * @internal
  */
 export interface BackupFile {
-  /** Only a backup of a member says where it comes from. */
+  /** Source cluster and log position. Present only in backups created by `member.backup()`. */
   readonly info?: BackupInfo
-  /** `lacking` in the bare database of a stopped etcd, `cut` if the file ends elsewhere. */
+  /**
+   * Checksum status: `lacking` for a database file copied from a stopped etcd, `cut` for a
+   * truncated file.
+   */
   readonly digest: 'present' | 'lacking' | 'cut'
-  /** Only if one is present. Rejects with a RangeError if it is wrong. */
+  /**
+   * Verifies the checksum, and rejects with a RangeError on a mismatch. Requires `digest` to be
+   * `present`.
+   */
   checkDigest(): Promise<void>
   status(): Promise<EtcdDatabaseStatus>
   contents(): Promise<KvContents>
@@ -57,7 +63,7 @@ export async function openBackupFile(file: EtcdDatabaseFile): Promise<BackupFile
   }
 }
 
-/** What `member.backup()` writes. */
+/** Opens a backup created by `member.backup()`. */
 async function openMemberBackup(file: EtcdDatabaseFile): Promise<BackupFile> {
   await using first = new BackupReader(readRange(file))
   const info = await first.readInfo('keys')
@@ -90,7 +96,7 @@ async function openMemberBackup(file: EtcdDatabaseFile): Promise<BackupFile> {
   }
 }
 
-/** What `snapshot save` writes, and the database of a stopped etcd. */
+/** Opens a `snapshot save` file, or a database file copied from a stopped etcd. */
 function openEtcdSnapshot(file: EtcdDatabaseFile): BackupFile {
   const trailer = openTrailer(file)
   const digestBytes = trailer.digest === 'present' ? SNAPSHOT_DIGEST_BYTES : 0
@@ -102,7 +108,7 @@ function openEtcdSnapshot(file: EtcdDatabaseFile): BackupFile {
   }
 }
 
-/** Snapshots of earlier releases: a header of 512 bytes, then a snapshot of the state machine. */
+/** Opens a legacy snapshot: a 512-byte header followed by a state machine snapshot. */
 function openEarlierSnapshot(file: EtcdDatabaseFile, header: Uint8Array): BackupFile {
   const { sizeBytes } = file
   const { payloadBytes, revision, keyCount, version } = decodeSnapshotInfo(header)
@@ -122,7 +128,9 @@ function openEarlierSnapshot(file: EtcdDatabaseFile, header: Uint8Array): Backup
   }
 }
 
-/** The SHA-256 after the last block. As in etcd, the size of the file tells whether there is one. */
+/**
+ * Locates the trailing SHA-256 checksum. As in etcd, its presence is inferred from the file size.
+ */
 function openTrailer(file: EtcdDatabaseFile): Pick<BackupFile, 'digest' | 'checkDigest'> {
   const rest = file.sizeBytes % SNAPSHOT_BLOCK_BYTES
   const end = file.sizeBytes - rest

@@ -1,6 +1,6 @@
 /**
- * Raises the revision of a member that was just recovered. No command does that, so the keys are
- * written anew. If this is interrupted, the member is recovered and whole, at its old revision.
+ * Bumps the revision of a recovered member. There is no command for this, so the key-value store is
+ * rewritten. If interrupted, the member remains recovered and intact at its old revision.
  */
 import { skipTo } from '@coracle/backup'
 import { type DurableKvStateMachine, encodeSnapshot } from '@coracle/kv-state-machine'
@@ -19,8 +19,9 @@ export async function skipRevisions(
   await applyLog(log, stored, keys)
   const meta = { position, membership, membershipIndex: position.index }
   await keys.persist(meta, waiting())
-  // A member that joins must get the keys: from the entries it would compute the old revisions. Only the
-  // entry of the recovery stays. Unlike a compaction, a reset is durable.
+  // Discard all entries except the recovery entry, so that joining members receive a snapshot.
+  // Replaying the log would give them the old revisions. Use a reset, because compaction is not
+  // durable.
   const entries = await log.entries(position.index, position.index + 1, BATCH)
   const reset = { term: (termRuns.at(-2) ?? compacted).term, index: position.index - 1 }
   await log.append({ reset, entries, hardState })
@@ -33,14 +34,15 @@ export async function skipRevisions(
   await keys.adopt(waiting())
 }
 
-/** What the start of a node does, without the election that would follow. */
+/** Replays the log as during node startup, but without starting an election. */
 async function applyLog(
   log: Storage,
   { snapshot, lastIndex }: Stored,
   keys: DurableKvStateMachine,
 ): Promise<void> {
   let applied = (await keys.loadSnapshot(waiting()))?.position.index ?? 0
-  // The log has the newest snapshot after a restore, or if the keys were in memory.
+  // The latest snapshot is in the log storage after a restore, or if the store was previously
+  // in-memory.
   const newer = (snapshot?.position.index ?? 0) > applied ? await log.readSnapshot() : null
   if (newer !== null) {
     await keys.writeSnapshot(newer.meta, newer.chunks)
