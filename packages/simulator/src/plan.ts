@@ -3,10 +3,10 @@ import type { DiskConditions } from './disk/conditions.ts'
 import type { Random } from './environment/random.ts'
 import type { NetworkConditions } from './network/virtual-network.ts'
 
-/** Everything that a seed determines before the simulation starts. */
+/** The simulation parameters generated from a seed. */
 export interface Plan {
   readonly nodes: number
-  /** The most nodes there may ever be, added ones included. */
+  /** Maximum number of nodes, including nodes added during the run. */
   readonly mostNodes: number
   readonly options: Partial<NodeOptions> & Pick<NodeOptions, 'tickMs' | 'requestTimeoutTicks'>
   readonly network: NetworkConditions
@@ -17,36 +17,45 @@ export interface Plan {
   readonly drift: number
   readonly turnMs: number
   readonly applyMs: number
-  /** Some nodes have slower disks and state machines than others. */
+  /** Whether disk and state machine latencies vary between nodes. */
   readonly isUneven: boolean
   readonly clients: number
   readonly keys: number
-  /** The mean pause of a client between two requests. */
+  /** Mean client think time between requests. */
   readonly thinkMs: number
-  /** The most writes that a client sends concurrently. */
+  /** Maximum concurrent writes per client. */
   readonly burst: number
-  /** The share of reads among all requests. */
+  /** Fraction of requests that are reads. */
   readonly reads: number
-  /** The share of reads that require less than linearizability. */
+  /** Fraction of reads that are non-linearizable. */
   readonly weakReads: number
-  /** The share of nodes that speak a later version of the protocol. */
+  /** Fraction of nodes that use a newer protocol version. */
   readonly laterVersions: number
-  /** The share of the others that speak an earlier version. Missing: none. */
+  /**
+   * Among nodes not using a newer protocol version, the fraction that use an older version.
+   * Default: 0.
+   */
   readonly earlierVersions?: number
-  /** Each node draws its `leaderPriority` from these. Missing: all have the default. */
+  /**
+   * Values from which each node's `leaderPriority` is chosen. If omitted, all nodes use the default
+   * priority.
+   */
   readonly priorities?: readonly number[]
-  /** The share of nodes whose state machine is durable. */
+  /** Fraction of nodes with a durable state machine. */
   readonly durableStates: number
-  /** The run ends with a permanent quorum loss, and the recovery of one survivor. */
+  /** Whether the run ends with permanent quorum loss and recovery from a surviving node. */
   readonly losesQuorum: boolean
-  /** The largest value written, in characters. */
+  /** Maximum value length, in characters. */
   readonly maxValueLength: number
   readonly safetyMs: number
-  /** The log of the founders starts after this position. Missing: at index 1. */
+  /** The position preceding the first log entry. By default, the log starts at index 1. */
   readonly origin?: Position
 }
 
-/** Rates of fault injection: the mean time between two faults in milliseconds, or 0 for never. */
+/**
+ * Fault injection rates. Intervals are mean times between faults in milliseconds; 0 disables the
+ * fault.
+ */
 export interface FaultRates {
   readonly crashMs: number
   /** The probability that a node crashes just after a write became durable. */
@@ -57,44 +66,59 @@ export interface FaultRates {
   readonly stallMs: number
   readonly transferMs: number
   readonly snapshotMs: number
-  /** Options of a running node change. */
+  /** Mean interval between runtime option changes. */
   readonly reconfigureMs: number
-  /** A follower is told to forget its leader: never with leases, which rest on that memory. */
+  /**
+   * Mean interval between `forgetLeader` calls. Ignored with lease reads, for which the call is
+   * unsafe.
+   */
   readonly forgetMs: number
-  /** Some followers are told that their leader is down, although it may run. Missing: never. */
+  /** Mean interval between spurious leader-down notifications. Default: disabled. */
   readonly falseReportMs?: number
-  /** The probability that the peers of a crashed node learn of it at once. Missing: 0. */
+  /** The probability that peers detect a crash immediately. Default: 0. */
   readonly closesConnections?: number
-  /** A membership change is requested. */
+  /** Mean interval between membership changes. */
   readonly changeMs: number
-  /** The leader is isolated when a successor is ready: only with leases, which must survive it. */
+  /**
+   * Mean interval between partitions that isolate the leader when a follower is ready to take over.
+   * Used only with lease reads.
+   */
   readonly isolationMs: number
-  /** The leader is isolated with writes of its own until the others have compacted past its log. */
+  /**
+   * Mean interval between partitions that isolate a leader with uncommitted writes until the
+   * majority compacts its log.
+   */
   readonly divergenceMs: number
-  /** The leader is isolated together with a follower that serves reads. Missing: never. */
+  /**
+   * Mean interval between partitions that isolate the leader and one follower serving reads.
+   * Default: disabled.
+   */
   readonly minorityMs?: number
   readonly bitRotMs: number
-  /** The probability that a crashed node restarts at once, while its messages are in flight. */
+  /**
+   * The probability that a crashed node restarts immediately, while its messages are still in
+   * flight.
+   */
   readonly restartsAtOnce: number
-  /** The probability that a crash hits all nodes together. */
+  /** The probability that a crash affects all nodes simultaneously. */
   readonly allAtOnce: number
-  /** One node, always the same, receives most of the faults. */
+  /** Whether most faults target the same node. */
   readonly hasVictim: boolean
-  /** The mean duration of a downtime, a partition or a stall. */
+  /** Mean duration of an outage, partition or stall. */
   readonly lastsMs: number
 }
 
 /** The length of the fault injection phase, in election timeouts. */
 const SAFETY_ELECTIONS = 50
 
-/** The shortest election timeout, by a clock without drift. */
+/** Returns the minimum election timeout, ignoring clock drift. */
 export function electionMsOf({ safetyMs }: Pick<Plan, 'safetyMs'>): number {
   return safetyMs / SAFETY_ELECTIONS
 }
 
 /**
- * Draws a plan. Every seed enables some faults, disables the others, and gives each its own rate:
- * some bugs show only when no other fault interferes (swarm testing).
+ * Generates a plan with a random subset of faults at random rates (swarm testing), because some
+ * bugs are masked by other faults.
  */
 export function drawPlan(random: Random): Plan {
   const plan = draw(random)
@@ -102,10 +126,15 @@ export function drawPlan(random: Random): Plan {
   return { ...plan, ...priorities, ...drawOrigin(random.derive('origin')), troubles: plan.faults }
 }
 
-/** Where 32 bits end, and near the end of safe integers, with room for a recovery's step of the term. */
+/**
+ * The 32-bit and safe integer boundaries. The last value leaves headroom for the term bump during
+ * recovery.
+ */
 const LIMITS = [2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24]
 
-/** Some runs start just below a limit, and cross it under faults. */
+/**
+ * Starts some runs just below an integer boundary, so that they cross it during fault injection.
+ */
 function drawOrigin(random: Random): Pick<Plan, 'origin'> {
   if (!random.chance(0.25)) return {}
   const term = random.pick(LIMITS) - random.whole(1, 4)
@@ -158,7 +187,8 @@ function draw(random: Random): DrawnPlan {
     applyMs: random.pick([0, 0, 2, 10, electionMs / 4]),
     isUneven: random.chance(0.5),
     clients: random.whole(1, 8),
-    // Concurrent writes of one key multiply the orders that the linearizability checker has to try.
+    // Scale with the burst size, because concurrent writes to one key make linearizability checking
+    // expensive.
     keys: random.whole(1, 4) * burst,
     thinkMs: random.pick([2, 10, 40]),
     burst,
@@ -178,7 +208,10 @@ function draw(random: Random): DrawnPlan {
   return minority.chance(0.08) ? withMinorityOnly(drawn, minority) : drawn
 }
 
-/** Five voters, or three and a learner. Other faults would rarely leave two leaders at a time. */
+/**
+ * Uses five voters, or three voters and a learner. Disables other faults, which make concurrent
+ * leaders unlikely.
+ */
 function withMinorityOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   const healthy = withoutFaults(plan)
   const nodes = random.pick([4, 5])
@@ -186,7 +219,7 @@ function withMinorityOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   return { ...healthy, nodes, mostNodes: nodes + 2, faults, clients: 2, burst: 1, thinkMs: 40 }
 }
 
-/** Leases rest on clocks, which drift by up to `maxClockDrift`, and no more. */
+/** Enables lease reads, with `maxClockDrift` set to cover the simulated drift. */
 function withLeases(plan: DrawnPlan, random: Random): DrawnPlan {
   const slowest = 1 - plan.drift
   const fastest = 1 + plan.drift
@@ -199,22 +232,22 @@ function withLeases(plan: DrawnPlan, random: Random): DrawnPlan {
 }
 
 /**
- * With many faults there is seldom a leader, and hardly ever two at a time. So most runs that isolate
- * leaders inject no other fault.
+ * Disables all faults except leader isolation. Frequent faults leave the cluster leaderless, so
+ * concurrent leaders would rarely occur.
  */
 function withIsolationOnly(plan: DrawnPlan, isolationMs: number): DrawnPlan {
   const healthy = withoutFaults(plan)
   return {
     ...healthy,
     faults: { ...healthy.faults, isolationMs },
-    // The load is on the leaders instead: see `readFromLeaders`.
+    // Most of the load comes from `readFromLeaders`.
     clients: 1,
     burst: 1,
     thinkMs: 40,
   }
 }
 
-/** As for isolated leaders. A lagging follower receives a snapshot, and may crash just after it. */
+/** Disables all faults except log divergence and crashes immediately after a snapshot write. */
 function withDivergenceOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   const healthy = withoutFaults(plan)
   const divergenceMs = random.whole(3, 6) * electionMsOf(plan)
@@ -225,7 +258,7 @@ function withDivergenceOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   }
 }
 
-/** A cluster of at least three nodes, without any fault. */
+/** Returns a fault-free plan with at least three nodes. */
 function withoutFaults(plan: DrawnPlan): DrawnPlan {
   const none = {
     crashMs: 0,

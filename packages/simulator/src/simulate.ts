@@ -28,11 +28,11 @@ import type { AnyWorkload, Workload } from './workload/workload.ts'
 
 export interface SimulateOptions<Input = unknown, Output = unknown> {
   readonly seed: number
-  /** The state machine and the requests of its clients. Default: a small key-value store. */
+  /** The state machine and client request generator. Default: a small key-value store. */
   readonly workload?: Workload<Input, Output>
   /**
-   * Creates the disk of a node, once; each life opens a storage on it. Default: a virtual disk, which
-   * varies whatever the storage contract leaves open.
+   * Creates a disk for each node. The disk is reopened on every restart. Default: a virtual disk
+   * that randomises all behaviour left unspecified by the storage contract.
    */
   readonly storage?: (world: StorageWorld) => TestedDisk
   /**
@@ -42,7 +42,7 @@ export interface SimulateOptions<Input = unknown, Output = unknown> {
   readonly transport?: (world: TransportWorld) => TestedNetwork
   /** The invariants to check. Default: all. */
   readonly properties?: readonly Property[]
-  /** How many of the last lines of the trace to keep. Default 200. */
+  /** Number of trailing trace lines to keep. Default: 200. */
   readonly traceLines?: number
   /** @deprecated Renamed to `traceLines`. */
   readonly storyLines?: number
@@ -56,12 +56,12 @@ export interface Violation {
 /** The result of a simulation. */
 export interface Report {
   readonly seed: number
-  /** Null if every invariant held. */
+  /** The first invariant violation, or null if there was none. */
   readonly violation: Violation | null
-  /** A hash of every event and every message, in order: the same seed gives the same one. */
+  /** A hash of all events and messages. The same seed always produces the same fingerprint. */
   readonly fingerprint: string
   readonly plan: Plan
-  /** The last events, a line each. */
+  /** The most recent events, one per line. */
   readonly trace: readonly string[]
   /** @deprecated Renamed to `trace`. */
   readonly story: readonly string[]
@@ -70,10 +70,10 @@ export interface Report {
   readonly coverage: Readonly<Record<string, number>>
 }
 
-/** The amount of simulated work. */
+/** Counters for a simulation run. */
 export interface Tally {
   virtualMs: number
-  /** The ticks of all running nodes together. */
+  /** Total ticks across all nodes. */
   ticks: number
   messages: number
   elections: number
@@ -169,7 +169,7 @@ export async function simulate<Input, Output>(
   await clock.run(() => violation !== null || service.isUp || clock.now >= deadline)
   if (service.isUp) {
     await serving
-    // Every open request must have reached its timeout, too.
+    // Wait until all outstanding requests have timed out.
     const end = clock.now + 3 * requestMs + 30 * electionMs
     await clock.run(() => violation !== null || clock.now >= end)
     if (plan.priorities !== undefined && violation === null) {
@@ -177,7 +177,7 @@ export async function simulate<Input, Output>(
       if (why !== null) violated('preferred leader', why)
     }
     const served = servingMembers(cluster, service.core)
-    // Requests to permanently broken nodes end now, with an unknown outcome.
+    // Crash the faulty nodes so that their pending requests complete with an unknown outcome.
     for (const id of cluster.ids) if (!served.includes(id)) cluster.crash(id)
     await clock.run(() => true)
     observer.ended(served)
@@ -199,7 +199,10 @@ export async function simulate<Input, Output>(
   }
 }
 
-/** A malformed option would be reported as a violation, or not at all. */
+/**
+ * Validates options up front. Otherwise, invalid values would be ignored or misreported as
+ * violations.
+ */
 function checkOptions<Input, Output>(options: SimulateOptions<Input, Output>): void {
   checkObject('options', options)
   checkInteger('seed', options.seed)
@@ -243,7 +246,7 @@ function counting(tally: Tally): Observer {
   }
 }
 
-/** Only the message of an error belongs to the fingerprint: its stack trace may differ between runs. */
+/** Strips stack traces before fingerprinting, because they can differ between runs. */
 function comparable(event: RaftEvent): unknown {
   return event.type === 'node-failed' ? { ...event, cause: tellCause(event.cause) } : event
 }

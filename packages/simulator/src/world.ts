@@ -1,5 +1,5 @@
 /**
- * The parts of a simulation, from which apps/sim simulates replicas, and tests take virtual time.
+ * Simulation building blocks, used by apps/sim and by tests that run in virtual time.
  *
  * @internal
  * @packageDocumentation

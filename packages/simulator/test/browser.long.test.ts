@@ -14,7 +14,7 @@ const source = fileURLToPath(new URL('../src/index.ts', import.meta.url))
 let folder = ''
 let bundle = ''
 
-/** Bundles one script for browsers, which fails if anything imports a module of Node. */
+/** Build a browser bundle. This fails if any code imports a Node.js module. */
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'coracle-browser-'))
   const entry = join(folder, 'entry.ts')
@@ -53,7 +53,7 @@ async function runInBrowser(): Promise<unknown> {
   return await page.evaluate(RUN)
 }
 
-/** A context with what all browsers and workers have, and nothing of Node. */
+/** Runs the bundle in a VM context that has only standard web globals. */
 function runInBareContext(): Promise<unknown> {
   const web = { TextEncoder, TextDecoder, MessageChannel, AbortController, AbortSignal, console }
   const context = createContext({ ...web })

@@ -51,7 +51,7 @@ export const workloadOf = (open: () => Counter): Workload<'increase' | 'read', n
   model: counting,
 })
 
-/** The first seed that violates an invariant, and which; null if none does. */
+/** Returns the first failing seed and the violated invariant, or null. */
 export async function firstViolation(
   workload: Workload<'increase' | 'read', number>,
 ): Promise<{ seed: number; property: string } | null> {

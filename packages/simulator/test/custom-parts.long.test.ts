@@ -1,4 +1,7 @@
-/** Correct parts, whose simulations run to their end. Faulty ones are found soon, in the other files. */
+/**
+ * Full-length simulations of correct custom components. Faulty components fail early and are
+ * covered by the quick tests.
+ */
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, test } from 'vitest'

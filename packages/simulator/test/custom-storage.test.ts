@@ -14,7 +14,7 @@ async function firstViolation(
   return null
 }
 
-/** A memory disk with altered storages. */
+/** Creates an in-memory disk with overridden storage methods. */
 function altered(
   { sync }: StorageWorld,
   alter: (storage: Storage, life: number) => Partial<Storage>,

@@ -6,7 +6,7 @@ import { PROPERTIES } from '../src/properties/index.ts'
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 const page = read('../../../apps/docs/internals/simulation.md')
 
-/** The first cells of the table under a heading. */
+/** Returns the first column of the table under a heading. */
 function firstCells(heading: string): readonly string[] {
   const section = page.split(`## ${heading}\n`)[1]?.split('\n## ')[0] ?? ''
   const rows = [...section.matchAll(/^\| ([^|]+) \|/gm)].map(([, cell = '']) => cell.trim())

@@ -1,4 +1,6 @@
-/** A correct node never violates a property. So these tests tell the observers of one that does. */
+/**
+ * Correct nodes never violate an invariant, so these tests feed synthetic events to the checkers.
+ */
 import type { RaftEvent } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import {

@@ -7,7 +7,7 @@ import { drawPlan } from '../src/plan.ts'
 const WHOLE_TRACE = 1_000_000
 const reports = new Map<number, Report>()
 
-/** Several tests look at the run of the same seed. */
+/** Caches reports, because several tests use the same seeds. */
 async function reportOf(seed: number): Promise<Report> {
   if (!reports.has(seed)) reports.set(seed, await simulate({ seed, traceLines: WHOLE_TRACE }))
   return reports.get(seed)!
@@ -31,7 +31,7 @@ describe('a simulation is deterministic', () => {
 })
 
 describe('no invariant is violated, and a healthy majority serves', () => {
-  // A small sample: `pnpm sim --seeds 500` runs many.
+  // This is a small sample. Use `pnpm sim --seeds 500` for more coverage.
   test.each([100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 111])(
     'seed %i',
     async (seed) => {
@@ -60,7 +60,7 @@ describe('no invariant is violated, and a healthy majority serves', () => {
 })
 
 describe('the trace shows the injected faults', () => {
-  /** The trace has a line with this text at least as often as the fault was injected. */
+  /** The trace text expected for each injection of a fault. */
   const LINES = [
     ['fault: crash', ' crashes (power loss)'],
     ['fault: event loop stalled', ' stalls for '],

@@ -16,10 +16,10 @@ export interface ClientsParts {
   readonly recorded: (recorded: Recorded) => void
 }
 
-/** After so many reads in a row, a workload is taken to draw no commands at all. */
+/** A workload that generates this many consecutive reads is assumed to be read-only. */
 const MAX_DRAWS = 1_000
 
-/** Clients that send random requests to random nodes, one after the other, and record the history. */
+/** Simulated clients that send random requests to random nodes and record the operation history. */
 export class Clients {
   readonly #parts: ClientsParts
   readonly #load: Load
@@ -34,7 +34,7 @@ export class Clients {
       this.#work(client).catch(failSimulation)
   }
 
-  /** Stops new requests. Open ones are still answered. */
+  /** Stops sending requests. In-flight requests still complete. */
   stop(): void {
     this.#isOver = true
   }
@@ -60,7 +60,7 @@ export class Clients {
     }
   }
 
-  /** Usually a member, sometimes any other node. */
+  /** Picks a random node, preferring current members. */
   #pickNode(): NodeId {
     const { cluster, random } = this.#parts
     const { members, ids } = cluster
@@ -76,7 +76,7 @@ export class Clients {
     throw new TypeError('a workload must draw commands, not only reads')
   }
 
-  /** Requests a linearizable read index. Resolves with it, or null if that failed. */
+  /** Requests a linearizable read index. Resolves with null on failure. */
   async read(id: NodeId): Promise<number | null> {
     const asked = await this.#parts.cluster.host(id).request(
       'read',
@@ -87,14 +87,14 @@ export class Clients {
     return asked?.answer ?? null
   }
 
-  /** Session consistency, which spans all nodes, or bounded staleness. */
+  /** Randomly selects cross-node session consistency or bounded staleness. */
   #drawConsistency(seen: LogIndex): Consistency {
     const { random, plan } = this.#parts
     if (random.chance(0.5)) return { atLeast: random.chance(0.9) ? seen : seen + 1 }
     return { maxLagMs: random.pick([0, 1, 20, plan.safetyMs / 100, plan.safetyMs / 25]) }
   }
 
-  /** A read that requires less than linearizability. */
+  /** Performs a non-linearizable read. */
   async #readLess(id: NodeId, consistency: Consistency): Promise<LogIndex | null> {
     const asked = await this.#parts.cluster.host(id).request(
       'read',
@@ -151,7 +151,7 @@ export class Clients {
     return this.#parts.workload.isRead?.(input) ?? false
   }
 
-  /** Rounded to the microsecond, which keeps histories readable. */
+  /** The current time, rounded to microseconds to keep histories readable. */
   get #now(): number {
     return Math.round(this.#parts.cluster.clock.now * 1000) / 1000
   }

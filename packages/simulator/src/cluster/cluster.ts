@@ -33,18 +33,18 @@ export interface ClusterParts {
   readonly random: Random
   readonly observer: Required<Observer>
   readonly sent: (message: Uint8Array) => void
-  /** A timer of some node fired. */
+  /** Called when a timer fires on any node. */
   readonly ticked: () => void
   readonly traced: (event: RaftEvent) => void
   /** Adds a line to the trace. */
   readonly traceLine: (line: string) => void
   readonly failed: (id: NodeId, cause: unknown) => void
-  /** The storage and the transport under test; null for the simulator's own. */
+  /** The custom storage and transport, or null for the built-in implementations. */
   readonly storage: ((world: StorageWorld) => TestedDisk) | null
   readonly transport: ((world: TransportWorld) => TestedNetwork) | null
-  /** The part under test broke its contract. */
+  /** Called when the custom storage or transport violates its contract. */
   readonly breach: (contract: 'storage' | 'transport', why: string) => void
-  /** A node could not decode a message. */
+  /** Called when a node fails to decode a message. */
   readonly misunderstood: (why: string) => void
 }
 
@@ -56,7 +56,7 @@ export class Cluster implements WorldView {
   readonly network: Network
   readonly #parts: ClusterParts
   readonly #hosts = new Map<NodeId, Host>()
-  /** Turned off permanently. */
+  /** Permanently stopped nodes. */
   readonly #retired = new Set<NodeId>()
 
   constructor(parts: ClusterParts) {
@@ -136,7 +136,7 @@ export class Cluster implements WorldView {
     this.#hosts.set(id, host)
   }
 
-  /** Starts the founders, at the origin of the plan. */
+  /** Starts the initial members at the plan's initial log position. */
   async found(): Promise<void> {
     if (this.#parts.plan.origin !== undefined) {
       const writing = new Set(this.ids)
@@ -150,14 +150,14 @@ export class Cluster implements WorldView {
     for (const id of this.ids) this.start(id)
   }
 
-  /** Adds a host with an unused id. Its node does not run yet. */
+  /** Adds a host with a new ID, without starting it. */
   add(): NodeId {
     const id = nameOf(this.#hosts.size)
     this.#build(id, null)
     return id
   }
 
-  /** All nodes that ever existed, members or not. */
+  /** All nodes ever created, including non-members. */
   get ids(): readonly NodeId[] {
     return [...this.#hosts.keys()]
   }
@@ -202,14 +202,17 @@ export class Cluster implements WorldView {
     this.host(id).turnOff()
   }
 
-  /** Tells all other nodes that this one is down, as its machine does when only the process ends. */
+  /**
+   * Notifies all peers that the node is down, as when the OS closes a crashed process's
+   * connections.
+   */
   closeConnections(id: NodeId): void {
     this.#parts.traceLine(`the connections of ${id} close`)
     this.injected('connections closed')
     for (const other of this.ids) if (other !== id) this.network.reportDown(id, other)
   }
 
-  /** Tells a node that its leader is down, although it may run. */
+  /** Reports to a node that its leader is down, even if the leader is running. */
   reportLeaderDown(id: NodeId): void {
     const leader = this.statusOf(id)?.leader ?? null
     if (leader === null) return
@@ -225,7 +228,7 @@ export class Cluster implements WorldView {
     this.host(id).stall(timeMs)
   }
 
-  /** Cuts every link from and to this node. */
+  /** Partitions the node from all other nodes. */
   isolate(id: NodeId): void {
     this.#parts.traceLine(`${id} is isolated`)
     for (const other of this.ids) {
@@ -234,13 +237,13 @@ export class Cluster implements WorldView {
     }
   }
 
-  /** Ends all network partitions. */
+  /** Heals all network partitions. */
   heal(): void {
     this.#parts.traceLine('all network partitions heal')
     this.network.heal()
   }
 
-  /** Turns a node off permanently. */
+  /** Stops a node permanently. */
   retire(id: NodeId): void {
     this.crash(id)
     this.#retired.add(id)
@@ -258,12 +261,14 @@ export class Cluster implements WorldView {
     this.#finish(host.shutDown())
   }
 
-  /** The nodes that consider themselves the leader: none, one, or for a while several. */
+  /** The nodes in the leader role. There can temporarily be more than one. */
   get leaders(): readonly NodeId[] {
     return this.ids.filter((id) => this.host(id).leads)
   }
 
-  /** The members according to the leader of the highest term, or else the founders. */
+  /**
+   * The members according to the highest-term leader, or the initial members if there is no leader.
+   */
   get members(): readonly NodeId[] {
     const [newest] = this.leaders
       .flatMap((id) => this.statusOf(id) ?? [])
@@ -304,12 +309,12 @@ export class Cluster implements WorldView {
     this.request(id, 'forgetting', (node) => node.forgetLeader())
   }
 
-  /** Sends a request that has no position in the log. Observers see its outcome. */
+  /** Sends a request whose result has no log position. The outcome is reported to observers. */
   request(id: NodeId, kind: Request['kind'], send: (node: RaftNode) => Promise<unknown>): void {
     this.#finish(this.host(id).request(kind, 0, send, nowhere))
   }
 
-  /** Ends all faults of a node: disk and state machine are fast and intact, the event loop runs. */
+  /** Clears all disk, state machine and event loop faults on a node. */
   endFaults(id: NodeId): void {
     const host = this.host(id)
     host.endDiskFaults()
@@ -317,7 +322,9 @@ export class Cluster implements WorldView {
     host.endStall()
   }
 
-  /** Recovers one node as a new cluster, which keeps the applied history up to `kept`. */
+  /**
+   * Recovers a node as a single-member cluster, preserving the applied history up to index `kept`.
+   */
   async recover(id: NodeId, kept: LogIndex): Promise<void> {
     this.#parts.traceLine(`${id} is the only survivor, and has the history up to ${kept}`)
     const { membership, position } = await this.host(id).recover()
@@ -332,7 +339,7 @@ export class Cluster implements WorldView {
 
   readonly injected = (fault: Fault): void => this.#parts.observer.injected(fault)
 
-  /** Observers see the outcome. */
+  /** Ignores Raft errors, which are already reported to observers. */
   #finish(work: Promise<unknown> | null): void {
     work?.catch((error: unknown) => {
       if (!(error instanceof RaftError)) throw error

@@ -34,42 +34,42 @@ export interface HostParts {
   readonly random: Random
   readonly disk: Disk
   readonly network: Network
-  /** The founding membership; null for a node that waits to be added. */
+  /** The initial membership, or null for a node that joins later. */
   readonly founders: Membership | null
-  /** Through these peers, a node that waits to be added finds the cluster. */
+  /** The peers that a joining node uses to discover the cluster. */
   readonly contacts: readonly Peer[]
   readonly options: Partial<NodeOptions>
-  /** The position before the founding entry. */
+  /** The log position preceding the bootstrap entry. */
   readonly origin: Position
-  /** Clock drift: how much longer a tick takes here than it should; 1 is exact. */
+  /** Ratio of actual to nominal tick duration; 1 means no clock drift. */
   readonly drift: number
-  /** It speaks a later version of the protocol than the others. */
+  /** Whether the node uses a newer protocol version. */
   readonly isLaterVersion: boolean
-  /** It speaks an earlier version of the protocol. */
+  /** Whether the node uses an older protocol version. */
   readonly isEarlierVersion: boolean
-  /** The mean duration of a turn of the event loop. */
+  /** Mean duration of an event loop iteration. */
   readonly turnMs: number
-  /** For a state machine that keeps its state in files. */
+  /** Storage for a file-backed state machine. */
   readonly files: VirtualFiles
   readonly workload: AnyWorkload
-  /** The state machine keeps its snapshots itself. */
+  /** Whether the state machine persists its own snapshots. */
   readonly isDurable: boolean
-  /** The mean latency of a call to the state machine; 0 for synchronous answers. */
+  /** Mean state machine call latency, or 0 for synchronous calls. */
   readonly applyMs: number
   readonly observer: Required<Observer>
   readonly sent: (message: Uint8Array) => void
   readonly ticked: () => void
   readonly traced: (event: RaftEvent) => void
-  /** The node learned that it was removed from the cluster, and stopped. */
+  /** Called when the node stops because it was removed from the cluster. */
   readonly removed: () => void
-  /** The node stopped, and no injected fault explains it. */
+  /** Called when the node stops for a reason other than an injected fault. */
   readonly failed: (cause: unknown) => void
 }
 
-/** One life of a node: from a start to a crash or shutdown. */
+/** One incarnation of a node, from startup to crash or shutdown. */
 interface Running extends Life {
   readonly machine: ObservedMachine
-  /** The state machine under test, if it keeps its state in files. */
+  /** The state machine under test, if it is file-backed. */
   readonly onFiles: DurableStateMachine | undefined
   readonly environment: Environment
   isAlive: boolean
@@ -78,19 +78,19 @@ interface Running extends Life {
   readonly open: Map<Request, (ending: Ending) => void>
 }
 
-/** One machine of the cluster. It can lose power, stall, and restart. */
+/** A simulated host that can lose power, stall and restart. */
 export class Host {
   readonly id: NodeId
   readonly disk: Disk
   readonly #parts: HostParts
   readonly #state: StateOnFiles
   #running: Running | null = null
-  /** Where the state of another node is copied to, while this one is stopped. */
+  /** Staging directory for state copied from a peer while this node is stopped. */
   #copying: VirtualFiles | null = null
   #lives = 0
   #stalledUntil = 0
   #applyMs: number
-  /** The role as last traced: cheaper than `status()`, and read all the time. */
+  /** Cached from trace events, because calling `status()` on every access is too expensive. */
   #leads = false
 
   constructor(parts: HostParts) {
@@ -132,10 +132,11 @@ export class Host {
     return this.#parts.drift
   }
 
-  /** Recovers this node's disk as a new cluster of this node alone. The node must be down. */
+  /** Recovers this node as a single-member cluster. The node must be stopped. */
   async recover(): Promise<Recovery> {
     const { observer } = this.#parts
-    // A crash may have left a later snapshot in the files, which the properties do not know.
+    // Roll back the files, because a crash may have left a newer snapshot that the invariant checks
+    // never observed.
     this.#state.backups.get(this.disk.snapshotIndex)?.()
     this.#copying = null
     const life: Life = { id: this.id, number: this.#lives, disk: this.disk }
@@ -149,7 +150,7 @@ export class Host {
     return recovery
   }
 
-  /** Prepares the disk of a founder, before its first life. */
+  /** Initialises the disk of an initial member before its first start. */
   writeOrigin(founders: Membership): Promise<void> {
     const { origin, workload } = this.#parts
     return writeOrigin(this.disk, { origin, founders, chunks: emptySnapshot(workload.open()) })
@@ -190,7 +191,7 @@ export class Host {
     this.#start(life).catch((error: unknown) => this.#stopped(life, error))
   }
 
-  /** Power loss: unsynced writes are lost, and open requests have no outcome. */
+  /** Simulates power loss. Unsynced writes are lost, and in-flight requests get no response. */
   turnOff(): void {
     const life = this.#running
     if (life === null) return
@@ -202,7 +203,7 @@ export class Host {
     for (const settle of life.open.values()) settle({ type: 'lost' })
   }
 
-  /** Graceful shutdown: answers the open requests, then turns off. */
+  /** Shuts down gracefully, responding to in-flight requests first. */
   async shutDown(): Promise<void> {
     const life = this.#running
     if (life === null || life.node === null) return
@@ -215,14 +216,14 @@ export class Host {
     if (life.isAlive) this.turnOff()
   }
 
-  /** Flips a stored bit of the log or of the state. */
+  /** Flips a bit in the log or the state files. */
   rot(): void {
     const { files, random } = this.#parts
     if (this.#state.headers.size > 0 && random.chance(0.5)) files.rot()
     else this.disk.rot()
   }
 
-  /** Restores every bit. */
+  /** Reverts all injected corruption. */
   repair(): void {
     this.disk.repair()
     this.#parts.files.repair()
@@ -233,8 +234,9 @@ export class Host {
   }
 
   /**
-   * Replaces the files of this stopped node by the newest snapshot of a running one. Nothing changes if
-   * that is behind, if a disk fails, if its crash takes files away, or if this node starts meanwhile.
+   * Replaces this stopped node's state files with the latest snapshot from `source`. Has no effect
+   * if the snapshot is stale, a disk fails, a source crash removes the files, or this node starts
+   * during the copy.
    */
   async copyStateFrom(source: Host): Promise<void> {
     const { workload, files } = this.#parts
@@ -252,7 +254,8 @@ export class Host {
       this.#state.headers.set(index, header)
       files.replaceBy(copy)
     } catch (error) {
-      // A process that has ended reads nothing, and its successor may have removed the files.
+      // Errors are expected after the source exits, because its next incarnation may have deleted
+      // the files.
       if (sender?.isAlive === false) return
       if (!isDiskError(error) && !source.#parts.files.explains(error)) this.#parts.failed(error)
     }
@@ -268,18 +271,18 @@ export class Host {
     this.#stalledUntil = Math.max(this.#stalledUntil, this.#parts.clock.now + timeMs)
   }
 
-  /** Ends a stall, and makes the state machine fast. */
+  /** Resumes the event loop and minimises state machine latency. */
   endStall(): void {
     this.#stalledUntil = 0
     this.#applyMs = Math.min(this.#applyMs, 0.1)
   }
 
-  /** Whether a request of this kind is still open at this node. */
+  /** Whether a request of this kind is in flight on this node. */
   hasOpenRequest(kind: Request['kind']): boolean {
     return [...(this.#running?.open.keys() ?? [])].some((request) => request.kind === kind)
   }
 
-  /** Sends a request to the node and observes its outcome; null if no node runs. */
+  /** Sends a request and reports its outcome to observers. Returns null if the node is down. */
   request<Answer>(
     kind: Request['kind'],
     number: number,
@@ -319,7 +322,7 @@ export class Host {
     })
   }
 
-  /** The latency of a state machine call. After a power loss it never resolves. */
+  /** Simulates state machine latency. Never resolves after a power loss. */
   #work(life: { readonly isAlive: boolean }): Promise<void> | null {
     if (this.#applyMs === 0) return null
     const { clock, random } = this.#parts
@@ -375,7 +378,10 @@ export class Host {
     return new MachineOnFiles({ inner, observed, disk, state: this.#state })
   }
 
-  /** A disk failure or its own removal stops a node, as it should. Any other reason is a violation. */
+  /**
+   * Handles a node exit. Any cause other than a disk failure or removal from the cluster is a
+   * violation.
+   */
   #stopped(life: Running, cause: unknown): void {
     if (!life.isAlive) return
     const isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'

@@ -11,8 +11,8 @@ interface Founding {
 }
 
 /**
- * Writes the disk of a founder as a long life would have left it: a snapshot at `origin`, followed by
- * the founding entry. No run is long enough to reach large indexes and terms by itself.
+ * Initialises a disk with a snapshot at `origin`, followed by the bootstrap entry. This emulates a
+ * long-running cluster, since simulations are too short to reach large indexes and terms.
  */
 export async function writeOrigin(
   disk: Disk,
@@ -33,7 +33,7 @@ export async function writeOrigin(
     entries: [{ index, term, type: 'membership', data: encodeMembership(founders) }],
     hardState: { term, votedFor: null, commitIndex: index },
   })
-  // Not `await using`, which throws in a browser without `Symbol.asyncDispose`.
+  // Avoid `await using`, which throws in browsers without `Symbol.asyncDispose`.
   await storage[Symbol.asyncDispose]()
   disk.conditions = conditions
 }

@@ -1,8 +1,8 @@
 import type { Membership, NodeId } from '@coracle/raft-core'
 
 /**
- * Whether these nodes are a quorum: a majority of the voters, and while joint also of the old voters
- * (§5.2; §6). Independent of the protocol's own rule, which it has to judge.
+ * Whether `nodes` includes a majority of the voters and, during joint consensus, of the outgoing
+ * voters (§5.2; §6). Deliberately independent of the implementation under test.
  */
 export function isQuorum({ voters, outgoing }: Membership, nodes: readonly NodeId[]): boolean {
   return [voters, outgoing].every((half) => half.length === 0 || isMajority(half, nodes))

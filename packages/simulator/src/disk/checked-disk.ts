@@ -21,15 +21,15 @@ import { StorageModel } from './storage-model.ts'
 import type { StorageWorld, TestedDisk } from './under-test.ts'
 import { later } from './virtual-disk.ts'
 
-/** Writes in flight at a power loss: they may be durable or not. */
+/** Writes interrupted by a power loss, which may or may not be durable. */
 interface InFlight {
   readonly batch: AppendBatch | null
   readonly snapshot: SnapshotMeta | null
 }
 
 /**
- * A disk under test, next to a model of what it must hold. Observers see the model; each load compares
- * the two.
+ * Pairs a custom disk with a reference model. Observers see the model, and every load is checked
+ * against it.
  */
 export class CheckedDisk implements Disk {
   conditions: DiskConditions
@@ -41,7 +41,7 @@ export class CheckedDisk implements Disk {
   readonly #injected: (fault: Fault) => void
   readonly #inner: TestedDisk
   #session: CheckedStorage | null = null
-  /** The number of power losses: a sync from before one never settles. */
+  /** Crash counter. A sync started before the latest crash never settles. */
   #crashes = 0
   #interrupted: readonly InFlight[] = []
 
@@ -80,7 +80,7 @@ export class CheckedDisk implements Disk {
     this.#inner.crash()
   }
 
-  /** A load reveals which of the writes in flight at a power loss became durable. */
+  /** Determines from the loaded state which interrupted writes were persisted. */
   settle(stored: Parameters<StorageModel['whyNot']>[0]): void {
     const before = this.#interrupted.reduce<readonly StorageModel[]>(withInFlight, [this.model])
     this.#interrupted = []
@@ -90,7 +90,7 @@ export class CheckedDisk implements Disk {
     found.follow(stored)
   }
 
-  /** The latency of a read, or of a write after it took effect. */
+  /** Returns a random delay for a read or a write acknowledgement. */
   latency(): number {
     return this.random.exponential(this.conditions.meanLatencyMs / 2)
   }
@@ -107,7 +107,7 @@ export class CheckedDisk implements Disk {
     throw new DiskFailure('the disk failed to write')
   }
 
-  /** Bit rot cannot be injected: the bytes of a disk under test are out of reach. */
+  /** No-op, because the simulator cannot access the raw bytes of a custom disk. */
   rot(): void {}
 
   repair(): void {}
@@ -155,7 +155,7 @@ export class CheckedDisk implements Disk {
   }
 }
 
-/** Each write in flight may be durable or not. */
+/** Returns a model for every combination of persisted and lost in-flight writes. */
 function withInFlight(
   models: readonly StorageModel[],
   { batch, snapshot }: InFlight,

@@ -13,7 +13,6 @@ import { isDiskError } from './content.ts'
 import type { Disk, DiskHooks } from './disk.ts'
 import type { StorageModel } from './storage-model.ts'
 
-/** The disk behind a storage. */
 interface DiskUnderTest extends Pick<Disk, 'onDurable'> {
   readonly model: StorageModel
   readonly clock: VirtualClock
@@ -22,7 +21,10 @@ interface DiskUnderTest extends Pick<Disk, 'onDurable'> {
   latency(): number
 }
 
-/** A storage under test during one life of its node. Writes go to the model, reads are compared with it. */
+/**
+ * Wraps a custom storage for one node incarnation. Mirrors writes to the model and checks reads
+ * against it.
+ */
 export class CheckedStorage implements Storage {
   readonly #disk: DiskUnderTest
   readonly #inner: Storage
@@ -38,7 +40,7 @@ export class CheckedStorage implements Storage {
     this.#hooks = hooks
   }
 
-  /** Power loss: this storage never settles again. Returns the writes in flight. */
+  /** Simulates power loss, after which calls never settle. Returns the in-flight writes. */
   crash(): { readonly batch: AppendBatch | null; readonly snapshot: SnapshotMeta | null } {
     this.#isCrashed = true
     return { batch: this.#batch, snapshot: this.#snapshot }
@@ -132,7 +134,7 @@ export class CheckedStorage implements Storage {
     await this.#unlessCrashed(this.#disk.clock.sleep(this.#disk.latency()))
   }
 
-  /** A write may fail only because its disk does. */
+  /** Reports a contract violation if a write fails without an injected disk fault. */
   async #mustWrite(call: string, work: Promise<void> | undefined): Promise<void> {
     try {
       await this.#unlessCrashed(work)
@@ -142,7 +144,7 @@ export class CheckedStorage implements Storage {
     }
   }
 
-  /** After a power loss no promise settles. */
+  /** Awaits `work`, but never settles after a power loss. */
   async #unlessCrashed<Value>(work: Promise<Value> | Value): Promise<Value> {
     try {
       const value = await work

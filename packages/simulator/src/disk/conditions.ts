@@ -1,12 +1,12 @@
-/** The latency and the failures of a disk. Probabilities are per write. */
+/** Disk latency and failure settings. Probabilities are per write. */
 export interface DiskConditions {
   readonly meanLatencyMs: number
-  /** The probability that an append is durable when the call returns, without a promise. */
+  /** The probability that an append completes synchronously. */
   readonly immediateProbability: number
   readonly stallProbability: number
   readonly stallMs: number
   readonly failureProbability: number
-  /** The probability that a read fails its checksum, although the disk is intact. */
+  /** The probability of a transient checksum error on a read. */
   readonly corruption: number
 }
 

@@ -22,7 +22,7 @@ import {
 } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 
-/** Corruption: a checksum does not match the bytes that were read. */
+/** A checksum mismatch on read. */
 export class DiskCorruption extends Error {
   override readonly name = 'DiskCorruption'
 }
@@ -32,13 +32,13 @@ export class DiskFailure extends Error {
   override readonly name = 'DiskFailure'
 }
 
-/** Whether a disk fault caused this error: a storage may wrap it, as `cause`. */
+/** Whether the error, or any error in its `cause` chain, is an injected disk fault. */
 export function isDiskError(cause: unknown): boolean {
   if (cause instanceof DiskFailure || cause instanceof DiskCorruption) return true
   return cause instanceof Error && cause.cause !== undefined && isDiskError(cause.cause)
 }
 
-/** Bytes with their checksum, which reveals bit rot on the next read. */
+/** Checksummed bytes. Corruption is detected on the next read. */
 export class Checksummed {
   #bytes: Uint8Array
   readonly #whole: Uint8Array
@@ -90,7 +90,7 @@ export class Content {
   #entries: { readonly entry: Entry; readonly record: Checksummed }[] = []
   #memberships: readonly Entry[] = []
   #corrupt: Checksummed[] = []
-  /** What a torn write left behind. */
+  /** The partial record left by a torn write. */
   #torn: Uint8Array = new Uint8Array(0)
 
   get snapshot(): ChecksummedSnapshot | null {
@@ -137,22 +137,19 @@ export class Content {
     }
   }
 
-  /**
-   * A torn write: the crash leaves a prefix of the batch's record, which is length, checksum and
-   * payload.
-   */
+  /** Simulates a torn write by keeping only a prefix of the batch's record. */
   tear(batch: AppendBatch, random: Random): void {
     const bytes = recordOf(batch)
     this.#torn = bytes.slice(0, random.whole(1, bytes.length - 1))
   }
 
-  /** The checksum exposes a torn write, which is dropped. */
+  /** Discards a torn write, which must fail validation. */
   dropTorn(): void {
     if (isRecord(this.#torn)) throw new RangeError('a torn write has a valid checksum')
     this.#torn = new Uint8Array(0)
   }
 
-  /** What a node needs to restart, decoded from the stored bytes. */
+  /** Decodes the persisted state needed for a restart. */
   load(): Pick<Stored, 'hardState' | 'snapshot' | 'owner'> {
     const hardState = decodeHardState(this.#checksummedHardState.verified('the hard state'))
     const snapshot =
@@ -185,7 +182,7 @@ export class Content {
     this.#memberships = this.#memberships.filter(({ index }) => index > position.index)
   }
 
-  /** Bit rot: flips one stored bit. */
+  /** Flips one stored bit to simulate bit rot. */
   rot(random: Random): void {
     const records = random.pick([
       [this.#checksummedHardState],
@@ -208,7 +205,7 @@ export class Content {
   }
 }
 
-/** Length, checksum, payload. */
+/** Encodes a batch as length, checksum and payload. */
 function recordOf({ entries, hardState }: AppendBatch): Uint8Array {
   const parts = entries.map(encodeEntry)
   if (hardState !== null) parts.push(encodeHardState(hardState))

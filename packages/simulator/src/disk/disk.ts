@@ -2,26 +2,26 @@ import type { AppendBatch, Storage } from '@coracle/raft-core'
 import type { DiskView } from '../observers/observer.ts'
 import type { DiskConditions } from './conditions.ts'
 
-/** Receives what happens on a disk during one life of its node. */
+/** Disk event callbacks for one node incarnation. */
 export interface DiskHooks {
-  /** A write became durable. */
+  /** Called when a write becomes durable. */
   readonly persisted: (batch: AppendBatch) => void
-  /** A read failed, for the data is corrupt. */
+  /** Called when a read detects corruption. */
   readonly corrupted: () => void
 }
 
-/** One node's disk, over all of its lives. */
+/** A node's disk, which persists across restarts. */
 export interface Disk extends DiskView {
   conditions: DiskConditions
-  /** Called at the moment when a write becomes durable. */
+  /** Called when a write becomes durable. */
   onDurable: (what: 'batch' | 'snapshot') => void
   open(hooks: DiskHooks): Storage
-  /** Power loss: unsynced writes are lost, and the open storage never settles again. */
+  /** Simulates power loss. Unsynced writes are lost, and calls to the open storage never settle. */
   crash(): void
-  /** Bit rot: flips a stored bit, which the next read of it reveals. */
+  /** Flips a stored bit. The corruption is detected when the data is next read. */
   rot(): void
-  /** Restores every bit. */
+  /** Reverts all injected corruption. */
   repair(): void
-  /** Ends slowness and failures. */
+  /** Stops injecting delays and failures. */
   endFaults(): void
 }

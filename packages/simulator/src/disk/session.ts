@@ -17,15 +17,14 @@ import type { DiskConditions } from './conditions.ts'
 import { type Content, DiskCorruption, DiskFailure, type Checksummed } from './content.ts'
 import type { Disk, DiskHooks } from './disk.ts'
 
-/** The node waits for this read and cannot continue without it. */
+/** Marks a read whose failure must stop the node. */
 const REQUIRED: { readonly isRequired: boolean } = { isRequired: true }
 
-/** The disk behind a session. */
 interface SessionDisk extends Pick<Disk, 'onDurable' | 'snapshotIndex'> {
   readonly conditions: DiskConditions
 }
 
-/** The storage of a node during one life. */
+/** The storage used by one node incarnation. */
 export class DiskSession implements Storage {
   readonly #disk: SessionDisk
   readonly #content: Content
@@ -36,15 +35,15 @@ export class DiskSession implements Storage {
   readonly #injected: (fault: Fault) => void
   #isCrashed = false
   #isLoaded = false
-  /** Compacted, but a crash before the next write restores some of it. */
+  /** Pending compaction. A crash before the next write may partially undo it. */
   #compacted: Position | null = null
   #isLogBusy = false
   #isSnapshotBusy = false
-  /** The chunks of a partial snapshot, whose stream failed. */
+  /** Chunks received from an interrupted snapshot transfer. */
   #unfinished: Uint8Array[] = []
-  /** In flight: not durable yet. */
+  /** The batch being written, which is not yet durable. */
   #inFlight: AppendBatch | null = null
-  /** Snapshot readers that hold a chunk, and have neither requested the next one nor finished. */
+  /** Number of snapshot readers suspended at a `yield`. */
   #openReaders = 0
 
   constructor(parts: {
@@ -52,7 +51,7 @@ export class DiskSession implements Storage {
     readonly content: Content
     readonly clock: VirtualClock
     readonly random: Random
-    /** Decides which appends are durable at once. */
+    /** Determines which appends complete synchronously. */
     readonly immediate: Random
     readonly hooks: DiskHooks
     readonly injected: (fault: Fault) => void
@@ -79,7 +78,7 @@ export class DiskSession implements Storage {
       this.#content.compact({ term, index })
   }
 
-  /** A crash loses an unsynced write, or tears it. */
+  /** Discards or tears the unsynced write after a crash. */
   #loseOrTear(batch: AppendBatch): void {
     this.#injected('unsynced write lost')
     if (this.#random.chance(0.5)) return
@@ -214,7 +213,7 @@ export class DiskSession implements Storage {
     }
   }
 
-  /** Takes effect at a random moment before it resolves. A failed write may have taken effect, too. */
+  /** Applies `change` at a random time before resolving. A failed write may still take effect. */
   async #write(change: () => void): Promise<void> {
     const latency = this.#latency()
     const moment = this.#random.next() * latency
@@ -235,8 +234,8 @@ export class DiskSession implements Storage {
   }
 
   /**
-   * Corruption is an error, never a wrong result. A snapshot may be read for a stream that has ended, so
-   * the node need not notice that.
+   * Throws on corruption instead of returning bad data. The node may ignore a failed snapshot read,
+   * because the transfer may already be cancelled.
    */
   #read<Value>(read: () => Value, { isRequired } = REQUIRED): Value {
     try {
@@ -259,7 +258,7 @@ export class DiskSession implements Storage {
     return time + this.#random.next() * stallMs
   }
 
-  /** Waits. After a power loss it never resolves. */
+  /** Sleeps in virtual time. Never resolves after a power loss. */
   async #wait(timeMs: number): Promise<void> {
     if (timeMs === Number.POSITIVE_INFINITY) await never()
     await this.#clock.sleep(timeMs)

@@ -13,13 +13,13 @@ import {
 } from '@coracle/raft-core'
 
 /**
- * The reference model of a storage under test: what it must hold. Compacted entries stay in it, for a
- * crash may restore them.
+ * Reference model of the expected storage contents. Retains compacted entries, because a crash may
+ * undo a compaction.
  */
 export class StorageModel {
   hardState: HardState = INITIAL_HARD_STATE
   snapshot: SnapshotMeta | null = null
-  /** The start of the log. Only a reset moves it, and entries before it never return. */
+  /** The start of the log. Changed only by a reset, which permanently discards earlier entries. */
   #base: Position = ORIGIN
   #entries: readonly Entry[] = []
   #compacted: Position = ORIGIN
@@ -44,7 +44,7 @@ export class StorageModel {
     this.#listMemberships()
   }
 
-  /** A copy, to which one more write is applied. */
+  /** Returns a copy with the given writes applied. */
   with(batch: AppendBatch | null, snapshot: SnapshotMeta | null): StorageModel {
     const copy = new StorageModel()
     copy.hardState = this.hardState
@@ -74,7 +74,7 @@ export class StorageModel {
     return this.#entries[index - 1 - this.#base.index] ?? null
   }
 
-  /** Whether a storage with this log may return these entries for the range. */
+  /** Whether `entries` is a valid result for a read of the given range. */
   holds(
     entries: readonly Entry[],
     { from, to }: { readonly from: LogIndex; readonly to: LogIndex },
@@ -96,13 +96,13 @@ export class StorageModel {
     )
   }
 
-  /** Adopts how far the storage has compacted, which the contract leaves open after a crash. */
+  /** Adopts the storage's compaction point, which is unspecified after a crash. */
   follow({ compacted }: Stored): void {
     this.#compacted = compacted
     this.#listMemberships()
   }
 
-  /** Why a storage with this content must not load `stored`; null if it may. */
+  /** Describes how `stored` differs from the model, or returns null if they match. */
   whyNot(stored: Stored): string | null {
     const { hardState, compacted, lastIndex } = stored
     if (tellHardState(hardState) !== tellHardState(this.hardState))

@@ -1,21 +1,27 @@
 import type { NodeId, Storage } from '@coracle/raft-core'
 
-/** What the simulation provides to a storage under test. */
+/** The context passed to a custom storage factory. */
 export interface StorageWorld {
   /** The node that owns the disk. */
   readonly id: NodeId
   /**
-   * To be awaited where a real storage waits for its disk: a write takes effect after it. It takes as
-   * long as the seed decides, rejects if the disk fails, which must fail the write, and never settles
-   * after a power loss.
+   * Simulates fsync. Await it before applying a write. Its latency is determined by the seed. It
+   * rejects on a disk failure, in which case the write must fail, and never settles after a power
+   * loss.
    */
   readonly sync: () => Promise<void>
 }
 
-/** One node's disk, over all of its lives: the `memoryDisk` of storage-memory is one. */
+/**
+ * A node's disk, which persists across restarts. For an example, see `memoryDisk` in
+ * storage-memory.
+ */
 export interface TestedDisk {
-  /** Opens what the last storage left. Called after its disposal, or after a power loss. */
+  /**
+   * Opens a storage on the persisted data. Called again after the previous storage is disposed or
+   * loses power.
+   */
   open(): Storage
-  /** Power loss: what was not synced is lost, and the open storage is not used any more. */
+  /** Simulates power loss. Must discard unsynced data. The open storage is not used again. */
   crash(): void
 }

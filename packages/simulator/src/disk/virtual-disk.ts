@@ -17,9 +17,8 @@ import type { Disk, DiskHooks } from './disk.ts'
 import { DiskSession } from './session.ts'
 
 /**
- * A disk on virtual time. It keeps the storage contract and no more: what the contract leaves open is
- * random. A write becomes durable at some moment between its call and its answer, and a crash before
- * that moment loses it.
+ * A simulated disk that randomises all behaviour left unspecified by the storage contract. A write
+ * becomes durable at a random time before it completes, and is lost if the node crashes first.
  */
 export class VirtualDisk implements Disk {
   conditions: DiskConditions
@@ -128,7 +127,7 @@ export class VirtualDisk implements Disk {
   }
 }
 
-/** The position where the more complete of two logs ends (§5.4.1). */
+/** Returns the more up-to-date of two log positions (§5.4.1). */
 export function later(a: Position, b: Position): Position {
   return a.term > b.term || (a.term === b.term && a.index > b.index) ? a : b
 }

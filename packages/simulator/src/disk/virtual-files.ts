@@ -13,20 +13,20 @@ interface Parts {
   readonly injected: (fault: Fault) => void
 }
 
-/** The probability that a read returns a promise. */
+/** The probability that a read is asynchronous. */
 const SLOW_READS = 0.1
 
 /**
- * The files of a durable state machine, on virtual time. They keep their contract and no more: files
- * become durable in any order, a failed write may have taken effect, and a crash undoes removals.
+ * Simulated state files with the weakest guarantees that the contract allows. Files become durable
+ * in any order, a failed write may take effect, and a crash may undo deletions.
  */
 export class VirtualFiles {
   readonly #parts: Parts
   #conditions: DiskConditions
   #files = new Map<string, Uint8Array>()
-  /** Removed since the last crash. */
+  /** Files deleted since the last crash. */
   readonly #removed = new Map<string, Uint8Array>()
-  /** What is read in place of the contents with a flipped bit. */
+  /** Maps original file contents to the corrupted copy returned by reads. */
   readonly #rotten = new Map<Uint8Array, Uint8Array>()
   #life = { writes: 0, hasReadRot: false }
 
@@ -35,7 +35,7 @@ export class VirtualFiles {
     this.#conditions = parts.conditions
   }
 
-  /** The files for one life of the node. After its crash, calls never settle. */
+  /** Opens the files for one node incarnation. Calls never settle after a crash. */
   open(): StateFiles {
     const { clock, random } = this.#parts
     const life = this.#life
@@ -109,7 +109,7 @@ export class VirtualFiles {
     this.#removed.clear()
   }
 
-  /** Flips a bit. The files have no checksum: the state machine has to notice it. */
+  /** Flips a bit. This layer has no checksums, so the state machine must detect the corruption. */
   rot(): void {
     const { random, injected } = this.#parts
     if (this.#files.size === 0) return
@@ -122,7 +122,7 @@ export class VirtualFiles {
     )
   }
 
-  /** Whether a flipped bit is the cause of this error. */
+  /** Whether the error was caused by injected corruption. */
   explains(error: unknown): boolean {
     return this.#life.hasReadRot && error instanceof StorageError && error.code === 'CORRUPT'
   }
@@ -135,7 +135,7 @@ export class VirtualFiles {
     return [...this.#files.values()].some((bytes) => this.#rotten.has(bytes))
   }
 
-  /** An empty directory on the same disk. */
+  /** Creates an empty directory on the same disk. */
   sibling(): VirtualFiles {
     return new VirtualFiles({ ...this.#parts, conditions: this.#conditions })
   }
@@ -149,7 +149,7 @@ export class VirtualFiles {
     this.#conditions = HEALTHY
   }
 
-  /** Returns the function that puts the files back as they are now. */
+  /** Returns a function that restores the files to their current state. */
   backUp(): () => void {
     const files = new Map(this.#files)
     return () => {

@@ -1,4 +1,4 @@
-/** For promises that must not reject: a rejection is a bug of the simulator, and ends the process. */
+/** Rethrows an unexpected rejection, which indicates a simulator bug, to terminate the process. */
 export function failSimulation(error: unknown): never {
   throw error
 }

@@ -1,4 +1,4 @@
-/** All faults that a simulation injects. A run without a fault has not tested it. */
+/** The names of all faults that the simulator can inject. */
 export const FAULTS = [
   'crash',
   'crash of all at once',

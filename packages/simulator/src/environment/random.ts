@@ -1,20 +1,20 @@
-/** Seeded randomness, the same on every platform. */
+/** A seeded random number generator that produces the same sequence on every platform. */
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   next(): number
-  /** True with this probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean
-  /** A whole number from `least` to `most`, both included. */
+  /** Returns an integer between `least` and `most`, inclusive. */
   whole(least: number, most: number): number
-  /** Exponentially distributed, with this mean. */
+  /** Returns an exponentially distributed number with the given mean. */
   exponential(mean: number): number
-  /** One element of a list, which must not be empty. */
+  /** Returns a random element of a non-empty array. */
   pick<Value>(values: readonly Value[]): Value
-  /** A new list in random order. */
+  /** Returns a shuffled copy of the array. */
   shuffle<Value>(values: readonly Value[]): Value[]
   /**
-   * An independent stream, determined by the seed and the name alone: what one part of a simulation
-   * draws changes nothing for the others. A renamed stream changes the run of every seed.
+   * Derives an independent generator from the seed and `name`, so that components do not affect
+   * each other's random sequences. Changing the name changes the simulation for every seed.
    */
   derive(name: string): Random
 }
@@ -23,7 +23,7 @@ export function createRandom(seed: string): Random {
   return new Xoshiro(seed)
 }
 
-/** xoshiro128** of Blackman and Vigna, with 128 bits of state. */
+/** The xoshiro128** generator by Blackman and Vigna. */
 class Xoshiro implements Random {
   readonly #seed: string
   readonly #state: Uint32Array
@@ -87,7 +87,7 @@ function rotate(word: number, by: number): number {
   return (word << by) | (word >>> (32 - by))
 }
 
-/** Fills the state from a text: any two differ in about half of the bits (splitmix32 of its hash). */
+/** Expands a seed string into the generator state by applying splitmix32 to its hash. */
 function spread(seed: string): Uint32Array {
   let hash = 0x811c9dc5
   for (let at = 0; at < seed.length; at++)

@@ -8,9 +8,9 @@ interface ScheduledEvent {
 }
 
 /**
- * Virtual time, in milliseconds: a min-heap of events, ordered by time and then by sequence. Between two
- * events all pending promises settle. So the order does not depend on the length of a chain of promises,
- * and the same seed gives the same run.
+ * A virtual clock in milliseconds, backed by a min-heap of events ordered by time and sequence
+ * number. Microtasks are drained between events, so event order is deterministic and independent of
+ * promise chain length.
  */
 export class VirtualClock {
   #now = 0
@@ -21,12 +21,12 @@ export class VirtualClock {
     return this.#now
   }
 
-  /** Runs `run` in `delayMs` from now. */
+  /** Schedules a callback to run after `delayMs`. */
   after(delayMs: number, run: () => void): void {
     this.#push(delayMs, run, false)
   }
 
-  /** The same for a callback that settles no promise, which makes waiting for promises needless. */
+  /** Like `after`, but skips draining microtasks. The callback must not settle any promise. */
   afterSync(delayMs: number, run: () => void): void {
     this.#push(delayMs, run, true)
   }
@@ -35,7 +35,7 @@ export class VirtualClock {
     return new Promise((resolve) => this.after(delayMs, resolve))
   }
 
-  /** Runs events until `isOver`, or until none is left. */
+  /** Runs events until `isOver` returns true or the queue is empty. */
   async run(isOver: () => boolean): Promise<void> {
     await promisesSettled()
     for (let count = 1; !isOver(); count++) {
@@ -88,25 +88,24 @@ function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
   return a.time < b.time || (a.time === b.time && a.sequence < b.sequence)
 }
 
-/** After so many events the real event loop has a turn, so that a caller can show its progress. */
+/** Number of events between yields to the real event loop, which let callers report progress. */
 const EVENTS_PER_TURN = 1_000
 
 const system = systemEnvironment()
 
-/** A turn of the real event loop, which begins when all pending promises have settled. */
+/** Yields to the real event loop, which also drains the microtask queue. */
 function eventLoopTurn(): Promise<void> {
   return new Promise((resolve) => system.schedule(resolve))
 }
 
-/** `process.nextTick`, which only Node has. */
+/** `process.nextTick` is only available in Node.js. */
 interface Ticking {
   readonly process?: { readonly nextTick?: (run: () => void) => void }
 }
 
 /**
- * Resolves when all pending promises have settled. On Node it needs no turn of the event loop, which
- * would cost more than the events themselves: a `nextTick` callback queued by a promise runs after all
- * microtasks.
+ * Drains the microtask queue. In Node.js, a `nextTick` callback queued from a promise runs after
+ * all microtasks. This avoids an event loop iteration, which costs more than a simulated event.
  */
 function promisesSettled(): Promise<void> {
   const { process } = globalThis as Ticking

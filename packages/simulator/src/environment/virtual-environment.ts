@@ -5,17 +5,17 @@ import type { VirtualClock } from './virtual-clock.ts'
 export interface VirtualProcess {
   readonly clock: VirtualClock
   readonly random: Random
-  /** Clock drift: how much longer a tick takes here than it should; 1 is exact. */
+  /** Ratio of actual to nominal tick duration; 1 means no clock drift. */
   readonly drift: number
-  /** The mean duration of a turn of the event loop. */
+  /** Mean duration of an event loop iteration. */
   readonly turnMs: number
   readonly isAlive: () => boolean
-  /** When the event loop ends its stall. */
+  /** Returns the time at which the stalled event loop resumes. */
   readonly stalledUntil: () => number
   readonly ticked: () => void
 }
 
-/** The event loop of one process on virtual time. It runs nothing after the process has died. */
+/** Creates a virtual-time event loop for one process. No callbacks run after the process exits. */
 export function virtualEnvironment(process: VirtualProcess): Environment {
   const { clock, random, drift, turnMs, isAlive, stalledUntil, ticked } = process
   const whenFree = (run: () => void): void => {
@@ -49,7 +49,7 @@ export function virtualEnvironment(process: VirtualProcess): Environment {
   }
 }
 
-/** An event loop on virtual time that neither drifts, stalls nor dies. */
+/** Creates a virtual-time event loop without drift, stalls or crashes. */
 export function steadyEnvironment(clock: VirtualClock, random: Random): Environment {
   return {
     now: () => clock.now,

@@ -1,6 +1,6 @@
 /**
- * A log that conflicts with the snapshot that replaces it, and is longer: what an isolated leader has
- * appended while the others committed less than it did, and compacted that.
+ * Produces a log that conflicts with, and extends past, an incoming snapshot. An isolated leader
+ * appends entries while the majority commits and compacts a shorter log.
  */
 import { failSimulation } from '../environment/fail-simulation.ts'
 import type { Clients } from '../cluster/clients.ts'
@@ -10,18 +10,18 @@ export interface DivergenceParts extends IsolationParts {
   readonly clients: Clients
 }
 
-/** After so many checks the old leader's isolation ends, whether or not there is a new leader. */
+/** The partition heals after this many checks, even if no new leader was elected. */
 const MAX_CHECKS = 20
 
 /**
- * Isolates the leader with up to `mostWrites` writes that no other node receives, until its successor has
- * committed entries, taken a snapshot, and compacted the entries that the old leader would need.
+ * Isolates the leader and sends it up to `mostWrites` writes. Heals the partition once a new leader
+ * has compacted the entries that the old leader needs to catch up.
  */
 export function isolateUntilCompacted(parts: DivergenceParts, mostWrites: number): void {
   const { cluster, clients, random, electionMs, later } = parts
   const [leader] = cluster.leaders
   if (leader === undefined || cluster.members.length < 3) return
-  /** The end of the log that the leader may share with the others. */
+  /** The last index that may have been replicated. */
   const { lastIndex } = cluster.diskOf(leader)
   cluster.injected('leader stranded')
   cluster.isolate(leader)

@@ -17,7 +17,7 @@ export interface InjectorParts {
   readonly clients: Clients
 }
 
-/** Injects faults into a cluster at the rates of its plan, until it is stopped. */
+/** Injects faults at the rates given by the plan until stopped. */
 export function injectFaults(parts: InjectorParts): { stop(): void } {
   const { cluster, plan, random, clients } = parts
   const { faults } = plan
@@ -86,7 +86,7 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   if (plan.options.reads === 'lease') readFromLeaders(isolation)
 
   const watched = new Set<NodeId>()
-  /** A crash between two writes that belong together is the hardest to recover from. */
+  /** Injects crashes between related writes, which is the hardest case for recovery. */
   const watchDisk = (id: NodeId): void => {
     if (watched.has(id)) return
     watched.add(id)
@@ -101,7 +101,7 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
     }
   }
   const operator = random.derive('operator')
-  /** An intact state is replaced too: few nodes have a corrupted one. */
+  /** Sometimes replaces intact state too, because corruption is too rare to cover this path. */
   const repairState = (id: NodeId): void => {
     const host = cluster.host(id)
     if (!operator.chance(host.hasCorruptState ? 0.5 : 0.1)) return
@@ -111,7 +111,7 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
     for (const id of cluster.ids) {
       watchDisk(id)
       if (cluster.host(id).isOn) continue
-      // A corrupt disk is repaired from its mirror, or stays corrupt and keeps its node down.
+      // Occasionally repair the disk. Otherwise, corruption keeps the node down.
       if (random.chance(0.1)) cluster.host(id).repair()
       repairState(id)
       later(duration(), () => cluster.start(id))
@@ -127,10 +127,11 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   }
 }
 
-/** Network partition: in two, around one node, in one direction, or all but a bridge. */
+/** Creates a random partition: two groups, an isolated node, one-way, or with a bridge node. */
 function partitionNetwork(cluster: Cluster, random: Random): void {
   const { ids, network, leaders } = cluster
-  // A leader that is cut off appends entries which its successor overwrites: this finds the most bugs.
+  // Prefer partitioning the leader. Its uncommitted entries get overwritten, which exposes the most
+  // bugs.
   const first = random.chance(0.5) ? leaders : []
   const shuffled = [...first, ...random.shuffle(ids).filter((id) => !first.includes(id))]
   const isOneWay = random.chance(0.4)

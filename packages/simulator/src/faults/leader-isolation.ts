@@ -1,6 +1,6 @@
 /**
- * The worst case for leader leases: the leader is isolated at the moment when a successor can be elected
- * the soonest, while every node that considers itself the leader serves reads.
+ * Tests the worst case for leader leases. Isolates the leader when a new leader can be elected
+ * fastest, while sending reads to every node in the leader role.
  */
 import type { Cluster } from '../cluster/cluster.ts'
 import { failSimulation } from '../environment/fail-simulation.ts'
@@ -9,13 +9,13 @@ import type { Random } from '../environment/random.ts'
 export interface IsolationParts {
   readonly cluster: Cluster
   readonly random: Random
-  /** The shortest election timeout, by a clock without drift. */
+  /** The minimum election timeout, ignoring clock drift. */
   readonly electionMs: number
   /** Runs a callback after a delay, unless fault injection is over by then. */
   readonly later: (delayMs: number, run: () => void) => void
 }
 
-/** Isolates the leader for a few election timeouts, after a successor was prepared. */
+/** Prepares a follower to take over, then isolates the leader for a few election timeouts. */
 export function isolateLeader(parts: IsolationParts): void {
   const { cluster, random, electionMs, later } = parts
   const [leader] = cluster.leaders
@@ -25,7 +25,7 @@ export function isolateLeader(parts: IsolationParts): void {
   const isolate = (): void => {
     cluster.injected('leader cut off')
     cluster.isolate(leader)
-    // A crash makes followers forget that they have just answered the leader.
+    // Restart the followers to erase their record of recent leader contact.
     if (random.chance(0.5))
       for (const id of others)
         if (id !== successor) {
@@ -35,11 +35,12 @@ export function isolateLeader(parts: IsolationParts): void {
     later((1.5 + 2 * random.next()) * electionMs, () => cluster.heal())
   }
   if (random.chance(0.4)) {
-    // The old leader's last message tells the successor to campaign.
+    // Make TimeoutNow the last message that the old leader delivers.
     cluster.transfer(successor)
     later(random.exponential(electionMs / 20), isolate)
   } else {
-    // The successor has not heard from the leader for long: it campaigns as soon as the others vote.
+    // Let the successor's election timer expire first, so that it can win as soon as the other
+    // nodes grant votes.
     cluster.trace(`network partition: ${leader} and ${successor}`)
     cluster.network.cut(leader, successor)
     cluster.network.cut(successor, leader)
@@ -47,7 +48,7 @@ export function isolateLeader(parts: IsolationParts): void {
   }
 }
 
-/** Reads from all nodes that consider themselves the leader: none may return a stale index. */
+/** Continuously reads from every node in the leader role to detect stale reads. */
 export function readFromLeaders(parts: IsolationParts): void {
   const { cluster, random, electionMs, later } = parts
   for (const id of cluster.leaders) {

@@ -8,9 +8,9 @@ import type { Fault } from '../environment/faults.ts'
 interface PlannedChange {
   readonly fault: Fault
   readonly changes: readonly MembershipChange[]
-  /** Added nodes, which were never members before. */
+  /** The new nodes added by this change. */
   readonly newcomers: readonly NodeId[]
-  /** The member that an added node replaces once it has caught up. */
+  /** The member to remove once the new node has caught up. */
   readonly replaced?: NodeId
 }
 
@@ -30,7 +30,7 @@ export class MembershipChanger {
     this.#random = random
   }
 
-  /** Fault injection is over: answers that arrive later start and retire no node. */
+  /** Prevents late responses from starting or stopping nodes after fault injection ends. */
   stop(): void {
     this.#isOver = true
   }
@@ -67,7 +67,7 @@ export class MembershipChanger {
     if (answer?.ending.type === 'done') this.#retireRemoved(membership, answer.answer)
   }
 
-  /** The replacement learns first. If the request ends early, it may stay a learner. */
+  /** The replacement joins as a learner, and may remain a learner if the request is interrupted. */
   async #replaceBy(asked: NodeId, old: NodeId, newcomers: readonly NodeId[]): Promise<void> {
     const cluster = this.#cluster
     for (const id of newcomers) {
@@ -93,7 +93,7 @@ export class MembershipChanger {
     return { expectedIndex: random.whole(0, index + 2) }
   }
 
-  /** Retires removed members, or leaves them running. */
+  /** Randomly stops each removed member or leaves it running. */
   #retireRemoved(before: Membership, after: Membership | null): void {
     for (const { id } of before.peers) {
       if (after === null || after.peers.some((peer) => peer.id === id)) continue

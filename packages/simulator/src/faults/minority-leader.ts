@@ -19,7 +19,7 @@ export function isolateLeaderWithFollower(parts: IsolationParts, clients: Client
   const followers = membership.peers.map(({ id }) => id).filter((id) => id !== leader)
   const follower = membership.learners[0] ?? random.pick(followers)
   const majority = followers.filter((id) => id !== follower)
-  // Of four voters, one becomes the learner for the next attempt.
+  // With four voters, demote one so that the next attempt can isolate a learner.
   if (!isQuorum(membership, majority)) return demote(parts, leader, follower)
   cluster.injected('leader isolated with a follower')
   cluster.trace(`network partition: ${leader} ${follower} and ${majority.join(' ')}`)

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Random } from '../environment/random.ts'
 import type { Plan } from '../plan.ts'
 
-/** The planned timeouts, which a cluster needs to serve within the deadline. */
+/** Returns the plan's original timeouts, on which the liveness deadline is based. */
 export function plannedTimes({ options }: Plan): Partial<LiveOptions> {
   const { electionTicks = 10, heartbeatTicks = 1, tickMs, requestTimeoutTicks } = options
   return options.reads === 'lease'
@@ -12,8 +12,8 @@ export function plannedTimes({ options }: Plan): Partial<LiveOptions> {
 }
 
 /**
- * Random options for a running node. No timeout becomes longer than planned, and with leases the
- * timeouts that they rest on do not change.
+ * Generates random runtime options. Timeouts never exceed the planned values, and lease-related
+ * timeouts stay fixed if leases are enabled.
  */
 export function drawLiveOptions({ options }: Plan, random: Random): Partial<LiveOptions> {
   const { electionTicks = 10, tickMs, requestTimeoutTicks } = options
@@ -49,7 +49,7 @@ export function drawLiveOptions({ options }: Plan, random: Random): Partial<Live
   }
 }
 
-/** Changes options of a node that runs. */
+/** Changes the options of a running node. */
 export function reconfigure(cluster: Cluster, id: NodeId, changes: Partial<LiveOptions>): void {
   cluster.trace(`${id} is reconfigured: ${JSON.stringify(changes)}`)
   cluster.injected('options changed')

@@ -12,7 +12,7 @@ import type {
   StoredSnapshot,
 } from '@coracle/raft-core'
 
-/** Makes a state machine in memory durable: it keeps its snapshots on the disk of its node. */
+/** Makes an in-memory state machine durable by storing its snapshots on the node's disk. */
 export class DurableMachine implements DurableStateMachine {
   readonly #inner: StateMachine
   readonly #disk: Storage
@@ -58,7 +58,7 @@ export class DurableMachine implements DurableStateMachine {
   }
 }
 
-/** The storage of a node whose state machine is durable: it contains the log alone. */
+/** Log-only storage for a node with a durable state machine. */
 export class LogStorage implements Storage {
   readonly #disk: Storage
 

@@ -12,12 +12,12 @@ import { type Header, type ObservedMachine, splitHeader } from './observed-machi
 
 type Waiting = { readonly signal: AbortSignal }
 
-/** The files of a node's state machine, and what the simulation knows of its snapshots, over all lives. */
+/** A node's state files and snapshot metadata, preserved across restarts. */
 export class StateOnFiles {
   readonly files: VirtualFiles
-  /** By the index of the snapshot, from before it is written. */
+  /** Headers by snapshot index, recorded before the snapshot is written. */
   readonly headers: Map<LogIndex, Header> = new Map()
-  /** Each puts the files back as they were with a snapshot. */
+  /** Functions that roll the files back to a snapshot, by snapshot index. */
   readonly backups: Map<LogIndex, () => void>
   /** The index of the empty state. */
   readonly originIndex: LogIndex
@@ -38,8 +38,8 @@ interface Parts {
 }
 
 /**
- * Observes a state machine under test that keeps its state in files. The properties look at the
- * node's disk, so each of its snapshots is followed by an empty one there.
+ * Instruments a file-backed state machine. Invariant checks only inspect the node's disk, so an
+ * empty marker snapshot is written there after each real snapshot.
  */
 export class MachineOnFiles implements DurableStateMachine {
   readonly snapshotBase?: () => Uint8Array
@@ -86,7 +86,8 @@ export class MachineOnFiles implements DurableStateMachine {
     const snapshot = await inner.readSnapshot(base)
     if (snapshot === null) return null
     const header = this.#headerAt(snapshot.meta.position.index)
-    // Chunks that are never requested may be released by the garbage collector, which no seed replays.
+    // Create the iterator eagerly. Otherwise garbage collection could release unread chunks
+    // nondeterministically.
     const body = snapshot.chunks[Symbol.asyncIterator]()
     const chunks = observed.withHeader(header, { [Symbol.asyncIterator]: () => body })
     return { ...snapshot, chunks }
@@ -119,7 +120,10 @@ export class MachineOnFiles implements DurableStateMachine {
   }
 }
 
-/** Stores the newest snapshot in a new state machine. Returns its index, or 0 if there is none. */
+/**
+ * Copies the latest snapshot to a new state machine. Returns its index, or 0 if there is no
+ * snapshot.
+ */
 export async function copySnapshot(
   from: DurableStateMachine,
   to: DurableStateMachine,

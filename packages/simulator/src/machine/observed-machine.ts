@@ -4,7 +4,7 @@ import type { Random } from '../environment/random.ts'
 import { Fingerprint } from '../observers/fingerprint.ts'
 import type { TestedMachine } from '../workload/workload.ts'
 
-/** The prefix of every command: its number, which makes each command unique. */
+/** Size of the sequence number prefix that makes each command unique. */
 const NUMBER_BYTES = 4
 
 export function numbered(number: number, input: Uint8Array): Uint8Array {
@@ -25,19 +25,18 @@ export interface MachineHooks {
   readonly reached: (index: LogIndex, fingerprint: string) => void
   readonly digested: (index: LogIndex, digest: string) => void
   readonly restored: (index: LogIndex, fingerprint: string) => void
-  /** The latency of a call; null for none. */
+  /** Simulates call latency. Returns null if there is no delay. */
   readonly work: () => Promise<void> | null
 }
 
-/** What a snapshot stands for. */
+/** Identifies the history contained in a snapshot. */
 export interface Header {
   readonly index: LogIndex
   readonly fingerprint: string
 }
 
 /**
- * Wraps a state machine under test, and records the order of commands, their results, and what a
- * snapshot stands for.
+ * Wraps the state machine under test to record command order, results and snapshot fingerprints.
  */
 export class ObservedMachine implements StateMachine {
   readonly durableIndex = 0
@@ -45,7 +44,7 @@ export class ObservedMachine implements StateMachine {
   readonly #hooks: MachineHooks
   readonly #random: Random
   readonly #originIndex: LogIndex
-  /** A snapshot is reading the current state. */
+  /** Pending while a snapshot is reading the live state. */
   #reading: Promise<unknown> | null = null
   #index: LogIndex = 0
   #fingerprint = ''
@@ -110,7 +109,7 @@ export class ObservedMachine implements StateMachine {
     return this.withHeader(header, replay(all))
   }
 
-  /** The header of a snapshot of the current state. */
+  /** Returns the snapshot header for the current state. */
   header(): Header {
     this.#digest()
     return { index: this.#index, fingerprint: this.#fingerprint }
@@ -127,7 +126,7 @@ export class ObservedMachine implements StateMachine {
     this.restoredTo(header)
   }
 
-  /** The state machine has switched to the state of a snapshot. */
+  /** Records that the state machine restored a snapshot. */
   restoredTo(header: Header): void {
     this.#index = header.index
     this.#fingerprint = header.fingerprint
@@ -136,7 +135,7 @@ export class ObservedMachine implements StateMachine {
   }
 }
 
-/** The snapshot that an {@link ObservedMachine} has of a state machine before its first command. */
+/** Returns a snapshot of the initial state in {@link ObservedMachine} format. */
 export async function* emptySnapshot(inner: StateMachine): AsyncGenerator<Uint8Array> {
   yield encodeHeader({ index: 0, fingerprint: '' })
   yield* beginSnapshot(inner).chunks
@@ -157,10 +156,12 @@ async function* replay(chunks: Promise<readonly Uint8Array[]>): AsyncGenerator<U
   yield* await chunks
 }
 
-/** A digest costs as much as the state is large, so a longer history has fewer of them. */
+/** Digest cost grows with the state size, so digests become less frequent as the history grows. */
 const DIGESTS_PER_DOUBLING = 256
 
-/** Digests are taken at multiples of this, on all nodes, so that they are comparable. */
+/**
+ * Returns the digest interval. All nodes use the same indexes so that their digests are comparable.
+ */
 function strideAt(entries: number): number {
   return 2 ** Math.ceil(Math.log2(Math.max(1, entries / DIGESTS_PER_DOUBLING)))
 }
@@ -174,7 +175,7 @@ async function* splitRandomly(
   for await (const chunk of body) yield* pieces(chunk, random)
 }
 
-/** A long snapshot has larger chunks, which bounds the time of its transfer. */
+/** Splits bytes into random chunks. Chunk size scales with the input to bound the transfer time. */
 function* pieces(bytes: Uint8Array, random: Random): Generator<Uint8Array> {
   const most = Math.max(200, Math.ceil(bytes.length / 20))
   for (let start = 0; start < bytes.length;) {

@@ -16,14 +16,17 @@ import type { Network, Endpoint } from './network.ts'
 import type { TestedNetwork, TransportWorld } from './under-test.ts'
 import type { NetworkConditions } from './virtual-network.ts'
 
-/** The messages in flight from one life of a node to another node, oldest first. */
+/** In-flight messages from one node incarnation to a peer, oldest first. */
 interface Link {
   readonly from: NodeId
   readonly to: NodeId
   readonly sent: string[]
 }
 
-/** A network under test. It may deliver only what was sent: in order, at most once, unchanged. */
+/**
+ * Wraps a custom network and checks that messages are delivered in order, at most once and
+ * unmodified.
+ */
 export class CheckedNetwork implements Network {
   readonly clock: VirtualClock
   readonly #inner: TestedNetwork
@@ -107,14 +110,14 @@ export class CheckedNetwork implements Network {
   }
 }
 
-/** Bounds the memory for a cut link: after so many later messages, an old one counts as lost. */
+/** Bounds memory use during a partition. Older messages are treated as lost. */
 const MAX_IN_FLIGHT = 1_000
 
 function keyOf({ type, term }: Message, bytes: Uint8Array): string {
   return `${type} ${term} ${bytes.length} ${crc32(bytes)}`
 }
 
-/** One node's transport under test. It delivers nothing to a node that is stalled or down. */
+/** Wraps a node's custom transport and suspends delivery while the node is stalled or down. */
 class CheckedTransport implements Transport {
   readonly #network: CheckedNetwork
   readonly #endpoint: Endpoint
@@ -150,7 +153,7 @@ class CheckedTransport implements Transport {
     this.#whenFree(() => this.#handlers?.onDown?.(peer))
   }
 
-  /** Queues deliveries until the event loop ends its stall, in order. */
+  /** Defers deliveries while the event loop is stalled, preserving their order. */
   #whenFree(run: () => void): void {
     if (!this.#endpoint.isAlive()) return
     const { clock } = this.#network

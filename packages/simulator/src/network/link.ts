@@ -1,13 +1,16 @@
-/** A connection between two nodes. Each delivers in order, and a large message blocks those behind it. */
+/** An ordered connection between two nodes, subject to head-of-line blocking. */
 export type Lane = 'control' | 'bulk'
 
-/** One direction between two nodes. Its lanes share the bandwidth. */
+/** A one-way link between two nodes. Its lanes share the bandwidth. */
 export class Link {
-  /** When the newest message of each lane arrives. */
+  /** Arrival time of the latest message on each lane. */
   readonly arrivesAt: Record<Lane, number> = { control: 0, bulk: 0 }
   readonly #idleAt: Record<Lane, number> = { control: 0, bulk: 0 }
 
-  /** Queues data that occupies the link for `durationMs`. Returns when its last byte leaves. */
+  /**
+   * Queues data that occupies the link for `durationMs`. Returns the time at which transmission
+   * completes.
+   */
   transmit(lane: Lane, now: number, durationMs: number): number {
     const idleAt = this.#idleAt
     idleAt[lane] = Math.max(idleAt[lane], now) + durationMs

@@ -1,14 +1,14 @@
 import type { Message, NodeId, Transport } from '@coracle/raft-core'
 
-/** A node as its network sees it. */
+/** The network's view of a node. */
 export interface Endpoint {
   readonly id: NodeId
-  /** It speaks a later version of the protocol. */
+  /** Whether the node uses a newer protocol version. */
   readonly isLaterVersion: boolean
-  /** It speaks an earlier version of the protocol. */
+  /** Whether the node uses an older protocol version. */
   readonly isEarlierVersion?: boolean
   readonly isAlive: () => boolean
-  /** When the event loop ends its stall. */
+  /** Returns the time at which the stalled event loop resumes. */
   readonly stalledUntil: () => number
   readonly sent: (message: Message, bytes: Uint8Array) => void
 }
@@ -16,14 +16,14 @@ export interface Endpoint {
 /** All links between the nodes. */
 export interface Network {
   attach(endpoint: Endpoint): Transport
-  /** The node is down: its streams break. */
+  /** Disconnects a stopped node and aborts its streams. */
   leave(id: NodeId): void
-  /** Tells `to` that the process of `peer` has ended, whether or not it has. */
+  /** Reports to `to` that `peer` is down, even if it is running. */
   reportDown(peer: NodeId, to: NodeId): void
   /** Drops everything sent from `from` to `to` from now on. */
   cut(from: NodeId, to: NodeId): void
-  /** Ends all cuts. */
+  /** Heals all partitions. */
   heal(): void
-  /** Ends delays and losses. */
+  /** Stops injecting delays and message loss. */
   endFaults(): void
 }

@@ -2,10 +2,7 @@ import type { Message } from '@coracle/raft-core'
 import { MESSAGE_VERSION } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 
-/**
- * A message as a node of a later version encodes it: with that version's number, and unknown fields at
- * the end.
- */
+/** Emulates a newer sender by raising the version number and appending unknown fields. */
 export function encodeAsLaterVersion(bytes: Uint8Array, random: Random): Uint8Array {
   const longer = new Uint8Array(bytes.length + random.whole(0, 20))
   longer.set(bytes)
@@ -14,7 +11,7 @@ export function encodeAsLaterVersion(bytes: Uint8Array, random: Random): Uint8Ar
   return longer
 }
 
-/** A message of a type that only a later version has. */
+/** Creates a message with an unknown type, as a newer version might send. */
 export function unknownMessage(random: Random): Uint8Array {
   const bytes = Uint8Array.from({ length: random.whole(2, 40) }, () => random.whole(0, 255))
   bytes[0] = MESSAGE_VERSION + 1
@@ -23,8 +20,8 @@ export function unknownMessage(random: Random): Uint8Array {
 }
 
 /**
- * A message as a node of an earlier version sends or reads it. No such version knows priorities, or
- * the copies of a batch. In odd terms the node plays one that has no receipts either.
+ * Emulates an older node by removing priorities and batch retransmission fields. In odd terms, also
+ * removes receipts.
  */
 export function asEarlierVersion(message: Message): Message {
   if ('priority' in message) {

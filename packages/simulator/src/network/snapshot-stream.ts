@@ -1,9 +1,9 @@
 import type { NodeId, OpenSnapshot } from '@coracle/raft-core'
 
-/** Waits until a chunk, or else a small message, has crossed the link. */
+/** Waits for the transmission of a chunk, or of a small message if `chunk` is omitted. */
 type Pause = (chunk?: Uint8Array) => Promise<void>
 
-/** A snapshot transfer. It can break at any moment, which both ends notice. */
+/** A snapshot transfer that can be aborted at any time. Both ends see the failure. */
 export class SnapshotStream {
   readonly from: NodeId
   readonly to: NodeId
@@ -16,7 +16,7 @@ export class SnapshotStream {
     this.#broken = new Promise((_, reject) => {
       this.#break = reject
     })
-    // A break that no operation waits for is no unhandled rejection.
+    // Avoid an unhandled rejection if no operation is pending.
     this.#broken.catch(() => {})
   }
 
@@ -33,7 +33,7 @@ export class SnapshotStream {
     return Promise.race([work, this.#broken])
   }
 
-  /** Opens the sender's snapshot from the receiver: one round trip, then chunk by chunk. */
+  /** Wraps `open` to add network latency to the initial request and to each chunk. */
   carry(open: OpenSnapshot, pause: Pause): OpenSnapshot {
     return async (held) => {
       await this.unlessBroken(pause())
@@ -42,7 +42,6 @@ export class SnapshotStream {
     }
   }
 
-  /** The chunks as they arrive. */
   async *#carryChunks(chunks: AsyncIterable<Uint8Array>, pause: Pause): AsyncGenerator<Uint8Array> {
     const source = chunks[Symbol.asyncIterator]()
     try {

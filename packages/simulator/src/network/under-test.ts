@@ -1,21 +1,27 @@
 import type { Environment, NodeId, Transport } from '@coracle/raft-core'
 
-/** What the simulation provides to a transport under test. */
+/** The context passed to a custom transport factory. */
 export interface TransportWorld {
-  /** Virtual time and seeded randomness, for every delay and every random choice. */
+  /** Virtual clock and seeded random source. Use it for all delays and random choices. */
   readonly environment: Environment
 }
 
-/** The network behind the transports of a cluster: the `memoryNetwork` of transport-memory is one. */
+/**
+ * The network that connects a cluster's transports. For an example, see `memoryNetwork` in
+ * transport-memory.
+ */
 export interface TestedNetwork {
-  /** One node's transport for one life. It is disposed when the node shuts down or crashes. */
+  /**
+   * Creates a transport each time a node starts. It is disposed when the node shuts down or
+   * crashes.
+   */
   transport(id: NodeId): Transport
   /** Drops everything sent from `from` to `to` from now on. */
   cut(from: NodeId, to: NodeId, options: { readonly oneWay: true }): void
-  /** Ends all cuts. */
+  /** Heals all partitions. */
   heal(): void
-  /** Drops each message with this probability from now on. */
+  /** Sets the message loss probability. */
   lose(probability: number): void
-  /** Delays each message by a time from this range from now on. */
+  /** Sets the message latency range. */
   delay(delay: { readonly minMs: number; readonly maxMs: number }): void
 }

@@ -17,23 +17,26 @@ import type { Network, Endpoint } from './network.ts'
 import { asEarlierVersion, encodeAsLaterVersion, unknownMessage } from './other-versions.ts'
 import { SnapshotStream } from './snapshot-stream.ts'
 
-/** How the network behaves, on all links. Probabilities are per message. */
+/** Latency and fault settings for all links. Probabilities are per message. */
 export interface NetworkConditions {
   readonly minDelayMs: number
   readonly meanDelayMs: number
   readonly loss: number
   /**
-   * Message duplication, which the transport contract forbids and Raft must tolerate. Forwarded
-   * proposals are exempt, for they rely on the contract.
+   * Probability of duplication, which Raft must tolerate even though the transport contract forbids
+   * it. Forwarded proposals are exempt because they rely on the contract.
    */
   readonly duplication: number
-  /** Message reordering, which the transport contract forbids, too. */
+  /** Whether messages can be reordered, in violation of the transport contract. */
   readonly reorders: boolean
-  /** A delay of up to `holdMs`, which also delays all later messages unless they are reordered. */
+  /**
+   * Probability of an extra delay of up to `holdMs`. Unless reordering is enabled, later messages
+   * are delayed too.
+   */
   readonly hold: number
   readonly holdMs: number
   readonly streamBreak: number
-  /** The sender learns of a lost message. */
+  /** Probability that a lost message is reported to the sender. */
   readonly notice: number
   /** The bandwidth between two nodes, in each direction. Default: unlimited. */
   readonly bytesPerMs?: number
@@ -43,7 +46,9 @@ export interface NetworkConditions {
 
 const HEALTHY = { minDelayMs: 0, meanDelayMs: 1, loss: 0, duplication: 0, hold: 0, streamBreak: 0 }
 
-/** A network on virtual time. Messages travel encoded, and outlive their senders. */
+/**
+ * A simulated network. Messages are serialised, and can be delivered after their sender crashes.
+ */
 export class VirtualNetwork implements Network {
   conditions: NetworkConditions
   readonly clock: VirtualClock
@@ -94,7 +99,7 @@ export class VirtualNetwork implements Network {
     for (const stream of this.#streams) if (stream.from === id || stream.to === id) stream.break()
   }
 
-  /** The report follows the messages in flight, as the end of a connection does. */
+  /** The notification arrives after all in-flight messages, like a TCP FIN. */
   reportDown(peer: NodeId, to: NodeId): void {
     const receiver = this.#endpoints.get(to)
     const { control, bulk } = this.#link(peer, to).arrivesAt
@@ -131,7 +136,9 @@ export class VirtualNetwork implements Network {
     return minDelayMs + this.random.exponential(meanDelayMs)
   }
 
-  /** The time until a chunk of a snapshot arrives. With a bandwidth, chunks are pipelined. */
+  /**
+   * Returns the delivery delay of a snapshot chunk. Chunks are pipelined if bandwidth is limited.
+   */
   chunkDelay(from: NodeId, to: NodeId, bytes: number): number {
     const { bytesPerMs } = this.conditions
     if (bytesPerMs === undefined) return this.delay()
@@ -196,7 +203,9 @@ export class VirtualNetwork implements Network {
     receiver.handlers.onMessage(isEarlier ? asEarlierVersion(message) : message)
   }
 
-  /** A node must decode messages of a later version, and ignore what that version added. */
+  /**
+   * Messages from newer versions must decode successfully, with unknown fields and types ignored.
+   */
   #decode(bytes: Uint8Array, ends: Ends): Message | null {
     try {
       return decodeMessage(bytes, ends)

@@ -1,10 +1,10 @@
-/** A hash of everything that happened, in order: equal for equal runs. */
+/** An order-sensitive hash of all events, used to verify determinism. */
 export class Fingerprint {
   #high = 0x811c9dc5 | 0
   #low = 0x1b873593
 
   add(text: string): void {
-    // Every event has several strings, and the fields are slower than a local variable.
+    // This is a hot path, and a local variable is faster than the private fields.
     let hash = 0x811c9dc5 | 0
     for (let at = 0; at < text.length; at++)
       hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
@@ -17,7 +17,7 @@ export class Fingerprint {
     this.#mix(-1)
   }
 
-  /** Any value of strings, integers, booleans, arrays and plain objects. */
+  /** Hashes a value composed of strings, integers, booleans, arrays and plain objects. */
   addData(data: unknown): void {
     if (typeof data === 'string') this.add(data)
     else if (typeof data === 'number') {

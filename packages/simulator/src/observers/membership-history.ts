@@ -8,13 +8,12 @@ interface MembershipAt {
 }
 
 /**
- * The one history of committed memberships, collected from what the nodes have applied and hold on
- * their own disks.
+ * The global history of committed memberships, built from the applied entries on each node's disk.
  */
 export class MembershipHistory {
   readonly #violated: Violated
   readonly #world: WorldView
-  /** The membership that founded the cluster, and its index. */
+  /** The initial membership and its index. */
   #origin: MembershipAt
   #history: MembershipAt[] = []
   /** Every membership that took effect on any node, committed or not. */
@@ -23,7 +22,7 @@ export class MembershipHistory {
   #gone = new Map<string, LogIndex>()
   /** The highest index that any node has applied. */
   #appliedIndex: LogIndex = 0
-  /** What was checked of each life already. */
+  /** Validation progress for each node incarnation. */
   readonly #checked = new WeakMap<Life, { readonly of: readonly Entry[]; readonly count: number }>()
 
   constructor(world: WorldView, violated: Violated) {
@@ -36,7 +35,10 @@ export class MembershipHistory {
     return this.#origin.membership
   }
 
-  /** What may be in effect: the newest committed membership, and every uncommitted one after it. */
+  /**
+   * The memberships that may be in effect: the latest committed membership and all later
+   * uncommitted memberships.
+   */
   get possible(): readonly Membership[] {
     const { index, membership } = this.newest ?? this.#origin
     const later = this.#seen.filter((entry) => entry.index > index)
@@ -58,7 +60,10 @@ export class MembershipHistory {
     return this.#history.some(({ membership }) => membership.peers.some((peer) => peer.id === id))
   }
 
-  /** The index of the last membership without this node; null if it was a founder or never joined. */
+  /**
+   * Returns the index of the last membership before the node joined, or null if it was an initial
+   * member or never joined.
+   */
   joinedAfter(id: string): LogIndex | null {
     const joined = this.#history.findIndex(({ membership: { peers } }) =>
       peers.some((peer) => peer.id === id),
@@ -96,7 +101,7 @@ export class MembershipHistory {
     const checked = this.#checked.get(life)
     const next = memberships[checked?.count ?? 0]
     if (checked?.of === memberships && (next === undefined || next.index > appliedIndex)) return
-    // A snapshot replaces the log up to its index: what is left of that part may be anything.
+    // Ignore entries covered by the snapshot, because they may be stale.
     const start = Math.max(disk.compactedIndex, disk.snapshotIndex, this.#origin.index - 1)
     const isApplied = ({ index }: { readonly index: LogIndex }): boolean =>
       index > start && index <= appliedIndex
@@ -131,7 +136,8 @@ export class MembershipHistory {
   /** A node may stop as removed only if every membership from that index on excludes it. */
   #checkRemovals(): void {
     for (const [id, index] of this.#gone) {
-      // A node that restarted from a snapshot knows its membership, but not the index of the removal.
+      // After restarting from a snapshot, a node has the membership but not the exact removal
+      // index.
       const then = this.#history.findLast((entry) => entry.index <= index)
       const since = this.#history.filter((entry) => entry === then || entry.index > index)
       const isUnknown = index > this.#appliedIndex
@@ -154,7 +160,10 @@ export class MembershipHistory {
   }
 }
 
-/** Why `next` is no valid successor of `previous`; null if it is one (§6; thesis 4.1 and 4.3). */
+/**
+ * Returns the reason why `next` cannot follow `previous`, or null if the transition is valid (§6;
+ * thesis 4.1 and 4.3).
+ */
 export function whyInvalid(
   previous: Membership | null,
   next: Membership,

@@ -16,22 +16,22 @@ import type {
 import type { Fault } from '../environment/faults.ts'
 import type { AnyWorkload } from '../workload/workload.ts'
 
-/** An operation of the clients' history, and the number of its command; 0 for reads. */
+/** A recorded client operation and its command sequence number (0 for reads). */
 export interface Recorded {
   readonly number: number
   readonly operation: Operation<unknown, unknown>
 }
 
-/** What a node's disk holds durably: what a power loss at this moment would leave. */
+/** A node's durable state, meaning the data that would survive an immediate power loss. */
 export interface DiskView {
   readonly term: Term
   readonly votedFor: NodeId | null
   readonly lastIndex: LogIndex
   readonly compactedIndex: LogIndex
   readonly snapshotIndex: LogIndex
-  /** The last position that it holds, in its log or snapshot. */
+  /** The last position in the log or snapshot. */
   readonly lastPosition: Position
-  /** The term of the entry at `index`, or null if the disk holds none there. */
+  /** Returns the term of the entry at `index`, or null if the entry is not on disk. */
   termAt(index: LogIndex): Term | null
   /** The membership entries of the log. */
   readonly memberships: readonly Entry[]
@@ -39,10 +39,10 @@ export interface DiskView {
   readonly snapshotMembership: Membership | null
 }
 
-/** One life of a node: from a start to a crash or shutdown. */
+/** One incarnation of a node, from startup to crash or shutdown. */
 export interface Life {
   readonly id: NodeId
-  /** 1 for the first life of this node, and so on. */
+  /** The incarnation number, starting at 1. */
   readonly number: number
   readonly disk: DiskView
 }
@@ -60,13 +60,15 @@ export interface Request {
     | 'forgetting'
   readonly life: Life
   readonly calledAt: number
-  /** Identifies a proposal: its command carries the number. */
+  /** The proposal's sequence number, which is embedded in its command. */
   readonly number: number
-  /** The nodes that a change adds, which were never members before. */
+  /** The new nodes added by a membership change. */
   readonly newcomers: readonly NodeId[]
-  /** The index of the membership that a change requires (compare and set); null for any. */
+  /**
+   * The expected membership index for a conditional change, or null for an unconditional change.
+   */
   readonly expectedIndex: LogIndex | null
-  /** The consistency that a read requires. */
+  /** The requested read consistency. */
   readonly consistency: Consistency
 }
 
@@ -74,17 +76,17 @@ export interface Request {
 export interface Renewal {
   readonly position: Position
   readonly membership: Membership
-  /** The new cluster keeps the history that was applied up to this index, and nothing after it. */
+  /** The last index of the applied history that the recovered cluster retains. */
   readonly kept: LogIndex
 }
 
-/** The outcome of a request: `lost` if the node crashed before it answered. */
+/** The outcome of a request. `lost` means that the node crashed before responding. */
 export type Ending =
   | { readonly type: 'done'; readonly index: LogIndex; readonly term: Term }
   | { readonly type: 'failed'; readonly code: string }
   | { readonly type: 'lost' }
 
-/** Whether the error code promises that a proposal did not happen, and never will. */
+/** Whether the error code guarantees that the proposal will never be applied. */
 export function didNotHappen(ending: Ending): boolean {
   return ending.type === 'failed' && DID_NOT_HAPPEN.includes(ending.code)
 }
@@ -97,35 +99,35 @@ const DID_NOT_HAPPEN: readonly string[] = [
   'MEMBERSHIP_CHANGE_REFUSED',
 ]
 
-/** Receives everything that happens in a simulation, from outside the nodes. */
+/** Callbacks for observing simulation events. */
 export interface Observer {
   started?(life: Life): void
   happened?(life: Life, event: RaftEvent): void
-  /** A node passes a message to the network. */
+  /** Called when a node sends a message. */
   sent?(life: Life, message: Message): void
-  /** A write became durable; the node need not know it yet. */
+  /** Called when a write becomes durable, possibly before the node is notified. */
   persisted?(life: Life, batch: AppendBatch): void
   applied?(life: Life, command: Command): void
-  /** The state machine restored a snapshot, which was taken at `index` with this fingerprint. */
+  /** Called when the state machine restores a snapshot taken at `index`. */
   restored?(life: Life, index: LogIndex, fingerprint: string): void
-  /** The state machine's fingerprint after the command at `index`. */
+  /** Called with the history fingerprint after the command at `index` is applied. */
   reached?(life: Life, index: LogIndex, fingerprint: string): void
-  /** The state machine's own digest after the command at `index`. */
+  /** Called with the state machine's digest after the command at `index` is applied. */
   digested?(life: Life, index: LogIndex, digest: string): void
   asked?(request: Request): void
   answered?(request: Request, ending: Ending): void
-  /** A fault was injected. */
+  /** Called when a fault is injected. */
   injected?(fault: Fault): void
   /** @deprecated Renamed to `injected`. */
   befell?(fault: Fault): void
   recovered?(renewal: Renewal): void
-  /** The operation of a client completed, or never will. */
+  /** Called when a client operation completes or is abandoned. */
   recorded?(recorded: Recorded): void
-  /** The run is over, and the nodes of `core` are healthy: checks the final state. */
+  /** Called at the end of the run to check the final state. `core` lists the healthy nodes. */
   ended?(core: readonly NodeId[]): void
 }
 
-/** Reports a violation. Only the first one counts. */
+/** Reports an invariant violation. Only the first violation is recorded. */
 export type Violated = (why: string) => void
 
 /** An invariant, checked throughout the simulation. */
@@ -134,19 +136,19 @@ export interface Property {
   watch(violated: Violated, world: WorldView): Observer
 }
 
-/** The cluster as seen from outside its nodes. */
+/** A read-only, global view of the simulated cluster. */
 export interface WorldView {
-  /** All nodes that ever existed, members or not. */
+  /** All nodes ever created, including non-members. */
   readonly nodes: readonly NodeId[]
   readonly founders: Membership
   /** The status of a running node; null if it is down. */
   statusOf(id: NodeId): NodeStatus | null
-  /** The content of a node's disk, also while the node is down. */
+  /** Returns a node's disk contents, even if the node is down. */
   diskOf(id: NodeId): DiskView
   /** The state machine under test, and its requests. */
   readonly workload: AnyWorkload
   now(): number
-  /** Clock drift of a node: how much longer a tick takes there than it should; 1 is exact. */
+  /** Returns the ratio of a node's actual to nominal tick duration; 1 means no clock drift. */
   driftOf(id: NodeId): number
 }
 

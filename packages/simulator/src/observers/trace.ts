@@ -2,13 +2,13 @@ import { describeEvent, type RaftEvent, formatPosition } from '@coracle/raft-cor
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Ending, Observer, Request } from './observer.ts'
 
-/** One event of the trace, which is formatted only when the trace is read. */
+/** A lazily formatted trace event. */
 interface Entry {
   readonly time: number
   readonly format: () => string
 }
 
-/** The last events of a simulation, one line each, for people. */
+/** A human-readable log of the most recent simulation events. */
 export class Trace {
   readonly #clock: VirtualClock
   readonly #limit: number
@@ -51,7 +51,7 @@ export class Trace {
   }
 }
 
-/** Most events are of these types: they would hide all others. */
+/** High-volume event types that would flood the trace. */
 const OMITTED: readonly string[] = ['message-sent', 'message-received']
 
 function nameOf(kind: Request['kind'], number: number): string {

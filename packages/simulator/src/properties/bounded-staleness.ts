@@ -5,14 +5,13 @@ import type { Property, Request } from '../observers/observer.ts'
 const NO_TIME_MS = 1e-6
 
 /**
- * A read with weaker consistency sees at least what it requires: the index that it names, or everything
- * that was acknowledged anywhere up to `maxLagMs` ago, by the clock of its node. The state machine must
- * have applied it, too.
+ * A non-linearizable read must reflect the requested index, or all writes acknowledged more than
+ * `maxLagMs` ago according to the node's clock. The state machine must have applied these writes.
  */
 export const boundedStaleness: Property = {
   name: 'bounded staleness',
   watch(violated, world) {
-    /** The highest acknowledged index, and since when. */
+    /** Each increase of the acknowledged index, with its timestamp. */
     let steps: { readonly time: number; readonly index: LogIndex }[] = []
     /** The indexes of all applied commands, in order. */
     let commands: LogIndex[] = []

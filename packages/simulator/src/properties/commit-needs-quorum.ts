@@ -2,13 +2,13 @@ import { isQuorum } from '../cluster/quorum.ts'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * A leader commits an entry only when it is durable on a majority (Fig. 2; §5.4.2), while joint of
- * both the old and the new voters (§6).
+ * A leader commits an entry only once it is durable on a majority (Fig. 2; §5.4.2). Joint consensus
+ * requires majorities of both the old and new voters (§6).
  */
 export const commitNeedsQuorum: Property = {
   name: 'commit by a durable quorum',
   watch(violated, world) {
-    /** The term that each node leads; 0 for none. */
+    /** The term in which each node is leader, or 0 for non-leaders. */
     const leads = new Map<string, number>()
     return {
       started({ id }) {

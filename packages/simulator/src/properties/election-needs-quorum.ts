@@ -2,8 +2,8 @@ import { isQuorum } from '../cluster/quorum.ts'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * A leader has the votes of a majority (§5.2), while joint of both the old and the new voters (§6). The
- * votes are durable: each of these disks holds the vote, or a later term.
+ * A leader must be elected by a majority (§5.2), or by both majorities during joint consensus (§6).
+ * Each voter must have persisted its vote or a later term.
  */
 export const electionNeedsQuorum: Property = {
   name: 'election by a durable quorum',

@@ -1,8 +1,8 @@
 import type { Life, Property } from '../observers/observer.ts'
 
 /**
- * At most one leader per term (Fig. 3). After a crash a node must not lead the same term again,
- * for it has lost what it sent as its leader.
+ * There is at most one leader per term (Fig. 3). A restarted node must not lead the same term
+ * again, because it may have lost entries that it already sent.
  */
 export const electionSafety: Property = {
   name: 'election safety',

@@ -2,13 +2,15 @@ import type { LogIndex, Term } from '@coracle/raft-core'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * An entry that was committed in a term is in the log of every leader of a later term (Fig. 3). The
- * log of a new leader is on its disk: its vote for itself was persisted after its last entry.
+ * A committed entry is in the log of every leader of a later term (Fig. 3). Checking the disk is
+ * sufficient, because a new leader persisted its own vote after its last entry.
  */
 export const leaderCompleteness: Property = {
   name: 'leader completeness',
   watch(violated) {
-    /** The last index that the leader of each term committed. The entry there is of that term. */
+    /**
+     * The last index committed by each term's leader. The entry at this index belongs to that term.
+     */
     const committed = new Map<Term, LogIndex>()
     const leaders = new Map<Term, string>()
     return {

@@ -3,12 +3,12 @@ import type { Recorded } from '../observers/observer.ts'
 import type { Property } from '../observers/observer.ts'
 import { numberOf } from '../machine/observed-machine.ts'
 
-/** Nearly every history takes a few thousand steps. The others are left to the other properties. */
+/** Search limit. Most histories need a few thousand steps; inconclusive results are ignored. */
 const MAX_STEPS = 200_000
 
 /**
- * The clients' history is linearizable. Of a write without an answer, the simulation knows more than its
- * client: it took effect before any node applied it, or never.
+ * The client history is linearizable. An unacknowledged write is treated as completing when it was
+ * first applied, and is omitted if it was never applied.
  */
 export const linearizableHistory: Property = {
   name: 'linearizability',
@@ -29,7 +29,7 @@ export const linearizableHistory: Property = {
     }
     return {
       recovered() {
-        // The lost part of the history cannot be explained any more: check what was before it.
+        // Recovery can lose writes, so check only the history up to this point.
         check()
         isOver = true
       },

@@ -3,8 +3,8 @@ import type { Property } from '../observers/observer.ts'
 import { didNotHappen } from '../observers/observer.ts'
 
 /**
- * A membership change has one outcome. If it was confirmed, it is part of the history, right after the
- * membership that it required. If it was refused, its new members never take effect on any node.
+ * A successful membership change appears in the history directly after its expected membership. A
+ * rejected change never adds members on any node.
  */
 export const membershipChangeOutcome: Property = {
   name: 'one outcome per membership change',

@@ -2,9 +2,9 @@ import type { LogIndex } from '@coracle/raft-core'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * No acknowledged write is lost: in the end every node of the healthy core has applied it. After a
- * permanent quorum loss, this holds for the survivor's part of the history. State machine safety checks
- * that no other command takes its place.
+ * Every healthy node eventually applies every acknowledged write. After permanent quorum loss, this
+ * covers only the history retained by the survivor. `stateMachineSafety` checks that writes are not
+ * replaced.
  */
 export const noLostWrite: Property = {
   name: 'no acknowledged write is lost',

@@ -19,7 +19,7 @@ export const noStaleRead: Property = {
         const floor = floors.get(request) ?? 0
         floors.delete(request)
         if (ending.type !== 'done') return
-        // What one read has seen, later reads must see, too.
+        // Reads must also be monotonic.
         if (request.kind === 'read' || request.kind === 'propose')
           acknowledged = Math.max(acknowledged, ending.index)
         if (request.kind === 'read' && ending.index < floor)

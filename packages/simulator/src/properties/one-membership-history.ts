@@ -3,16 +3,15 @@ import { whyInvalid, MembershipHistory } from '../observers/membership-history.t
 import type { Property } from '../observers/observer.ts'
 
 /**
- * There is one history of memberships, and what any node has applied is a part of it. Each membership
- * differs from its predecessor by one voter, or one of the two is joint (§6; thesis 4.3). A node stops
- * as removed only if it was removed. A leader begins a change only when the previous one and an entry of
- * its own term are committed.
+ * All nodes apply the same sequence of memberships. Consecutive memberships differ by at most one
+ * voter, unless either is joint (§6; thesis 4.3). Only removed nodes stop with `REMOVED`. A leader
+ * starts a change only after committing the previous change and an entry from its own term.
  */
 export const oneMembershipHistory: Property = {
   name: 'one membership history',
   watch(violated, world) {
     const membershipHistory = new MembershipHistory(world, violated)
-    /** For each leader: the index of the membership before its next change. */
+    /** The current membership index of each leader. */
     const leaders = new Map<string, LogIndex>()
     return {
       recovered: (renewal) => membershipHistory.observer.recovered?.(renewal),

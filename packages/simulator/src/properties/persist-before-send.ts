@@ -2,9 +2,9 @@ import type { Message } from '@coracle/raft-core'
 import type { DiskView, Property } from '../observers/observer.ts'
 
 /**
- * A vote, a candidacy and an acknowledgement are durable before they are sent, for they must survive a
- * crash (Fig. 2, persistent state; thesis 3.8). And no node votes for two candidates in one term, over
- * all of its lives.
+ * Votes, vote requests and acknowledgements are sent only after the corresponding state is durable
+ * (Fig. 2, persistent state; thesis 3.8). A node votes for at most one candidate per term, even
+ * across restarts.
  */
 export const persistBeforeSend: Property = {
   name: 'persist before send',
@@ -31,7 +31,7 @@ function voteIn(message: Message): string | null {
 }
 
 function notDurable(disk: DiskView, message: Message): string | null {
-  // The disk already holds a later term, which supersedes what this message promises.
+  // A later persisted term supersedes this message.
   if (disk.term > message.term) return null
   const candidate = voteIn(message)
   if (candidate !== null && (disk.term < message.term || disk.votedFor !== candidate))

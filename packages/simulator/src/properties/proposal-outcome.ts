@@ -3,8 +3,8 @@ import { didNotHappen, type Property } from '../observers/observer.ts'
 import { numberOf } from '../machine/observed-machine.ts'
 
 /**
- * A proposal has one outcome. If it was acknowledged, it is applied once, at the position that the answer
- * names. If it was dropped, it is never applied.
+ * An acknowledged proposal is applied exactly once, at the returned position. A dropped proposal is
+ * never applied.
  */
 export const proposalOutcome: Property = {
   name: 'one outcome per proposal',
@@ -14,7 +14,8 @@ export const proposalOutcome: Property = {
     const answered = new Set<number>()
     return {
       recovered({ kept }) {
-        // A dropped proposal may be in the survivor's log: the entries that replaced it are lost.
+        // Recovery can revive a dropped proposal if the survivor never received the entries that
+        // overwrote it.
         dropped.clear()
         for (const [number, { index }] of applied) if (index > kept) applied.delete(number)
       },

@@ -1,6 +1,6 @@
 import type { Property, Request } from '../observers/observer.ts'
 
-/** Every request completes, with a result or with an error code that clients know. */
+/** Every request completes with a result or a known error code. */
 export const requestsComplete: Property = {
   name: 'every request completes',
   watch(violated, world) {

@@ -2,9 +2,8 @@ import type { LogIndex } from '@coracle/raft-core'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * If a node applied a command at an index, no other node applies a different one there (Fig. 3). After
- * each index all state machines have given the same results and are in the same state, in all lives of
- * all nodes, restored from a snapshot or not.
+ * No two nodes apply different commands at the same index (Fig. 3). Results and state are identical
+ * at every index, even across restarts and snapshot restores.
  */
 export const stateMachineSafety: Property = {
   name: 'state machine safety',

@@ -1,6 +1,6 @@
 import type { Property } from '../observers/observer.ts'
 
-/** When a leadership transfer succeeds, the old leader knows the new one. */
+/** After a successful leadership transfer, the old leader reports another node as leader. */
 export const transferOutcome: Property = {
   name: 'transfers reach the new leader',
   watch(violated, world) {

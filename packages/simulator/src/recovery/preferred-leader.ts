@@ -4,9 +4,12 @@ import type { Audience } from '../observers/observer.ts'
 import { electionMsOf, type Plan } from '../plan.ts'
 import { servingMembers } from './recovery.ts'
 
-/** Twice the longest probation of a successor, in election timeouts. */
+/** Twice the maximum time that a transfer target must stay healthy, in election timeouts. */
 const SETTLING_TIMEOUTS = 640
-/** Several times the shortest probation. */
+/**
+ * How long leadership must remain stable. Several times the minimum delay before a priority
+ * transfer.
+ */
 const STAYING_TIMEOUTS = 20
 
 interface Parts {
@@ -17,8 +20,8 @@ interface Parts {
 }
 
 /**
- * When the faults have ended, leadership must reach the healthy voter with the highest priority, and
- * must not wander on. Resolves with what is wrong, or null.
+ * Checks that leadership moves to the highest-priority healthy voter and stays there once faults
+ * stop. Resolves with a violation message, or null.
  */
 export async function checkPreferredLeader(parts: Parts): Promise<string | null> {
   const { cluster, plan, observers, core } = parts

@@ -1,4 +1,7 @@
-/** Permanent quorum loss: one survivor is recovered as a new cluster, which grows and serves again. */
+/**
+ * Simulates permanent quorum loss by recovering one survivor as a new cluster and adding members to
+ * it.
+ */
 import type { LogIndex, NodeId, Term } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -7,7 +10,7 @@ import type { Random } from '../environment/random.ts'
 import type { MembershipHistory } from '../observers/membership-history.ts'
 import type { DiskView, Observer } from '../observers/observer.ts'
 
-/** Every command that any node applied: its term, by index. */
+/** Records the index and term of every command applied by any node. */
 export class AppliedHistory {
   readonly #terms = new Map<LogIndex, Term>()
 
@@ -15,7 +18,7 @@ export class AppliedHistory {
     return { applied: (_, { index, term }) => this.#terms.set(index, term) }
   }
 
-  /** The index up to which this disk holds the applied history. */
+  /** Returns the last index of the applied history that is present on the disk. */
   keptBy(disk: DiskView): LogIndex {
     const replaced = Math.max(disk.compactedIndex, disk.snapshotIndex)
     let kept = 0
@@ -26,8 +29,8 @@ export class AppliedHistory {
 }
 
 /**
- * The members that survive a permanent quorum loss, the most complete log first. None if the cluster is
- * too small to lose its quorum and keep a member.
+ * Selects the survivors of a permanent quorum loss, most up-to-date log first. Returns an empty
+ * list if the cluster is too small.
  */
 export function chooseSurvivors(
   cluster: Cluster,
@@ -46,7 +49,7 @@ export function chooseSurvivors(
   return survivors.sort((a, b) => compareLogs(cluster.diskOf(b), cluster.diskOf(a)))
 }
 
-/** Whether a node is a member by its own disk: no other node can be recovered. */
+/** Whether the node appears in its own persisted membership, which recovery requires. */
 function isMemberByOwnDisk(cluster: Cluster, id: NodeId): boolean {
   const { memberships, snapshotMembership } = cluster.diskOf(id)
   const last = memberships.at(-1)
@@ -59,7 +62,10 @@ function compareLogs({ lastPosition: a }: DiskView, { lastPosition: b }: DiskVie
   return a.term - b.term || a.index - b.index
 }
 
-/** Retires all nodes but one, and recovers that one. Resolves with the members of the new cluster. */
+/**
+ * Permanently stops all other nodes and recovers `survivor`. Resolves with the members of the new
+ * cluster.
+ */
 export async function recoverOn(
   survivor: NodeId,
   { cluster, history, random }: { cluster: Cluster; history: AppliedHistory; random: Random },

@@ -11,7 +11,7 @@ import { chooseSurvivors, type AppliedHistory, recoverOn } from './quorum-loss.t
 /** Progress of the recovery phase. */
 export interface Service {
   isUp: boolean
-  /** The nodes that have to serve; empty until they are chosen. */
+  /** The healthy nodes that must serve requests. Empty until they are selected. */
   core: readonly NodeId[]
 }
 
@@ -24,7 +24,10 @@ export interface RecoveryParts {
   readonly history: AppliedHistory
 }
 
-/** The recovery phase: a majority is healthy, or permanently lost, and the cluster must serve. */
+/**
+ * Runs the recovery phase. Heals a majority or recovers from quorum loss, then waits until the
+ * cluster serves requests.
+ */
 export async function recover(parts: RecoveryParts, service: Service): Promise<void> {
   const { cluster, plan, clients, membershipHistory, history } = parts
   const random = parts.random.derive('recovery')
@@ -35,7 +38,7 @@ export async function recover(parts: RecoveryParts, service: Service): Promise<v
   await serveAll(cluster, clients, service)
 }
 
-/** Chooses a random majority, ends its faults, and leaves all others broken permanently. */
+/** Heals a random majority and leaves the remaining nodes permanently faulty. */
 function healMajority(
   cluster: Cluster,
   plan: Plan,
@@ -43,11 +46,12 @@ function healMajority(
   membershipHistory: MembershipHistory,
 ): readonly NodeId[] {
   const { ids, network } = cluster
-  // A pending change could still begin, and would then count on nodes that never come back.
+  // Abort pending membership changes, which could make the quorum depend on permanently faulty
+  // nodes.
   for (const id of ids) {
     const host = cluster.host(id)
     if (host.hasOpenRequest('change') || host.hasOpenRequest('replacement')) cluster.crash(id)
-    // With other timeouts than the planned ones, the cluster need not serve in time.
+    // Restore the original timeouts, on which the liveness deadline is based.
     else if (plan.faults.reconfigureMs > 0) reconfigure(cluster, id, plannedTimes(plan))
   }
   const core = chooseCore(cluster, random, membershipHistory)
@@ -73,8 +77,8 @@ function healMajority(
 }
 
 /**
- * A random quorum of every membership that may be in effect: an uncommitted one on some disk may
- * still be committed.
+ * Selects nodes that form a quorum in every possible membership, including uncommitted memberships
+ * that may still commit.
  */
 function chooseCore(
   cluster: Cluster,
@@ -96,7 +100,10 @@ function chooseCore(
   return core.sort()
 }
 
-/** Restarts nodes of the core: a write in flight may still fail, and stop its node once more. */
+/**
+ * Keeps restarting the healthy nodes, because an earlier in-flight write can still fail and stop a
+ * node.
+ */
 function keepRunning(cluster: Cluster, plan: Plan, core: readonly NodeId[]): void {
   cluster.clock.after(100, () => {
     const settled = settledMembership(cluster, core)
@@ -110,7 +117,9 @@ function keepRunning(cluster: Cluster, plan: Plan, core: readonly NodeId[]): voi
   })
 }
 
-/** The final membership, once a leader of the core has no change in progress; null before. */
+/**
+ * Returns the final membership, or null until there is a healthy leader with no change in progress.
+ */
 function settledMembership(cluster: Cluster, core: readonly NodeId[]): Membership | null {
   const [newest] = core
     .flatMap((id) => cluster.statusOf(id) ?? [])
@@ -121,7 +130,10 @@ function settledMembership(cluster: Cluster, core: readonly NodeId[]): Membershi
   return membership.outgoing.length === 0 && membershipIndex <= appliedIndex ? membership : null
 }
 
-/** The members among the core: all of the core until the final membership is known. */
+/**
+ * Returns the nodes in `core` that are members, or all of them if the final membership is not yet
+ * known.
+ */
 export function servingMembers(cluster: Cluster, core: readonly NodeId[]): readonly NodeId[] {
   const settled = settledMembership(cluster, core)
   return settled === null ? core : core.filter((id) => isMember(settled, id))
@@ -140,8 +152,8 @@ function preventsDisruption({ options }: Plan): boolean {
 }
 
 /**
- * A node that is only half broken is worse than one that is off. Without pre-vote and check-quorum, a
- * node that sends but receives nothing may disrupt the cluster.
+ * Returns the permanent faults that the cluster must tolerate. Partial connectivity requires
+ * pre-vote and check-quorum; otherwise a node that can send but not receive disrupts the cluster.
  */
 function permanentFaultsOf(plan: Plan, reachable: NodeId | null): readonly PermanentFault[] {
   const clean: readonly PermanentFault[] = ['off', 'isolated', 'stalled']
@@ -155,8 +167,8 @@ function permanentFaultsOf(plan: Plan, reachable: NodeId | null): readonly Perma
 }
 
 /**
- * The one node of the core that a broken node can still reach. The two must not be a quorum: they would
- * elect a leader that the rest of the core cannot follow.
+ * Picks the only healthy node that a faulty node can reach. The pair must not form a quorum, or it
+ * could elect a leader that the other healthy nodes cannot reach.
  */
 function pickReachable(
   core: readonly NodeId[],
@@ -183,8 +195,8 @@ function breakPermanently({ cluster, core, id, fault, reachable: candidate }: Br
   cluster.start(id)
   cluster.trace(`${id} is broken permanently: ${fault}`)
   const reachable = fault === 'reaches one node' ? candidate : null
-  // Broken nodes do not reach each other either: together with a reachable node of the core they
-  // might be a majority, and elect a leader that cannot serve all of the core.
+  // Also partition the faulty nodes from each other. Together with one healthy node, they could
+  // elect a leader that the other healthy nodes cannot reach.
   for (const other of cluster.ids) {
     if (other === reachable) continue
     if (!core.includes(other)) {
@@ -201,8 +213,8 @@ function breakPermanently({ cluster, core, id, fault, reachable: candidate }: Br
 }
 
 /**
- * Writes and reads through every member of the core, with retries; then all of them must have applied
- * the last write. Resolves when they have. The deadline is the caller's.
+ * Writes and reads through every healthy member with retries, then waits until all of them apply
+ * the last write. The caller enforces the deadline.
  */
 async function serveAll(cluster: Cluster, clients: Clients, service: Service): Promise<void> {
   const { core } = service
@@ -219,7 +231,7 @@ async function serveAll(cluster: Cluster, clients: Clients, service: Service): P
   service.isUp = true
 }
 
-/** Retries until the attempt resolves with an index, not with null. */
+/** Retries until `attempt` returns a non-null index. */
 async function untilDone(
   cluster: Cluster,
   attempt: () => Promise<number | null> | number,

@@ -9,14 +9,14 @@ import {
 import { ALL, matches, type MessageFilter } from './messages.ts'
 import { type NodeSettings, type Envelope, ScenarioNode } from './node.ts'
 
-/** No scenario takes this many rounds: the cluster is in a loop. */
+/** Exceeding this many delivery rounds indicates a livelock. */
 const MAX_ROUNDS = 1_000
 
 type Options = NodeSettings['options']
 
 export interface ClusterSettings {
   readonly founders: Membership
-  /** The options of a node: they may differ within a cluster, as during an upgrade. */
+  /** Returns a node's options. Options can differ between nodes, as during an upgrade. */
   readonly optionsOf: (id: NodeId) => Options
   readonly onEvent: (event: RaftEvent) => void
   readonly onMessage: (message: Message, fate: 'delivered' | 'lost') => void
@@ -67,7 +67,7 @@ export class ScenarioCluster {
     return node
   }
 
-  /** A node stops when one of its invariants is violated. */
+  /** Runs `action`, and crashes the node if it violates an invariant. */
   guard(node: ScenarioNode, action: () => void): void {
     try {
       action()
@@ -102,7 +102,7 @@ export class ScenarioCluster {
     }
   }
 
-  /** Delivers those messages that are in flight now, and runs their receivers. */
+  /** Delivers the matching in-flight messages and lets the receivers process them. */
   deliver(filter: MessageFilter): void {
     this.#settle()
     const due = this.#take(filter)
@@ -125,20 +125,23 @@ export class ScenarioCluster {
     if (type === 'install-snapshot') this.#snapshotSent(envelope.message, arrives)
   }
 
-  /** The sender of a snapshot learns whether it arrived, unlike the sender of a message. */
+  /**
+   * Reports the result of a snapshot transfer to the sender. Ordinary messages have no delivery
+   * report.
+   */
   #snapshotSent({ from, to }: Message, arrived: boolean): void {
     const sender = this.node(from)
     if (sender.isUp) sender.raft.snapshotSent(to, arrived)
     if (!arrived) this.#settings.tell(`${from} failed to send its snapshot to ${to}`)
   }
 
-  /** Message duplication: everything in flight arrives twice. */
+  /** Duplicates all in-flight messages. */
   repeat(): void {
     this.#settle()
     this.#inFlight = this.#inFlight.flatMap((envelope) => [envelope, envelope])
   }
 
-  /** Message reordering: the newest message arrives first. */
+  /** Reverses the order of the in-flight messages. */
   reverse(): void {
     this.#settle()
     this.#inFlight.reverse()
@@ -150,14 +153,14 @@ export class ScenarioCluster {
     return this.#inFlight.map(({ message }) => message)
   }
 
-  /** A tick of one node's clock. */
+  /** Advances one node by one tick. */
   tick(id: NodeId): void {
     const node = this.node(id)
     if (node.isUp) this.guard(node, () => node.tick())
     this.#settle()
   }
 
-  /** One tick for the whole cluster, which is also the time that a message takes. */
+  /** Delivers the in-flight messages and advances every node by one tick. */
   advance(): void {
     this.deliver(ALL)
     for (const id of this.nodes.keys()) this.tick(id)
@@ -181,13 +184,13 @@ export class ScenarioCluster {
     this.#cuts.clear()
   }
 
-  /** Holds matching messages back from now on. */
+  /** Starts withholding messages that match the filter. */
   hold(filter: MessageFilter): void {
     this.#settle()
     this.#held.push(filter)
   }
 
-  /** Ends a hold, or all of them. Messages held back so far stay held. */
+  /** Removes one or all hold filters, without releasing the messages already held. */
   unhold(filter: MessageFilter): void {
     const { from, to, type } = filter
     const isOther = (held: MessageFilter): boolean =>
@@ -195,14 +198,14 @@ export class ScenarioCluster {
     this.#held = filter === ALL ? [] : this.#held.filter(isOther)
   }
 
-  /** Ends a hold and puts the messages held back in flight, in the order they were sent. */
+  /** Removes a hold filter and queues its held messages for delivery in their original order. */
   release(filter: MessageFilter): void {
     this.unhold(filter)
     this.#inFlight.push(...this.#heldBack.filter(({ message }) => matches(filter, message)))
     this.#heldBack = this.#heldBack.filter(({ message }) => !matches(filter, message))
   }
 
-  /** Drops messages in flight or held back. Returns how many. */
+  /** Drops matching in-flight and held messages, and returns the number dropped. */
   drop(filter: MessageFilter): number {
     this.#settle()
     const lost = [

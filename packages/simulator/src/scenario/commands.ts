@@ -13,13 +13,13 @@ import { ScenarioCluster } from './cluster.ts'
 import { ALL, describe, type MessageFilter } from './messages.ts'
 import type { NodeSettings, Part } from './node.ts'
 
-/** An event of a node, the end of a message, or a request that a node refused. */
+/** A Raft event, a message delivery or loss, or a rejected request. */
 export type ScenarioEvent =
   | RaftEvent
   | { readonly type: 'message-delivered' | 'message-lost'; readonly message: Message }
   | { readonly type: 'request-refused'; readonly why: string }
 
-/** A run of a scenario: its cluster, and its output. */
+/** The cluster and output of a running scenario. */
 export class Run {
   #lines: string[] = []
   #cluster: ScenarioCluster | null = null
@@ -331,7 +331,7 @@ function number(text: string): number {
   return value
 }
 
-/** Omits events that every scenario has, and those that have their own line. */
+/** Filters out routine events and events that are printed separately. */
 function isShown(event: RaftEvent): boolean {
   if (event.type === 'role-changed') return event.role === 'follower' || event.role === 'leader'
   return !OMITTED.includes(event.type)

@@ -62,7 +62,10 @@ export class ScenarioDisk {
     this.#snapshot = snapshot
   }
 
-  /** Replaces the log with one command per term, after the founding entry. */
+  /**
+   * Replaces the log with the bootstrap entry, followed by a command for each remaining element of
+   * `terms`.
+   */
   forge(term: Term, terms: readonly Term[]): void {
     const [founding] = this.#entries
     if (founding === undefined || terms[0] !== founding.term)
@@ -79,7 +82,10 @@ export class ScenarioDisk {
     this.#hardState = { term, votedFor: null, commitIndex: 1 }
   }
 
-  /** Data loss: drops the entries from `index` on, or everything, although they were durable. */
+  /**
+   * Simulates loss of durable data. Drops the entries starting at `index`, or all data if `index`
+   * is 0.
+   */
   lose(index: LogIndex): void {
     this.#entries = this.#entries.filter((kept) => kept.index < index)
     if (index > 0) return

@@ -1,4 +1,4 @@
-/** Scenarios one command at a time, for programs that show them. */
+/** Step-by-step scenario execution for visualisation tools. */
 export type { ScenarioEvent } from './commands.ts'
 export { describe as describeMessage } from './messages.ts'
 export { type ScenarioSection, sectionsOf } from './sections.ts'

@@ -23,7 +23,7 @@ export function matches(filter: MessageFilter, { from, to, type }: Message): boo
   )
 }
 
-/** A message in one line. */
+/** Formats a message as a single line. */
 export function describe(message: Message): string {
   return `${message.from} > ${message.to} at term ${message.term}: ${message.type}${contentOf(message)}`
 }

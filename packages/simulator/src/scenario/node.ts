@@ -13,20 +13,20 @@ import {
 import { CheckedRaft, type FetchWork, type Raft } from '@coracle/raft-core/protocol'
 import { ScenarioDisk, type StoredState } from './disk.ts'
 
-/** A message in flight, with the state if it is a snapshot. */
+/** An in-flight message. Snapshot messages also carry the state. */
 export interface Envelope {
   readonly message: Message
   readonly state?: StoredState
 }
 
-/** A part of a node that can stall. */
+/** A node component that can be stalled. */
 export type Part = 'disk' | 'machine' | 'reads'
 
 export interface NodeSettings {
   readonly id: NodeId
-  /** The founding membership; null for a node that waits to be added. */
+  /** The initial membership, or null for a node that joins later. */
   readonly founders: Membership | null
-  /** The position in the cluster, from which each node gets its own election timeout. */
+  /** The node's ordinal, used to give each node a distinct election timeout. */
   readonly place: number
   readonly options: Parameters<typeof resolveOptions>[0]
   readonly onEvent: (event: RaftEvent) => void
@@ -35,25 +35,24 @@ export interface NodeSettings {
 }
 
 /**
- * One node of a scenario: the real protocol with invariant checks at every step, a disk that can stall,
- * and a state machine that lists commands. Everything is synchronous and in a fixed order, so a scenario
- * always has the same output.
+ * A scenario node. Runs the real protocol with invariant checks, a disk that can stall, and a state
+ * machine that records commands. Execution is synchronous and deterministic.
  */
 export class ScenarioNode {
   readonly disk: ScenarioDisk = new ScenarioDisk()
   readonly #settings: NodeSettings
   #raft: Raft | null = null
   #crashed: Raft | null = null
-  /** The clock of the machine, which runs on while the process is stalled. */
+  /** The host clock, which keeps advancing while the process is stalled. */
   #now = 0
   #state: string[] = []
-  /** Stalled parts: writes do not finish, nothing is applied, or reads of old entries do not finish. */
+  /** The stalled components: disk writes, the state machine or log reads. */
   readonly stalled: Set<Part> = new Set()
   #unfinishedWrite: AppendBatch | null = null
   readonly #unfinishedReads: FetchWork[] = []
-  /** The index of a restored snapshot, which replaced the state. */
+  /** The index of a restored snapshot that is not yet reported as applied. */
   #restored: LogIndex | null = null
-  /** Forwarded proposals and their replies, which the driver sends, not the protocol. */
+  /** Forwarded proposals and their responses, which are sent outside the protocol core. */
   readonly #outbox: Envelope[] = []
   #forwarded = 0
 
@@ -70,7 +69,7 @@ export class ScenarioNode {
     return this.#raft
   }
 
-  /** The protocol that runs, or else the one that crashed. */
+  /** The running Raft instance, or the last instance if the node is down. */
   get latestRaft(): Raft {
     return this.isUp || this.#crashed === null ? this.raft : this.#crashed
   }
@@ -84,7 +83,7 @@ export class ScenarioNode {
     return this.#state
   }
 
-  /** Starts from the content of the disk. */
+  /** Starts the node from its persisted state. */
   start(): void {
     const { id, founders, place, options, onEvent } = this.#settings
     const snapshot = this.disk.snapshot
@@ -106,15 +105,15 @@ export class ScenarioNode {
     this.raft.tick()
   }
 
-  /** Advances the clock by so many ticks, without a tick of the process. */
+  /** Advances the clock by `ticks` without running timers. */
   pass(ticks: number): void {
     this.#now += ticks * resolveOptions(this.#settings.options).tickMs
     this.raft.clock(this.#now)
   }
 
   /**
-   * A crash loses everything that is not on the disk. The write in flight is atomic: `isWritten` decides
-   * whether it was durable.
+   * Discards all volatile state. The in-flight write is persisted atomically if `isWritten` is set,
+   * and lost otherwise.
    */
   crash({ isWritten = false }: { readonly isWritten?: boolean } = {}): void {
     if (isWritten && this.#unfinishedWrite !== null) this.disk.append(this.#unfinishedWrite)
@@ -126,7 +125,7 @@ export class ScenarioNode {
     this.#restored = null
   }
 
-  /** Carries out the protocol's effects until there are none. Returns the messages sent. */
+  /** Processes Raft effects until the node is idle. Returns the outgoing messages. */
   work(): readonly Envelope[] {
     const envelopes = this.#outbox.splice(0)
     for (let busy = this.isUp; busy;) {
@@ -147,11 +146,14 @@ export class ScenarioNode {
   receive({ message, state }: Envelope): void {
     if (message.type === 'install-snapshot') this.#receiveSnapshot(message, state)
     else if (message.type === 'propose') this.#answerForwarded(message)
-    // No client of a scenario waits for the position of its command.
+    // Ignore proposal responses, because scenarios have no waiting clients.
     else if (message.type !== 'propose-reply') this.raft.step(message)
   }
 
-  /** Sends commands to the leader (§8). Returns whether this node follows one. */
+  /**
+   * Forwards commands to the leader (§8). Returns false if this node is the leader or has no
+   * leader.
+   */
   forward(commands: readonly Uint8Array[]): boolean {
     const { id: from, leader: to, term } = this.raft
     if (to === null || to === from) return false

@@ -1,7 +1,7 @@
 import { checkString } from '@coracle/raft-core/checks'
 import { execute, Run } from './commands.ts'
 
-/** A scenario that cannot run as written. The message names the line. */
+/** Thrown for an invalid scenario. The message identifies the failing line. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError'
 }

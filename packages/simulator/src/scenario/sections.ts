@@ -1,8 +1,8 @@
 import { checkString } from '@coracle/raft-core/checks'
 
-/** A comment of a scenario file, and the commands up to the next comment. */
+/** A scenario comment and the commands that follow it. */
 export interface ScenarioSection {
-  /** In one line, without `#`. */
+  /** The comment text, joined into one line without `#` markers. */
   readonly comment: string
   readonly commands: readonly string[]
 }

@@ -4,24 +4,24 @@ import { execute, Run, type ScenarioEvent } from './commands.ts'
 import { ScenarioError } from './runner.ts'
 import { type NodeView, viewOf } from './view.ts'
 
-/** What happened in a step, and the cluster after it. Later steps do not change it. */
+/** An immutable record of a step's events and the resulting cluster state. */
 export interface ScenarioStep {
   readonly events: readonly ScenarioEvent[]
   readonly nodes: readonly NodeView[]
-  /** Oldest first. A message is the same object in every step. */
+  /** In-flight messages, oldest first. Object identity is preserved across steps. */
   readonly inFlight: readonly Message[]
 }
 
-/** A scenario in progress. The same commands always lead to the same steps. */
+/** Executes a scenario deterministically, one step at a time. */
 export interface ScenarioStepper {
   /**
-   * Runs commands of `runScenario`, one per line, then every node until it is idle. Throws a
-   * `ScenarioError` if a command cannot run; the commands before it have run.
+   * Executes `runScenario` commands, one per line, then runs all nodes until they are idle. Throws
+   * a `ScenarioError` if a command fails; earlier commands are not rolled back.
    */
   step(commands: string): ScenarioStep
 }
 
-/** Starts a scenario. Its first command is `nodes`. */
+/** Creates a scenario stepper. The first command must be `nodes`. */
 export function scenarioStepper(): ScenarioStepper {
   const events: ScenarioEvent[] = []
   const run = new Run((event) => events.push(event))
@@ -37,7 +37,7 @@ export function scenarioStepper(): ScenarioStepper {
       } catch (error) {
         throw new ScenarioError(`${commands}: ${(error as Error).message}`, { cause: error })
       } finally {
-        // The events stand for the printed output, which would only pile up.
+        // Discard the unused text output so that it does not accumulate.
         run.takeLines()
       }
     },

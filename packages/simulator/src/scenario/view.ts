@@ -3,7 +3,10 @@ import { stateOf } from '@coracle/raft-core/protocol'
 import type { ScenarioCluster } from './cluster.ts'
 import type { ScenarioNode } from './node.ts'
 
-/** A node at one moment. Of a node that is down: its disk, and what it knew when it crashed. */
+/**
+ * A point-in-time view of a node. For a crashed node, it shows the disk and the last in-memory
+ * state.
+ */
 export interface NodeView {
   readonly id: NodeId
   readonly role: Role | 'down' | 'removed'
@@ -13,7 +16,7 @@ export interface NodeView {
   readonly votes: readonly NodeId[]
   /** The ticks since the election timer was reset. */
   readonly electionElapsed: number
-  /** The ticks after which the election timer runs out. */
+  /** The election timeout, in ticks. */
   readonly electionTimeout: number
   /** The entries on the disk. */
   readonly log: readonly Entry[]
@@ -21,7 +24,7 @@ export interface NodeView {
   readonly membership: Membership
   /** The applied commands, in order. */
   readonly applied: readonly string[]
-  /** The nodes to which its link is cut. */
+  /** The nodes that this node cannot reach because of a partition. */
   readonly cutFrom: readonly NodeId[]
 }
 

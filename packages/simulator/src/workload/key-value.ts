@@ -17,7 +17,7 @@ export function keyValueWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   }
 }
 
-/** Draws a request to a key-value store. Every written value is unique. */
+/** Generates a random key-value request. Every written value is unique. */
 export function drawKeyValue(random: Random, load: Load, number: number): KeyValueInput {
   const key = `k${random.whole(1, load.keys)}`
   if (random.chance(load.reads)) return { type: 'get', key }

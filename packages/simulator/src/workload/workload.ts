@@ -2,44 +2,51 @@ import type { Model } from '@coracle/linearizability'
 import type { DurableStateMachine, Environment, StateFiles, StateMachine } from '@coracle/raft-core'
 import type { Random } from '../environment/random.ts'
 
-/** A state machine in memory, with optional methods for the simulation beside its contract. */
+/** An in-memory state machine with optional hooks for the simulator. */
 export interface TestedMachine<Input, Output> extends StateMachine<Output> {
-  /** Answers a read from the current state, without a command. */
+  /** Serves a read from the current state, bypassing the log. */
   query?(input: Input): Output
-  /** Equal for equal states: compared between nodes at the same index. */
+  /** Returns a deterministic state digest, which is compared between nodes at the same index. */
   digest?(): string
 }
 
-/** The load that a seed determines. */
+/** Workload parameters generated from the seed. */
 export interface Load {
-  /** The share of reads among the inputs. */
+  /** Fraction of requests that are reads. */
   readonly reads: number
-  /** The number of keys: the fewer, the more contention. */
+  /** Number of distinct keys. Fewer keys cause more contention. */
   readonly keys: number
-  /** The largest value, in characters. */
+  /** Maximum value length, in characters. */
   readonly maxValueLength: number
 }
 
-/** A state machine under test, and the requests of its clients. */
+/** A state machine under test and its client request generator. */
 export interface Workload<Input, Output> {
-  /** Creates an empty state machine, for each life of each node. */
+  /** Creates an empty state machine. Called every time a node starts. */
   open(): TestedMachine<Input, Output>
   /**
-   * Creates the same state machine with its state in files, for each life of some nodes. Both kinds
-   * exchange snapshots. It must report a corrupted file by a StorageError. Default: none.
+   * Creates a file-backed variant of the state machine, which some nodes use instead of `open`.
+   * Both variants must use the same snapshot format. File corruption must be reported as a
+   * StorageError. Default: none.
    */
   openOnFiles?(
     files: StateFiles,
     environment: Environment,
   ): TestedMachine<Input, Output> & DurableStateMachine<Output>
-  /** Draws the next input of a client. `number` is unique. */
+  /** Generates the next client request. `number` is unique. */
   draw(random: Random, load: Load, number: number): Input
-  /** Whether `query` answers this input; all others become commands. Default: none. */
+  /**
+   * Whether the input is a read to be served by `query`. By default, all inputs are proposed as
+   * commands.
+   */
   isRead?(input: Input): boolean
   encode(input: Input): Uint8Array
-  /** The model for the linearizability checker. Default: none; the nodes must still agree. */
+  /**
+   * The model for the linearizability checker. If omitted, linearizability is not checked, but node
+   * states are still compared.
+   */
   readonly model?: Model<unknown, Input, Output>
 }
 
-/** A workload of any input and output, which the simulation only passes on. */
+/** A workload whose input and output types are opaque to the simulator. */
 export type AnyWorkload = Workload<unknown, unknown>
