@@ -1,6 +1,6 @@
 /**
- * The simulator's clock, for tests of members that use neither sockets nor files. It runs by itself
- * whenever the test waits, so a timeout takes no real time, and a slow machine causes none.
+ * Virtual time for tests that use no sockets or files. The clock advances automatically whenever
+ * the test is idle, so timeouts take no real time and do not depend on machine speed.
  */
 import { AsyncResource } from 'node:async_hooks'
 import type { Environment } from '@coracle/raft-core'
@@ -19,17 +19,20 @@ interface Time {
   readonly environment: Environment
 }
 
-/** If a turn of the event loop took no time, a loop of calls would keep all timers from firing. */
+/** Must be non-zero, or a busy request loop would starve all timers. */
 const TURN_MS = 0.1
 
 let current: Time | undefined
 
-/** The environment of the running test, which all of its members share. */
+/** Returns the virtual-time environment shared by all members in the current test. */
 export function virtualTime(): Environment {
   return virtualWorld().environment
 }
 
-/** The same with its clock and its randomness, for a test that builds processes of its own. */
+/**
+ * Returns the current test's environment, clock and random generator, for tests that simulate their
+ * own processes.
+ */
 export function virtualWorld(): Time {
   return (current ??= startTime())
 }
@@ -42,18 +45,21 @@ const waiting = waitingOn({
 export const until: Waiting['until'] = waiting.until
 export const eventually: Waiting['eventually'] = waiting.eventually
 
-/** Hooks run in reverse order, so time passes until all that was started on it has closed. */
+/**
+ * Starts the clock. Cleanup hooks run in reverse order, so it keeps running until all resources
+ * that use it are closed.
+ */
 function startTime(): Time {
   const clock = new VirtualClock()
   const random = createRandom(process.env['CORACLE_SEED'] ?? '1')
   const steady = steadyEnvironment(clock, random)
-  // Like the system's timers, these keep the `AsyncLocalStorage` context in which they were set.
+  // Preserve the `AsyncLocalStorage` context, as real timers do.
   const environment: Environment = {
     ...steady,
     schedule: (turn) => clock.after(TURN_MS, AsyncResource.bind(turn)),
     every: (intervalMs, beat) => steady.every(intervalMs, AsyncResource.bind(beat)),
   }
-  // A clock without events would stop for good.
+  // Keep a timer pending, because the clock stops when its event queue is empty.
   environment.every(1_000, () => {})
   const running = clock.run(() => current?.clock !== clock)
   onTestFinished(() => {
