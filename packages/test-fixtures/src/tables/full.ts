@@ -2,7 +2,7 @@ import type { EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 
-/** Raises the alarm of a database at its quota, until the result is disposed. */
+/** Raises the NOSPACE alarm until the returned handle is disposed. */
 export async function pretendFull(admin: EtcdClient): Promise<AsyncDisposable> {
   const { memberId } = await admin.status()
   await admin.raw.call('etcdserverpb.Maintenance/Alarm', {

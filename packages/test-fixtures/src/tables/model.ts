@@ -1,8 +1,8 @@
-/** What a transaction does if it runs alone. */
+/** Reference model for serial transaction execution. */
 import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
 export type Rows = ReadonlyMap<number, Row>
-/** What each step has read, or that the unique index has refused. */
+/** The values read by each step, or `duplicate` for a unique constraint violation. */
 export type Output = readonly unknown[] | 'duplicate'
 
 interface State {
@@ -14,13 +14,14 @@ interface State {
 export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
   const start = { rows: before, written: [] }
   const lax = run({ committed: before, isStrict: false }, start, steps)
-  // If a duplicate is left, the helper that has written it is told.
+  // On a unique constraint violation, rerun so that the offending nested transaction receives the
+  // error.
   const { state, output } =
     lax.output === 'duplicate' ? run({ committed: before, isStrict: true }, start, steps) : lax
   return { rows: state.rows, output }
 }
 
-/** If the steps throw, or leave a row of their own as a duplicate, the state stays as it was. */
+/** Runs the steps, and rolls back if they throw or violate the unique constraint. */
 function run(
   how: { readonly committed: Rows; readonly isStrict: boolean; readonly isNested?: boolean },
   start: State,
@@ -53,7 +54,7 @@ function run(
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {
-      // Of duplicates, the one that has had the badge for longer.
+      // If several rows have the badge, return the row that acquired it first.
       const rank = (key: number): number =>
         how.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)

@@ -1,4 +1,4 @@
-/** The steps as the body of a transaction. */
+/** Executes steps inside a real transaction. */
 import {
   type OpenDatabase,
   table,
@@ -33,9 +33,12 @@ type Tables = { readonly rows: typeof ROWS }
 
 export interface Surroundings {
   readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
-  /** What a step of that type waits for. */
+  /** Awaited by each `pause` step. */
   readonly pause: () => Promise<void>
-  /** Of a helper's query. A linearizable one is no part of a local one, and may see a later revision. */
+  /**
+   * Consistency of nested reads. A linearizable read does not join an enclosing local read, and may
+   * see a later revision.
+   */
   readonly consistency?: 'local' | 'linearizable'
   /** Whether nested calls pass `within`, as strict mode requires. */
   readonly isExplicit?: boolean
@@ -80,7 +83,7 @@ export async function runSteps(
   return output
 }
 
-/** The output of a transaction that its steps have made to fail. Throws any other error. */
+/** Converts an expected transaction error into an output. Rethrows other errors. */
 export function toOutput(error: unknown): Output {
   if (error instanceof Thrown) return error.output
   if (error instanceof TablesError && error.code === 'UNIQUE_VIOLATION') return 'duplicate'

@@ -1,10 +1,13 @@
-/** Transactions as data, so that they can run on tables and on a model. */
+/**
+ * Describes transactions as data, so that they can run against both the database and the reference
+ * model.
+ */
 
 export interface Row {
   readonly balance: number
   readonly log: readonly number[]
   readonly color: string
-  /** Unique among the rows. */
+  /** Has a unique index. */
   readonly badge: number | null
 }
 
@@ -19,19 +22,19 @@ export type Step =
       readonly limit: number
       readonly reverse: boolean
     }
-  /** `from` is a key for the first, and an item of a row's `log` for the others. */
+  /** `from` is a row key for `count`, and a `log` item for the other types. */
   | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
   | { readonly type: 'by-badge'; readonly badge: number }
-  /** A helper that calls the database itself. The body catches what it throws. */
+  /** A nested transaction. The outer transaction catches its errors. */
   | { readonly type: 'nested'; readonly steps: readonly Step[] }
-  /** Helpers that run at the same time. Each takes 1 from the balance of its row. */
+  /** Concurrent nested transactions, each of which decrements one row's balance. */
   | { readonly type: 'side-by-side'; readonly keys: readonly number[] }
   | { readonly type: 'pause' | 'throw' }
 
-/** More than a range validates key by key. */
+/** Exceeds the threshold up to which range reads are validated per key. */
 export const KEYS = 24
-/** The limit of a page of items. */
+/** Page size for `by-item` queries. */
 export const PAGE_ITEMS = 5
 const COLORS = ['red', 'green', 'blue']
 
@@ -45,7 +48,7 @@ export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
   row: newRow(100),
 }))
 
-/** Shows every lost write, and every entry of an index that is missing. */
+/** Reads that expose lost writes and missing index entries. */
 export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },
   ...COLORS.map((color) => ({ type: 'by-color', color }) as const),
@@ -61,13 +64,13 @@ export function mayWrite(steps: readonly Step[]): boolean {
   )
 }
 
-/** The rows that a step reads by their keys. */
+/** Returns the keys of a step's point reads. */
 export function keysRead(step: Step): number[] {
   if (step.type === 'transfer') return [step.key, step.to]
   return step.type === 'get' || step.type === 'append' ? [step.key] : []
 }
 
-/** What it writes after that. Undefined deletes. */
+/** Returns a step's writes, given the rows that it read. An undefined row means a delete. */
 export function rowsWritten(
   step: Step,
   [a, b]: readonly (Row | undefined)[],
@@ -83,10 +86,11 @@ export function rowsWritten(
   ]
 }
 
-/** `below` gives a random whole number below its argument. */
+/** Generates a random transaction. `below(n)` must return a random integer in [0, n). */
 export function randomSteps(below: (bound: number) => number): Step[] {
   const steps = Array.from({ length: 1 + below(4) }, () => randomStep(below))
-  // Last, since the order of its writes is open, and decides between duplicates.
+  // This step must be last, because its write order is unspecified and affects which duplicate a
+  // later read returns.
   if (below(12) === 0) steps.push({ type: 'side-by-side', keys: [below(3), below(3), below(KEYS)] })
   return steps
 }
@@ -94,7 +98,7 @@ export function randomSteps(below: (bound: number) => number): Step[] {
 function randomStep(below: (bound: number) => number): Step {
   if (below(8) === 0)
     return { type: 'nested', steps: Array.from({ length: 1 + below(2) }, () => randomStep(below)) }
-  // Half of the steps meet on three keys.
+  // Direct half of the steps at three hot keys to create contention.
   const key = below(below(2) === 0 ? 3 : KEYS)
   const color = COLORS[below(COLORS.length)] as string
   const row = newRow(below(1_000), color, below(3) === 0 ? below(4) : null)

@@ -1,4 +1,7 @@
-/** Real members on virtual time, which can be backed up and restored under their clients. */
+/**
+ * A real cluster running in virtual time. It can be backed up and restored while clients are
+ * connected.
+ */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Operation, WatchedEvent } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
@@ -9,7 +12,7 @@ export type Revision = readonly WatchedEvent[]
 
 export interface Backup {
   readonly history: readonly Revision[]
-  /** The TTL of each lease, by its id. */
+  /** TTLs by lease ID. */
   readonly leases: ReadonlyMap<bigint, number>
 }
 
@@ -18,7 +21,7 @@ export interface World {
   readonly random: Random
 }
 
-/** Long enough for any test. The leases that a backup no longer has end with its replay. */
+/** TTL for leases that are only needed to replay the history. They are revoked after the replay. */
 const REPLAY_TTL = 3_600
 
 export class VirtualCluster {
@@ -38,18 +41,18 @@ export class VirtualCluster {
     return cluster
   }
 
-  /** Null while it is being restored. */
+  /** The running cluster, or null during a restore. */
   get running(): EmbeddedCluster | null {
     return this.#running
   }
 
-  /** The members, which must be running. Their `client` meets no faults of the network. */
+  /** Direct access to the cluster, bypassing network faults. Throws during a restore. */
   get admin(): EmbeddedCluster {
     if (this.#running === null) throw new Error('the cluster is being restored')
     return this.#running
   }
 
-  /** Every revision that is committed now. */
+  /** Returns all committed revisions. */
   readHistory(): Promise<readonly Revision[]> {
     return this.#catchUp(this.admin)
   }
@@ -64,18 +67,18 @@ export class VirtualCluster {
     }
   }
 
-  /** Ends the members, and returns all that they have committed. */
+  /** Stops the cluster and returns its committed history. */
   async stop(): Promise<readonly Revision[]> {
     const lost = this.admin
     this.#running = null
-    // What is on its way to the log gets there.
+    // Let in-flight writes commit.
     await this.#world.clock.sleep(100)
     const history = await this.#catchUp(lost)
     await lost.close()
     return history
   }
 
-  /** Starts new members, which have the keys, revisions and leases of the backup. */
+  /** Starts a new cluster with the backup's keys, revisions and leases. */
   async restore({ history, leases }: Backup): Promise<void> {
     const environment = steadyEnvironment(this.#world.clock, this.#world.random)
     const cluster = await startCluster({
@@ -106,7 +109,7 @@ export class VirtualCluster {
   }
 
   async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
-    // An empty store has the revision 1.
+    // An empty store is at revision 1.
     const options = { startRevision: history.length + 2, timeoutMs: Infinity }
     for await (const { events } of client.watchBatches({ prefix: '' }, options))
       for (const event of events) {

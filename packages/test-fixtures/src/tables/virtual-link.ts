@@ -1,4 +1,4 @@
-/** The way of one process to a virtual cluster. It takes time, and loses, delays and repeats requests. */
+/** A simulated client connection that adds latency and drops, delays or duplicates requests. */
 import type { ClusterMember } from '@coracle/etcd-api'
 import { type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
 import {
@@ -19,38 +19,38 @@ import type { Methods } from '@coracle/etcd-protocol/wire'
 import { steadyEnvironment } from '@coracle/simulator/world'
 import type { VirtualCluster, World } from './virtual-cluster.ts'
 
-/** `refused`: connections break, and none is accepted. `silent`: nothing is answered. */
+/** `refused` resets existing connections and refuses new ones. `silent` black-holes all traffic. */
 type Reach = 'open' | 'refused' | 'silent'
 
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
-/** After so long, a client gives a silent connection up. */
+/** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
-/** The chance, at each look, that a local member has applied all there is. */
+/** Probability that the local member catches up on each access. */
 const CATCHING_UP = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
 export class VirtualLink implements Carrier, Connection {
   readonly endpoint = 'virtual'
   readonly client: EtcdClient
-  /** Each way takes this long, and up to a fifth more. */
+  /** One-way latency, to which up to 20% jitter is added. */
   readonly delayMs: number
-  /** The share of requests that meet a fault. */
+  /** Fraction of requests affected by a fault. */
   faults = 0
-  /** By so much, the wall clock of the process is ahead. */
+  /** Offset added to the process's wall clock. */
   skewMs = 0
-  /** After its death, a process gets no answer and runs no timer. */
+  /** Set to false to simulate a crash, which stops all responses and timers. */
   isAlive = true
-  /** The process also reads by the shortcut, as from a member of its own that lags behind. */
+  /** Enables the local read fast path, simulating a lagging in-process member. */
   hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
-  /** The next commit is held up on its way until this has resolved. */
+  /** If set, the next commit request is delayed until this hook resolves. */
   beforeCommit: (() => Promise<unknown>) | null = null
   readonly #world: World
   readonly #cluster: VirtualCluster
   readonly #streams = new Set<() => void>()
   #reach: Reach = 'open'
   #turn: number
-  /** What that member has applied, and of which run of the cluster. */
+  /** The local member's applied revision and the cluster instance that it belongs to. */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 
   constructor(world: World, cluster: VirtualCluster, delayMs: number) {
@@ -125,7 +125,7 @@ export class VirtualLink implements Carrier, Connection {
   open(method: Method, metadata: Metadata): Stream {
     const { client } = this.findMember() as ClusterMember
     const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
-    // Whatever goes wrong with the stream, `next` tells.
+    // Ignore errors here, because `next` reports them.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
       opened.then(action).catch(() => {})
     }
@@ -175,7 +175,7 @@ export class VirtualLink implements Carrier, Connection {
         })
       else if (fault !== 'request lost') await Promise.allSettled([deliver()])
       if (fault !== 'request repeated') throw LOST
-      // A proxy that repeats a request says nothing of the first try, so a refusal proves nothing.
+      // Report a failed retry as a lost connection, because the first attempt may have succeeded.
       return await deliver().catch(() => Promise.reject(LOST))
     } finally {
       await this.#travel()
@@ -191,7 +191,7 @@ export class VirtualLink implements Carrier, Connection {
     if (this.#reach !== 'open') throw LOST
   }
 
-  /** The member that gets the next request. */
+  /** Returns the member that will receive the next request. */
   findMember(): ClusterMember | undefined {
     const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
     return this.#reach === 'refused' ? undefined : members[this.#turn % members.length]
@@ -200,7 +200,7 @@ export class VirtualLink implements Carrier, Connection {
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // The deletion of expired rows has no session.
+  // Commits that delete expired rows have no session key.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 

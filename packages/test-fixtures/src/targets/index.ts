@@ -1,4 +1,4 @@
-/** The servers that the client, `coordination` and `tables` are tested against, and their faults. */
+/** Test servers and fault injection for the client, `coordination` and `tables` tests. */
 export { type GrpcProxy, startGrpcProxy } from './grpc-proxy.ts'
 export { startNginx } from './nginx.ts'
 export { startProxy } from './proxy.ts'

@@ -1,16 +1,18 @@
-/** nginx in front of members. */
+/** Runs nginx as a reverse proxy for cluster members. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 
-/** It keeps its limit of 128 streams, and sends GOAWAY after 200 requests rather than 1,000. */
+/**
+ * Keeps nginx's default limit of 128 streams, but sends GOAWAY after 200 requests instead of 1,000.
+ */
 function grpcProxy(listen: string, upstream: string): string {
   return `listen ${listen} http2; client_max_body_size 0; keepalive_requests 200;
     location / { grpc_pass ${upstream}; }`
 }
 
-/** `directives` are those of the server block for one upstream. */
+/** Starts nginx. `directives` returns the server block contents for each upstream. */
 export async function startNginx(
   directory: string,
   upstreams: readonly number[],

@@ -1,4 +1,4 @@
-/** A TCP proxy between clients and a member, which drops, delays and black-holes. */
+/** A TCP proxy that can drop connections, add latency and black-hole traffic. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
@@ -8,13 +8,16 @@ export interface Proxy extends AsyncDisposable {
   readonly address: string
   /** The latency in each direction. */
   delayMs: number
-  /** What the member has sent so far. */
+  /** Total bytes received from the member. */
   readonly answeredBytes: number
   /** Closes all connections. */
   drop(): void
-  /** Passes no byte and closes nothing. When the returned function is called, old requests arrive. */
+  /**
+   * Stops forwarding without closing connections. The returned function resumes forwarding,
+   * including buffered data.
+   */
   blackHole(): () => void
-  /** Closes the connection on which the member next sends these bytes, instead of passing them. */
+  /** Drops the next response that contains these bytes and closes its connection. */
   dropAnswerWith(bytes: string): void
 }
 

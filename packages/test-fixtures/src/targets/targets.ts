@@ -1,4 +1,6 @@
-/** What the client is tested against: members in this process, Coracle, and etcd and proxies if installed. */
+/**
+ * Client test targets: an in-process cluster, Coracle servers and, if installed, etcd and proxies.
+ */
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import * as processes from '@coracle/tooling-processes'
@@ -12,30 +14,30 @@ export type Heal = () => void | Promise<void>
 
 export interface Fault {
   readonly name: string
-  /** A majority stays within the clients' reach. */
+  /** Injects the fault. Clients can still reach a majority. */
   inject(): Promise<Heal>
 }
 
 export interface Cluster extends AsyncDisposable {
-  /** A client of all members, which is closed when the test ends. */
+  /** Creates a client for all endpoints. It is closed when the test finishes. */
   connect(options?: ClientOptions): EtcdClient
-  /** In front of each member; none in this process. */
+  /** One proxy per member. Empty for in-process clusters. */
   readonly proxies: readonly Proxy[]
-  /** For three members. */
+  /** The available faults. They require a three-member cluster. */
   readonly faults: readonly Fault[]
 }
 
 export interface Target {
   readonly name: string
   readonly canRun: boolean
-  /** Tokens expire after a second without use. */
+  /** Starts a cluster whose auth tokens expire after one second of inactivity. */
   start(size?: number): Promise<Cluster>
 }
 
 export interface Product {
   readonly name: string
   readonly canRun: boolean
-  /** With links, the members reach each other through them. */
+  /** Starts a cluster. Peer traffic is routed through `links`, if given. */
   start(options: processes.ClusterOptions, links?: processes.Links): Promise<processes.Cluster>
 }
 
@@ -66,7 +68,7 @@ export const TARGETS: readonly Target[] = [
   },
 ]
 
-/** Their faults include partitions between the members. */
+/** Targets that support network partitions between members. */
 export const PARTITIONED_TARGETS: readonly Target[] = [
   TARGETS[0]!,
   ...PRODUCTS.map((product) => ({
@@ -76,14 +78,14 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
   })),
 ]
 
-/** For the suite of all calls. It answers some of them itself. */
+/** Target for the API test suite. The proxy handles some requests without forwarding them. */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
   canRun: ETCD.canRun,
   start: (size = 3) => overNetwork(CORACLE, size, { startFront: startGrpcProxies }),
 }
 
-/** Starts what stands between the clients and the members at these ports. */
+/** Starts a reverse proxy for the given member ports. */
 type Front = (
   directory: string,
   upstreams: readonly number[],
@@ -163,7 +165,7 @@ async function overNetwork(
   const front = await startFront?.(servers.directory, ports)
   const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
-  // Among several members, a client that gives one up too soon only adds to the faults.
+  // Use short timeouts only with multiple members, where a premature failover is harmless.
   const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
   const network = { endpoints, connectTimeoutMs: silenceMs, keepaliveTimeoutMs: silenceMs }
   const cluster: Cluster = {
@@ -197,7 +199,7 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
     for (const proxy of proxies) proxy.drop()
   }
   return [
-    // It comes first, while new clients still use the first endpoint.
+    // This fault must be first, while new clients are still using the first endpoint.
     { name: 'an endpoint is a black hole', inject: async () => proxies[0]!.blackHole() },
     {
       name: 'the network is slow',
@@ -231,7 +233,10 @@ function findLeader(members: readonly processes.Member[]): Promise<processes.Mem
   })
 }
 
-/** Clients still reach it. Resolves when the others have a leader, which shows that the cut holds. */
+/**
+ * Partitions the leader from its peers but not from clients. Resolves once the peers elect a new
+ * leader.
+ */
 async function cutLeaderOff({ members }: processes.Cluster, links: processes.Links): Promise<Heal> {
   const leader = await findLeader(members)
   const others = members.filter((member) => member !== leader)
