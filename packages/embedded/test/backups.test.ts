@@ -30,7 +30,7 @@ async function observe({ client, member }: Embedded) {
   return { revision, clusterId, term: member.node.status().term }
 }
 
-test.for(formats)('each restore in the format of %s is ahead of all before it', async (format) => {
+test.for(formats)('every restore increases the revision and term (%s format)', async (format) => {
   const original = await start({ location: await newDirectory() })
   const lease = await original.client.leases.grant(600)
   await original.client.put('a', '1', { lease })
@@ -58,7 +58,7 @@ test.for(formats)('each restore in the format of %s is ahead of all before it', 
   })
 })
 
-test.for(formats)('a damaged backup in the format of %s changes nothing', async (format) => {
+test.for(formats)('rejects a corrupt backup without creating files (%s format)', async (format) => {
   const backup = await FORMATS[format](await start({ location: await newDirectory() }))
   const parent = await newDirectory()
   for (const bytes of [
@@ -77,7 +77,7 @@ test.for(formats)('a damaged backup in the format of %s changes nothing', async 
 test.for([
   ['a replica', '\xab\x66format'],
   ['another state machine', 'count'],
-] as const)('the backup of %s is refused by name', async ([whose, state]) => {
+] as const)('rejects a backup of %s with a descriptive error', async ([whose, state]) => {
   const stateMachine = {
     durableIndex: 0,
     apply: (commands: readonly unknown[]) => commands,
@@ -92,14 +92,14 @@ test.for([
   expect(await readdir(location)).toEqual([])
 })
 
-test('the log after the restore of a snapshot is no shorter than its revision', async () => {
+test('restoring a snapshot sets the log index to at least its revision', async () => {
   const original = await start({ location: await newDirectory() })
   await Promise.all(Array.from({ length: 30 }, () => original.client.put('a', '1')))
   const { member } = await restore(await FORMATS.etcd(original))
   expect(member.health().commitIndex).toBeGreaterThan(30)
 })
 
-test('a recovery keeps a relative location when the working directory changes', async () => {
+test('recovery with a relative location is unaffected by a working directory change', async () => {
   const [before, home, elsewhere] = [process.cwd(), await newDirectory(), await newDirectory()]
   await (await start({ location: join(home, 'data') })).close()
   onTestFinished(() => process.chdir(before))
@@ -110,14 +110,14 @@ test('a recovery keeps a relative location when the working directory changes', 
   expect(await readdir(elsewhere)).toEqual([])
 })
 
-test('a missing file and a path are rejections', async () => {
+test('restore rejects a missing file or a path string', async () => {
   const location = await newDirectory()
   const path = join(location, 'missing')
   await expect(restoreEmbedded(createReadStream(path), { location })).rejects.toThrow('ENOENT')
   await expect(restoreEmbedded(path as never, { location })).rejects.toThrow('createReadStream')
 })
 
-test('a recovery raises the revision, also for a member that joins it', async () => {
+test('recovery bumps the revision, including on members that join later', async () => {
   const founders = await freeAddresses(2)
   const [first, second] = founders.map((address) => ({
     ...REAL_TICKS,
@@ -143,7 +143,7 @@ test('a recovery raises the revision, also for a member that joins it', async ()
   expect((await b.client.get('a'))?.text).toBe('1')
 })
 
-test('a member that was restored, and never started, can be recovered', async () => {
+test('recovers a restored member that was never started', async () => {
   const original = await start({ location: await newDirectory() })
   await original.client.put('a', '1')
   const location = await newDirectory()

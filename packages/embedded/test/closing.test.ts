@@ -11,7 +11,7 @@ const ENDINGS: Record<string, (server: Embedded) => Promise<void>> = {
 }
 
 test.for(Object.keys(ENDINGS))(
-  '%s finishes the calls under way, and refuses new ones as not applied',
+  '%s completes in-flight requests and rejects new requests as not applied',
   async (name) => {
     const { voter, learner } = await startWithLearner()
     const { client } = learner
@@ -30,7 +30,7 @@ test.for(Object.keys(ENDINGS))(
   },
 )
 
-test('a member that could not leave serves again', async () => {
+test('a member resumes serving after leave() fails', async () => {
   const { client, member } = await start({ location: await newDirectory() })
   const refused = expect(member.leave()).rejects.toMatchObject({
     code: 'MEMBERSHIP_CHANGE_REFUSED',
@@ -38,7 +38,7 @@ test('a member that could not leave serves again', async () => {
   await Promise.all([refused, client.put('a', '')])
 })
 
-test('closing first ends the readiness and the work of the leader, which resolves', async () => {
+test('close() immediately clears readiness and gracefully stops leader tasks', async () => {
   const { client, member, close } = await start({ location: await newDirectory() })
   let rounds = 0
   const leading = member.lead(async ({ signal }) => {

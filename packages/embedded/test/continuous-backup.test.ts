@@ -16,7 +16,7 @@ async function save(client: Embedded['client'], from: string, key: string): Prom
   return revision
 }
 
-test('a member is restored to a revision, and goes on in a timeline that names its parent', async () => {
+test('restoring to a revision starts a new timeline that references its parent', async () => {
   const [directory, from] = [await newDirectory(), await newDirectory()]
   const backup = { to: from, intervalMs: 20 }
   const first = await start({ location: join(directory, 'first'), backup })
@@ -45,7 +45,7 @@ test('a member is restored to a revision, and goes on in a timeline that names i
   ])
 })
 
-test('a recovered member starts its own timeline', async () => {
+test('a recovered member starts a new timeline', async () => {
   const [location, from] = [await newDirectory(), await newDirectory()]
   const options = { location, backup: { to: from, intervalMs: 20 } }
   const first = await start(options)
@@ -56,7 +56,7 @@ test('a recovered member starts its own timeline', async () => {
   expect(await listBackups({ from })).toMatchObject({ timelines: [{}, {}], problems: [] })
 })
 
-test('when the member that backs up closes, another goes on in the same chain', async () => {
+test('another member continues the backup chain when the active agent shuts down', async () => {
   const from = await newDirectory()
   const founders = await freeAddresses(3)
   const working: string[] = []
@@ -80,7 +80,7 @@ test('when the member that backs up closes, another goes on in the same chain', 
   expect((await listBackups({ from })).timelines).toMatchObject([{ spans: [{}] }])
 })
 
-test('with authentication, the backup runs as its user', async () => {
+test('the backup agent authenticates as the configured user', async () => {
   const [location, from] = [await newDirectory(), await newDirectory()]
   const user = { name: 'root', password: 'secret' }
   const server = await start({
@@ -95,7 +95,7 @@ test('with authentication, the backup runs as its user', async () => {
   await save(server.connect({ user }), from, 'after')
 })
 
-test('the age of the backup is a metric of the member', async () => {
+test('exports the backup age as a metric', async () => {
   const [location, to] = [await newDirectory(), await newDirectory()]
   const { addresses } = await start({
     location,
@@ -110,7 +110,7 @@ test('the age of the backup is a metric of the member', async () => {
   })
 })
 
-test('a wrong option of the backup is refused before the member starts', async () => {
+test('rejects invalid backup options before starting the member', async () => {
   const location = await newDirectory()
   await expect(startEmbedded({ location, backup: 's3://bucket' as never })).rejects.toThrow(
     /^backup must be an object/,

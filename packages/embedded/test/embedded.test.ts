@@ -24,7 +24,7 @@ async function fill(server: Pick<Embedded, 'client' | 'member'>): Promise<void> 
   await server.client.put('b', '2')
 }
 
-test('keys outlive a restart, and a backup restores them', async () => {
+test('keys survive a restart and can be restored from a backup', async () => {
   const [location, other] = [await newDirectory(), await newDirectory()]
   const first = await start({ location })
   await fill(first)
@@ -41,7 +41,7 @@ test('keys outlive a restart, and a backup restores them', async () => {
   expect(await listKeys(await start({ location: other }))).toEqual(['a', 'b'])
 })
 
-test('the directory of a server that had its keys in memory opens as the folder raft', async () => {
+test('opens the log of an in-memory server after it is moved to the raft subdirectory', async () => {
   const location = await newDirectory()
   const earlier = await startServer({
     cluster: (parts) => startMember({ ...parts, ...QUIET, location }),
@@ -55,7 +55,7 @@ test('the directory of a server that had its keys in memory opens as the folder 
   expect(await listKeys(await start({ location: moved }))).toEqual(['a', 'b'])
 })
 
-test('a directory that has lost its log is refused', async () => {
+test('rejects a data directory with a missing log', async () => {
   const location = await newDirectory()
   const server = await start({ location })
   await fill(server)
@@ -66,7 +66,7 @@ test('a directory that has lost its log is refused', async () => {
   })
 })
 
-test('a relative location stays where it was when the working directory changes', async () => {
+test('a relative location is unaffected by a working directory change', async () => {
   const [before, home, elsewhere] = [process.cwd(), await newDirectory(), await newDirectory()]
   onTestFinished(() => process.chdir(before))
   process.chdir(home)
@@ -76,7 +76,7 @@ test('a relative location stays where it was when the working directory changes'
   expect(await readdir(elsewhere)).toEqual([])
 })
 
-test('the history is compacted', async () => {
+test('compacts history automatically', async () => {
   const autoCompaction = { mode: 'periodic', retentionMs: 50 } as const
   const { client } = await start({ location: await newDirectory(), autoCompaction })
   const { revision } = await client.put('a', '1')
@@ -84,7 +84,7 @@ test('the history is compacted', async () => {
   await eventually(() => expect(client.get('a', { revision })).rejects.toThrow('compacted'))
 })
 
-test('the history is compacted although no member lives for the retention', async () => {
+test('compacts history even if uptime never reaches the retention period', async () => {
   const location = await newDirectory()
   onTestFinished(() => void vi.restoreAllMocks())
   const first = await start({ location })
@@ -100,7 +100,7 @@ test('the history is compacted although no member lives for the retention', asyn
   expect((await client.get('a', { revision: revision + 1 }))?.text).toBe('2')
 })
 
-test('a member reports on its peers, and a survivor can be recovered', async () => {
+test('forwards status requests to peers, and recovers from quorum loss', async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]
   const options = founders.map((address, at) => ({
@@ -123,7 +123,7 @@ test('a member reports on its peers, and a survivor can be recovered', async () 
   expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
 })
 
-test('a learner serves every call, in the process and on its port', async () => {
+test('a learner serves both in-process and network clients', async () => {
   const { learner } = await startWithLearner({ listenClients: ['127.0.0.1:0'] })
   const { client, member, addresses } = learner
   expect(member.node.status().membership.learners).toEqual([member.node.id])
@@ -142,14 +142,14 @@ test('a learner serves every call, in the process and on its port', async () => 
   expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 200])
 })
 
-test('the console is told how long the disk takes', async () => {
+test('reports fsync latency to the console', async () => {
   const { client } = await start({ location: await newDirectory(), listenClients: ['127.0.0.1:0'] })
   await client.put('a', '1')
   const { fsync_micros } = await client.raw.call('coracle.Inspection/Report', {})
   expect(Number(fsync_micros)).toBeGreaterThan(0)
 })
 
-test('a successor waits until the log and the keys are released', async () => {
+test('startup waits for both the log lock and the store lock', async () => {
   const location = await newDirectory()
   const first = await start({ location })
   await fill(first)
@@ -170,7 +170,7 @@ test('a successor waits until the log and the keys are released', async () => {
   expect(await listKeys(server)).toEqual(['a', 'b'])
 })
 
-test('without waiting for a majority, a member answers from its own state, and publishes its address later', async () => {
+test('with waitForMajority disabled, serves local reads and publishes its address once a quorum is available', async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]
   const [first, second] = founders.map((address, at): EmbeddedOptions => ({
@@ -193,7 +193,7 @@ test('without waiting for a majority, a member answers from its own state, and p
   )
 })
 
-test('wrong options and the directory of a server are refused', async () => {
+test('rejects invalid options and a standalone server data directory', async () => {
   const location = await newDirectory()
   await expect(startEmbedded({} as never)).rejects.toThrow('location must be a string')
   await expect(startEmbedded({ location, storage: {} } as never)).rejects.toThrow(
@@ -206,7 +206,7 @@ test('wrong options and the directory of a server are refused', async () => {
   await expect(startEmbedded({ location })).rejects.toThrow('data directory of a server')
 })
 
-test('members tell the least of their limits, also of one that has stopped', async () => {
+test('reports the lowest limits across all members, including stopped members', async () => {
   const founders = await freeAddresses(2)
   const common = { founders, ...REAL_TICKS, secret: 's'.repeat(32) }
   const [a, b] = await Promise.all([

@@ -5,7 +5,7 @@ import { listKeys, newDirectory, start } from './support.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 
-test('with a full disk a member closes, starts, reads and deletes, and takes puts when there is space', async () => {
+test('a full disk allows restarts, reads and deletes, but blocks puts until space is freed', async () => {
   const location = await newDirectory()
   const first = await start({ location })
   await first.client.put('a', '1')

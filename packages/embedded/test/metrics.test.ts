@@ -5,7 +5,7 @@ import { newDirectory, QUIET } from './support.ts'
 
 const countOf = (name: string) => (): string => `# TYPE count gauge\ncount{name="${name}"} 1\n`
 
-test('/metrics has those of the server, of the cluster and of each source, described once', async () => {
+test('/metrics combines server, cluster and custom metrics without duplicate metadata', async () => {
   await using server = await startEmbedded({
     ...QUIET,
     location: await newDirectory(),
@@ -20,7 +20,7 @@ test('/metrics has those of the server, of the cluster and of each source, descr
   expect(await server.metrics()).toMatch(/^etcd_server_has_leader 1$.*count{name="a"} 1\n$/ms)
 })
 
-test('the lines of a metric stand together, and none that the server has is repeated', async () => {
+test('groups samples by metric and drops duplicates of server metrics', async () => {
   await using server = await startEmbedded({ ...QUIET, location: await newDirectory() })
   const cpu = 'process_cpu_seconds_total'
   const others = `# HELP ${cpu} As prom-client has it.\n# TYPE ${cpu} counter\n${cpu} -1\n`
@@ -33,7 +33,7 @@ test('the lines of a metric stand together, and none that the server has is repe
   expect(text).not.toContain(`${cpu} -1`)
 })
 
-test('a source that fails is logged, and hides no other', async () => {
+test('logs a failing metrics source and still collects the other sources', async () => {
   const types: string[] = []
   await using server = await startEmbedded({
     location: await newDirectory(),
@@ -47,7 +47,7 @@ test('a source that fails is logged, and hides no other', async () => {
   expect(() => server.addMetrics(7 as never)).toThrow('source must be a function')
 })
 
-test('a source that hangs is left out when its time is over, and no timer stays', async () => {
+test('skips a metrics source that times out, without leaking a timer', async () => {
   const timers = new Set<() => void>()
   const messages: string[] = []
   const page = new MetricsPage(({ message }) => messages.push(message), {

@@ -114,7 +114,7 @@ async function check({ ids, oldest, contents }: Inventory): Promise<void> {
   for (const server of servers) await put(server, 'changed', 'by this version')
 }
 
-test('this version writes directories and a backup for the tests of later versions', async () => {
+test('writes data directories and a backup as compatibility fixtures', async () => {
   const inventory = await write()
   expect(inventory.contents).toMatchObject({ history: { length: 1 }, latest: { length: 3 } })
   await released.maybeRecord(directory, inventory)
@@ -122,7 +122,7 @@ test('this version writes directories and a backup for the tests of later versio
 })
 
 test.each(released.releases())(
-  'members of %s keep their ids, keys, history and leases, and their backup is restored',
+  'opens data directories and backups from %s with IDs, keys, history and leases intact',
   async (release) => {
     await check((await released.unpack(release, { into: directory })) as Inventory)
   },
