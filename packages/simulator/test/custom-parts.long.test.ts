@@ -15,7 +15,7 @@ describe('a custom state machine', () => {
     expect(await firstViolation(workloadOf(() => new Counter()))).toBeNull()
   })
 
-  test('passes with a generator that reads the current state for its snapshot', async () => {
+  test('passes if its snapshot generator reads live state', async () => {
     class Live extends Counter {
       override async *snapshot(): AsyncGenerator<Uint8Array> {
         yield new TextEncoder().encode(`${this.count}`)
@@ -28,12 +28,12 @@ describe('a custom state machine', () => {
 describe('a custom storage', () => {
   const storage: Parts['storage'] = ({ sync }) => memoryDisk({ sync })
 
-  test('passes if it keeps its contract: the disk of storage-memory', async () => {
+  test('passes the contract checks with storage-memory', async () => {
     for (const seed of [1, 2])
       expect((await simulate({ seed, storage, traceLines: 0 })).violation).toBeNull()
   })
 
-  test('gives the same run for the same seed', async () => {
+  test('is deterministic for a given seed', async () => {
     const first = await simulate({ seed: 4, storage })
     expect(await simulate({ seed: 4, storage })).toEqual(first)
     expect(first.tally.lives).toBeGreaterThan(first.plan.nodes)
@@ -43,12 +43,12 @@ describe('a custom storage', () => {
 describe('a custom transport', () => {
   const transport: Parts['transport'] = (world) => memoryNetwork(world)
 
-  test('passes if it keeps its contract: the network of transport-memory', async () => {
+  test('passes the contract checks with transport-memory', async () => {
     for (const seed of [1, 2])
       expect((await simulate({ seed, transport, traceLines: 0 })).violation).toBeNull()
   })
 
-  test('gives the same run for the same seed', async () => {
+  test('is deterministic for a given seed', async () => {
     const first = await simulate({ seed: 3, transport })
     expect(await simulate({ seed: 3, transport })).toEqual(first)
     expect(first.tally.messages).toBeGreaterThan(100)

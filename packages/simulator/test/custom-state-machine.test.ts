@@ -25,7 +25,7 @@ describe('a custom state machine', () => {
     expect(await firstViolation(workloadOf(() => new Random()))).not.toBeNull()
   })
 
-  test('fails by its digest if its state diverges', async () => {
+  test('fails the digest check if its state diverges', async () => {
     class Drifting extends Counter {
       calls = 0
 
@@ -43,7 +43,7 @@ describe('a custom state machine', () => {
     })
   })
 
-  test('is rejected unless it is in memory', async () => {
+  test('is rejected if durableIndex is not 0', async () => {
     class Durable extends Counter {
       override readonly durableIndex = 1 as 0
     }

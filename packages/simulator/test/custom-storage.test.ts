@@ -64,7 +64,7 @@ describe('a custom storage', () => {
     expect(found?.property).toBe('storage contract')
   })
 
-  test('fails if it reads other entries than were written', async () => {
+  test('fails if it returns corrupted entries', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({
         async entries(from, to, options) {

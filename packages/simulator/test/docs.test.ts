@@ -14,16 +14,16 @@ function firstCells(heading: string): readonly string[] {
 }
 
 describe('simulation.md', () => {
-  test('lists every fault, once, and no other', () => {
+  test('lists each fault exactly once', () => {
     const listed = firstCells('Injected faults').flatMap((cell) => cell.split(', '))
     expect(listed.toSorted()).toEqual([...FAULTS].toSorted())
   })
 
-  test('lists every invariant, in order, and no other', () => {
+  test('lists all invariants in order', () => {
     expect(firstCells('Invariants')).toEqual(PROPERTIES.map(({ name }) => name))
   })
 
-  test('names every violation that is reported without a property', () => {
+  test('documents every violation that simulate() reports directly', () => {
     const source = read('../src/simulate.ts')
     const rules = [...source.matchAll(/violated\(\s*'([^']+)'/g)].map(([, name = '']) => name)
     expect(rules.length).toBeGreaterThan(2)
@@ -38,7 +38,7 @@ describe('the README', () => {
     expect(readme.split('\n').length).toBeLessThanOrEqual(61)
   })
 
-  test('shows custom parts as the tests run them', () => {
+  test('uses the same custom component examples as the tests', () => {
     const tests = read('custom-parts.long.test.ts')
     for (const part of ['({ sync }) => memoryDisk({ sync })', '(world) => memoryNetwork(world)']) {
       expect(readme).toContain(part)

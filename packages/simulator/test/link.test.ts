@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Link } from '../src/network/link.ts'
 
-test('a large message blocks its own lane, and control messages take their bandwidth from it', () => {
+test('control messages bypass queued bulk messages but share their bandwidth', () => {
   const link = new Link()
   expect(link.transmit('bulk', 0, 1_000)).toBe(1_000)
   expect(link.transmit('control', 10, 5)).toBe(15)

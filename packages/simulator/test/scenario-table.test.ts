@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 const page = new URL('scenarios.md', import.meta.url)
 const links = [...readFileSync(page, 'utf8').matchAll(/\]\(([^)]+)\)/g)].map(([, to = '']) => to)
 
-test('every link of scenarios.md has a target', () => {
+test('scenarios.md has no broken links', () => {
   const missing = links.filter((to) => !existsSync(fileURLToPath(new URL(to, page))))
   expect(missing).toEqual([])
 })

@@ -14,7 +14,7 @@ describe('every scenario has the expected output', () => {
     })
 })
 
-describe('an invalid scenario is rejected with its line', () => {
+describe('an invalid scenario is rejected with a line number', () => {
   test.each([
     ['elect a', 'line 1: a scenario starts with its nodes'],
     ['nodes a\nfly a', 'line 2: there is no command fly'],

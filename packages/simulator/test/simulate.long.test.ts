@@ -20,7 +20,7 @@ async function violationOf(seed: number): Promise<string | null> {
 }
 
 describe('a simulation is deterministic', () => {
-  test.each([1, 2])('seed %i twice: every event and every message is the same', async (seed) => {
+  test.each([1, 2])('seed %i produces identical events and messages on replay', async (seed) => {
     expect(await simulate({ seed, traceLines: WHOLE_TRACE })).toEqual(await reportOf(seed))
   })
 
@@ -30,7 +30,7 @@ describe('a simulation is deterministic', () => {
   })
 })
 
-describe('no invariant is violated, and a healthy majority serves', () => {
+describe('all invariants hold and a healthy majority stays available', () => {
   // This is a small sample. Use `pnpm sim --seeds 500` for more coverage.
   test.each([100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 111])(
     'seed %i',

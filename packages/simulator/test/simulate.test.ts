@@ -13,11 +13,11 @@ test('after a permanent quorum loss, one survivor is recovered as a new cluster'
   expect(violation).toBeNull()
 })
 
-test('a seed gives the same run again', async () => {
+test('is deterministic for a given seed', async () => {
   expect(await simulate({ seed: 1 })).toEqual(report)
 })
 
-test('a malformed option is no violation, but a TypeError', async () => {
+test('rejects malformed options instead of reporting a violation', async () => {
   await expect(simulate(1 as never)).rejects.toThrow('options must be an object')
   await expect(simulate({ seed: 1, workload: {} as never })).rejects.toThrow(
     'workload.open must be',
@@ -27,7 +27,7 @@ test('a malformed option is no violation, but a TypeError', async () => {
   )
 })
 
-test('a seed must be a whole number', async () => {
+test('the seed must be a non-negative integer', async () => {
   await expect(simulate({ seed: 1.5 })).rejects.toThrow(RangeError)
   await expect(simulate({ seed: -1 })).rejects.toThrow(RangeError)
 })
