@@ -1,4 +1,4 @@
-/** Bundles the page into dist, or into the folder that is the argument. */
+/** Bundles the playground into the directory given as the first argument (default: dist). */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -22,7 +22,7 @@ await build({
   outdir,
   bundle: true,
   minify: true,
-  // Browsers load no module from file://.
+  // Browsers do not load ES modules from file:// URLs.
   format: 'iife',
   target: 'es2023',
 })

@@ -21,7 +21,7 @@ beforeAll(async () => {
   return () => browser.close()
 })
 
-/** The test fails if the page throws or misses a file. */
+/** Opens the playground. Uncaught page errors and failed requests fail the test. */
 async function open(address: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage({ reducedMotion: 'reduce', offline: true, ...options })
   const faults: string[] = []

@@ -1,8 +1,8 @@
-/** Messages and entries in a word or two. */
+/** Short display labels for messages and log entries. */
 import { type Entry, type Message, ORIGIN, type Term } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 
-/** Sets `--term` to the colour of a term. The founding term is grey. */
+/** Returns a style that sets `--term` to the term's colour. The initial term is grey. */
 export function colourOf(term: Term): Record<string, string> {
   return { '--term': term <= 1 ? 'var(--line-strong)' : `var(--series-${(term % 6) + 1})` }
 }

@@ -1,10 +1,13 @@
-/** Names the rule behind each event of a step. The protocol has decided; this file only reads. */
+/** Maps the events in a step to the Raft rules that explain them. Contains no protocol logic. */
 import { describeEvent, type Message, type NodeId, type RaftEvent } from '@coracle/raft-core'
 import type { NodeView, ScenarioEvent } from '@coracle/simulator/scenario'
 import type { Frame } from '../run/story.ts'
 import { type Rule, RULES } from './rules.ts'
 
-/** A rule and what it did in a step. Faults, refused requests and late replies have no rule. */
+/**
+ * A Raft rule and its effects in one step. `rule` is null for faults, rejected requests and stale
+ * responses.
+ */
 export interface Note {
   readonly rule: Rule | null
   readonly facts: readonly string[]
@@ -12,7 +15,7 @@ export interface Note {
 
 type Fact = readonly [rule: Rule | null, text: string]
 
-/** By the reason that the protocol gives for ignoring a message. */
+/** Maps each reason for ignoring a message to its rule. */
 const IGNORED_BY: Readonly<Record<string, Rule>> = {
   'its term is over': RULES.term,
   'the leader is alive': RULES.liveLeader,
@@ -21,7 +24,7 @@ const IGNORED_BY: Readonly<Record<string, Rule>> = {
   'its sender was removed': RULES.removedSender,
 }
 
-/** By the reason that the protocol gives for refusing a vote or a pre-vote. */
+/** Maps each reason for rejecting a vote or pre-vote to its rule. */
 const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'its log is behind': RULES.upToDate,
   'its term is over': RULES.staleCandidate,
@@ -30,7 +33,7 @@ const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'a better candidate campaigns': RULES.rank,
 }
 
-/** By the type of the entry that a leader appends. */
+/** Maps each entry type to the rule under which a leader appends it. */
 const APPENDED_BY = { command: RULES.propose, 'no-op': RULES.noOp, membership: RULES.change }
 
 export function notesOf(frame: Frame, before: Frame): readonly Note[] {
@@ -40,7 +43,7 @@ export function notesOf(frame: Frame, before: Frame): readonly Note[] {
     ...frame.nodes.map((node) => factOfApplying(node, nodeOf(before, node.id))),
   ].filter((fact) => fact !== null)
   if (facts.length === 0) return [{ rule: RULES.timer, facts: ['no timer runs out'] }]
-  // Rules come first, in the order in which they fired.
+  // List rules in the order they fired, followed by notes without a rule.
   const rules = [...new Set(facts.map(([rule]) => rule))].toSorted(
     (a, b) => Number(a === null) - Number(b === null),
   )
@@ -89,7 +92,7 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   return [rule, `${node} appended ${entries}`]
 }
 
-/** Whether another event tells what became of a message. */
+/** Whether another event already describes how the message was handled. */
 function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
   return events.some((event) =>
     event.type === 'message-ignored'
@@ -98,7 +101,7 @@ function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
   )
 }
 
-/** For the messages whose arrival may cause no event. */
+/** Describes a delivered message that may not have produced an event. */
 function factOfMessage(message: Message, receiver: NodeView | undefined): Fact | null {
   const { type, from, to } = message
   if (type === 'heartbeat') return [RULES.heartbeat, `${to} heard from ${from}`]
@@ -166,12 +169,12 @@ function ruleOfRole(
   before: NodeView | undefined,
 ): Rule | null {
   if (role === 'leader') return RULES.majority
-  // The start of an election has an event of its own.
+  // Candidate transitions are covered by the `election-started` event.
   if (role !== 'follower') return null
   if (term !== before?.term) return RULES.term
   if (leader !== null) return RULES.follow
   if (node?.role === 'removed') return RULES.removal
-  // The report that made it forget its leader is a fact of its own.
+  // The leader-down notification that caused this change is described separately.
   if (before.role === 'follower') return null
   if (before.role === 'pre-candidate') return RULES.preVote
   return before.role === 'leader' ? RULES.checkQuorum : RULES.majority

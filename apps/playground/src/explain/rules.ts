@@ -1,4 +1,4 @@
-/** A rule of Raft, where it is published, and its file in packages/raft-core/src. */
+/** A Raft rule, with its paper or thesis section and its source file in packages/raft-core/src. */
 export interface Rule {
   readonly text: string
   readonly section: string

@@ -17,7 +17,10 @@ function onKey(event: KeyboardEvent): void {
   event.preventDefault()
 }
 
-/** After a click, Space must pause, and not press that button again. Keys click with detail 0. */
+/**
+ * Blurs a clicked button so that Space toggles playback instead of pressing it again. Keyboard
+ * activation has `detail` 0 and keeps focus.
+ */
 function releaseFocus({ detail, target }: MouseEvent): void {
   if (detail > 0 && target instanceof Element)
     target.closest<HTMLElement | SVGElement>('button, [role=button]')?.blur()

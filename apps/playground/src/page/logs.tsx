@@ -6,7 +6,7 @@ import { leaderOf } from '../run/moves.ts'
 import { frame, frameBefore } from './player.ts'
 
 const MIN_COLUMNS = 5
-/** So many fit on a phone. A longer log scrolls to its end. */
+/** Number of columns that fit on a phone screen. Longer logs auto-scroll to the end. */
 const VISIBLE_COLUMNS = 3
 
 export function Logs() {
@@ -57,7 +57,10 @@ export function Logs() {
   )
 }
 
-/** How many voters store each of the leader's entries: a row for each half of a joint membership. */
+/**
+ * Shows the replica count of each leader entry. During joint consensus, old and new voters get
+ * separate rows.
+ */
 function Copies({ columns }: { columns: readonly number[] }) {
   const leader = leaderOf(frame.value)
   if (leader === undefined)

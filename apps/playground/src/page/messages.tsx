@@ -8,12 +8,12 @@ import { between, pixels, seatOf } from './ring.ts'
 
 type Phase = 'sent' | 'waiting' | 'delivered' | 'lost'
 
-/** The messages that ended in this step, and those in flight after it. */
+/** Renders the messages that were delivered or lost in this step, or are still in flight. */
 export function Messages() {
   const { events, inFlight, move } = frame.value
   const ended = (type: 'message-delivered' | 'message-lost'): Message[] =>
     events.flatMap((event) => (event.type === type ? [event.message] : []))
-  // By content: after a replay, the same message is another object.
+  // Compare by content, because a replay creates new message objects.
   const waiting = new Set(
     ['advance', 'deliver'].includes(move) ? [] : frameBefore.value.inFlight.map(describeMessage),
   )

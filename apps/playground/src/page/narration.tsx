@@ -51,7 +51,7 @@ function WayOn() {
   )
 }
 
-/** The logs at the end of each chapter, side by side as in the paper's figures. */
+/** Shows the logs at the end of each chapter side by side, as in the Raft paper's figures. */
 export function Storyboard() {
   const { story } = place.value.timeline
   if (story.chapters.length === 1) return null

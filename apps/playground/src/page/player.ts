@@ -1,15 +1,15 @@
-/** The state of the page: which run, which frame of it, and whether it plays. */
+/** Player state: the current timeline, frame and playback status. */
 import { batch, computed, effect, signal } from '@preact/signals'
 import { addressOf, placeOf } from '../run/address.ts'
 import { FREE_PLAY, type StoryFile } from '../run/story.ts'
 
-/** From the build. */
+/** Injected at build time. */
 declare const STORY_FILES: readonly StoryFile[]
 
 const STEP_MS = 900
-/** The end of a chapter stays for so many steps. */
+/** Length of the pause at the end of a chapter, in steps. */
 const CHAPTER_REST = 4
-/** Browsers limit how often a page may change its address. */
+/** Throttle interval for URL updates, which browsers rate-limit. */
 const ADDRESS_MS = 400
 
 export const files = [FREE_PLAY, ...STORY_FILES]
@@ -17,7 +17,7 @@ export const place = signal(placeOf('', files))
 export const speed = signal(1)
 export const problem = signal<string | null>(null)
 export const selectedId = signal('S1')
-/** The frame at which playing stops. */
+/** The frame at which playback stops. */
 const goal = signal(0)
 
 export const isPlaying = computed(() => place.value.at < goal.value)
@@ -29,7 +29,7 @@ export const frameBefore = computed(() =>
 export const selected = computed(
   () => frame.value.nodes.find(({ id }) => id === selectedId.value) ?? frame.value.nodes[0],
 )
-/** Undefined after the user has left the story. */
+/** The current chapter, or undefined once the user has branched off the story. */
 export const chapter = computed(() => {
   const { timeline, at } = place.value
   return at > timeline.fork ? undefined : timeline.story.chapters.find(({ end }) => at <= end)
@@ -47,7 +47,7 @@ export function playTo(end: number): void {
   })
 }
 
-/** A story plays to its end, any other run until it is paused. */
+/** Toggles playback. Stories stop at their last frame; custom runs continue until paused. */
 export function togglePlaying(): void {
   const { timeline, at } = place.value
   if (isPlaying.value) pause()
@@ -68,7 +68,7 @@ function stepForward(): void {
   else act('advance')
 }
 
-/** Makes a move at the frame that is shown, in place of all that followed. */
+/** Applies a move at the current frame and discards all later frames. */
 export function act(move: string): void {
   attempt('That move is not possible', () => {
     const { timeline, at } = place.value
@@ -96,19 +96,19 @@ function openAddress(): void {
   })
 }
 
-/** Opens the run of the address, and keeps the two in step from then on. */
+/** Loads the run from the URL fragment and keeps the URL in sync with the player. */
 export function followAddress(): void {
   openAddress()
   addEventListener('hashchange', openAddress)
   let writtenAt = -Infinity
   effect(() => {
-    // A link that cannot be replayed stays, so that it can be corrected.
+    // Leave an invalid URL unchanged so that the user can correct it.
     if (problem.value !== null) return undefined
     const address = addressOf(place.value)
     const { hash } = location
     return after(writtenAt + ADDRESS_MS - performance.now(), () => {
       writtenAt = performance.now()
-      // Otherwise the user has followed a link, whose event is yet to come.
+      // Skip the update if the user just navigated and the `hashchange` event is still pending.
       if (location.hash === hash) history.replaceState(null, '', address)
     })
   })

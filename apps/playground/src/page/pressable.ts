@@ -1,10 +1,10 @@
-/** The attributes that make a shape a button. */
+/** Returns the attributes that make an SVG element act as a button. */
 export function pressable(label: string, press: () => void) {
   return {
     role: 'button' as const,
     tabindex: 0,
     'aria-label': label,
-    // A message in flight may be elsewhere by the end of a click.
+    // Use pointerdown, because an animated message can move away before the click completes.
     onPointerDown: ({ button }: PointerEvent) => button === 0 && press(),
     onKeyDown(event: KeyboardEvent) {
       if (event.key !== 'Enter' && event.key !== ' ') return

@@ -1,4 +1,4 @@
-/** Where nodes and messages are drawn. The centre of the ring is the origin. */
+/** Layout of nodes and messages, relative to the centre of the ring. */
 import type { NodeId } from '@coracle/raft-core'
 import type { NodeView } from '@coracle/simulator/scenario'
 
@@ -14,7 +14,10 @@ export function seatOf(id: NodeId, nodes: readonly NodeView[]): Point {
   return { x: 245 * Math.sin(angle), y: -170 * Math.cos(angle) - 10 }
 }
 
-/** The point at `share` of the way, `aside` pixels to the right of it. */
+/**
+ * Interpolates between two points by the fraction `share`, then offsets the result `aside` pixels
+ * to the right.
+ */
 export function between(
   from: Point,
   to: Point,

@@ -1,9 +1,9 @@
-/** A run as the fragment of an address: `#story=figure-8&fork=24&moves=crash+S2,advance*9&at=30`. */
+/** Serialises a run as a URL fragment: `#story=figure-8&fork=24&moves=crash+S2,advance*9&at=30`. */
 import { isMove } from './moves.ts'
 import { FREE_PLAY, type StoryFile, storyOf } from './story.ts'
 import { MAX_STEPS, Timeline } from './timeline.ts'
 
-/** A run, and the frame of it that is shown. */
+/** A timeline and the index of the displayed frame. */
 export interface Place {
   readonly timeline: Timeline
   readonly at: number
@@ -19,7 +19,7 @@ export function addressOf({ timeline: { story, fork, moves }, at }: Place): stri
   return `#${fields.toString().replaceAll('%2C', ',')}`
 }
 
-/** Replays the run of an address. Throws if it is none. */
+/** Replays the run encoded in a URL fragment. Throws if the fragment is invalid. */
 export function placeOf(address: string, files: readonly StoryFile[]): Place {
   const fields = new URLSearchParams(address.slice(1))
   const name = fields.get('story') ?? FREE_PLAY.name

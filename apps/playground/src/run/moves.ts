@@ -1,9 +1,12 @@
-/** What the user can do, as scenario commands. Null stands for a move that is not possible now. */
+/**
+ * Translates user actions into scenario commands. Functions return null if the action is
+ * unavailable.
+ */
 import type { Message, NodeId } from '@coracle/raft-core'
 import type { NodeView } from '@coracle/simulator/scenario'
 import type { Frame } from './story.ts'
 
-/** The ring has room for so many, and each has an election timeout of its own. */
+/** Limited by the ring layout and by the number of distinct election timeouts. */
 const MAX_NODES = 9
 const ID = `S[1-${MAX_NODES}]`
 const COMMANDS = [
@@ -16,7 +19,7 @@ const COMMANDS = [
 ]
 const COMMAND = new RegExp(`^(${COMMANDS.join('|')})$`)
 
-/** A link may hold only moves of this file: other commands can run without end. */
+/** Checks a move from a URL against the allowlist, because other commands could hang the page. */
 export function isMove(move: string): boolean {
   const commands = move.split('\n')
   return commands.length <= 4 && commands.every((command) => COMMAND.test(command))
@@ -26,7 +29,7 @@ export function isRunning({ role }: NodeView): boolean {
   return role !== 'down' && role !== 'removed'
 }
 
-/** Of several nodes that take themselves for the leader, the one of the latest term. */
+/** Returns the leader with the highest term. */
 export function leaderOf({ nodes }: Frame): NodeView | undefined {
   return nodes.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0]
 }
@@ -53,7 +56,7 @@ export function heal({ nodes }: Frame): string | null {
   return nodes.some(({ cutFrom }) => cutFrom.length > 0) ? 'heal' : null
 }
 
-/** Moves a node to the other side of the partition, which is empty in a whole network. */
+/** Moves a node to the other side of the partition, or isolates it if there is no partition. */
 export function changeSides({ id, cutFrom }: NodeView, { nodes }: Frame): string {
   return partition(
     [...cutFrom, id],
@@ -66,7 +69,10 @@ function partition(side: readonly NodeId[], all: readonly NodeId[]): string {
   return rest.length === 0 ? 'heal' : `heal\npartition ${side.join(' ')} | ${rest.join(' ')}`
 }
 
-/** Adds a node that waits to be added, or else starts one on the leader's side of the network. */
+/**
+ * Adds a node that is waiting to join. If there is none, starts a new node on the leader's side of
+ * any partition.
+ */
 export function addMember(frame: Frame): string | null {
   const leader = leaderOf(frame)
   if (leader === undefined) return null

@@ -1,4 +1,4 @@
-/** A scenario file as a story: its comments narrate, and its commands become frames. */
+/** Converts a scenario file into a story. Comments become narration, and commands become frames. */
 import {
   type ScenarioStep,
   type ScenarioStepper,
@@ -12,7 +12,7 @@ export interface StoryFile {
   readonly text: string
 }
 
-/** A step, with the scenario commands that led to it, one per line. */
+/** A step and the newline-separated scenario commands that produced it. */
 export interface Frame extends ScenarioStep {
   readonly move: string
 }
@@ -20,13 +20,13 @@ export interface Frame extends ScenarioStep {
 export interface Chapter {
   readonly title: string
   readonly text: string
-  /** The number of its last frame. */
+  /** Index of the chapter's last frame. */
   readonly end: number
 }
 
 export interface Story {
   readonly name: string
-  /** The first one is the introduction, which has frame 0 alone. */
+  /** The first chapter is the introduction and contains only frame 0. */
   readonly chapters: readonly Chapter[]
   readonly frames: readonly Frame[]
 }
@@ -39,7 +39,7 @@ export const FREE_PLAY: StoryFile = {
     nodes S1 S2 S3 S4 S5 electionTicks=20 heartbeatTicks=5 initialElectionTickAdvance=15`,
 }
 
-/** These commands print what the page shows anyway. */
+/** Output-only commands, which are skipped because the UI already shows this state. */
 const PRINTING = new Set(['log', 'mail', 'members', 'peers', 'state', 'status'])
 
 export function storyOf({ name, title, text }: StoryFile): Story {
@@ -60,7 +60,10 @@ export function frameOf(stepper: ScenarioStepper, move: string): Frame {
   return { move, ...stepper.step(move) }
 }
 
-/** Splits a command into moves that the eye can follow. `frames` grows with each. */
+/**
+ * Splits a command into individual animation steps. The caller must append to `frames` after each
+ * yield.
+ */
 function* movesOf(command: string, frames: readonly Frame[]): Iterable<string> {
   const [name = '', count = '1'] = command.split(' ')
   if (name === 'stabilize') while (frames.at(-1)?.inFlight.length) yield 'deliver'

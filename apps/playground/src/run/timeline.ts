@@ -1,16 +1,16 @@
 import { type ScenarioStepper, scenarioStepper } from '@coracle/simulator/scenario'
 import { type Frame, frameOf, type Story } from './story.ts'
 
-/** Every frame stays in memory, and a link replays them all. */
+/** Bounds memory use and the time needed to replay a link. */
 export const MAX_STEPS = 3_000
 
-/** A run: the first frames of a story, then the user's moves. It never changes. */
+/** An immutable run, consisting of a story prefix followed by the user's moves. */
 export class Timeline {
   readonly story: Story
   readonly frames: readonly Frame[]
   /** The last frame that belongs to the story. */
   readonly fork: number
-  /** The cluster at the last frame, until a longer timeline takes it over. */
+  /** Cached cluster state at the last frame. `branch` transfers ownership to the new timeline. */
   #stepper: ScenarioStepper | null = null
 
   constructor(story: Story, frames = story.frames, fork = frames.length - 1) {
@@ -34,7 +34,7 @@ export class Timeline {
     return frame
   }
 
-  /** The run that takes another way after frame `at`. */
+  /** Returns a new timeline that applies `move` after frame `at`. */
   branch(at: number, move: string): Timeline {
     if (at >= MAX_STEPS)
       throw new RangeError(`a run ends after ${MAX_STEPS} steps: go back, or start another`)
@@ -51,7 +51,7 @@ export class Timeline {
   }
 }
 
-/** The protocol is deterministic, so the same moves restore the same cluster. */
+/** Rebuilds the cluster state by deterministically replaying the moves. */
 function replay(frames: readonly Frame[]): ScenarioStepper {
   const stepper = scenarioStepper()
   for (const { move } of frames) stepper.step(move)
