@@ -3,19 +3,19 @@ import { parseArgs } from 'node:util'
 const MACHINES = ['kv', 'simple', 'replica', 'operator', 'mistakes', 'tables', 'liveness'] as const
 export type Machine = (typeof MACHINES)[number]
 
-/** The seeds to run, the parts under test, and the output. */
+/** Parsed command-line arguments. */
 export interface Arguments {
   readonly from: number
   /** The number of seeds; infinite if only `seconds` limits the run. */
   readonly count: number
-  /** No seed starts after this time. */
+  /** Time limit after which no new seeds are started. */
   readonly seconds: number
   readonly workers: number
-  /** The length of the trace of a failing seed, in lines. */
+  /** Number of trace lines to print for a failing seed. */
   readonly lines: number
   /** Continues after a failing seed. */
   readonly keepGoing: boolean
-  /** The state machine: the server's, the simplest one, replicas, members under an operator, tables, or sustained load. */
+  /** The simulation to run. See `USAGE` for the choices. */
   readonly machine: Machine
   /** Runs storage-memory instead of virtual disks. */
   readonly memoryStorage: boolean
@@ -45,7 +45,7 @@ export const USAGE = `Deterministic simulation: a cluster of real nodes with fau
   --keep-going                      continue after a failing seed
   --lines 500                       lines of trace for a failing seed (default: 60)`
 
-/** Throws a TypeError with the reason. */
+/** Parses the command line. Throws a TypeError for invalid arguments. */
 export function parseArguments(args: readonly string[], cores: number): Arguments {
   const { values } = parseArgs({
     args: [...args],

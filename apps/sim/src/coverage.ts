@@ -1,6 +1,6 @@
 import type { Report } from './report.ts'
 
-/** Injected faults and events: how often they occurred, and in how many seeds. */
+/** Counts each fault and event, both in total and by number of seeds. */
 export class CoverageTable {
   readonly #rows = new Map<string, { times: number; seeds: number }>()
   readonly #faults: readonly string[]

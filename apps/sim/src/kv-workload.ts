@@ -17,7 +17,7 @@ import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simula
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** A few commands fill segments and files, as millions do in production. */
+/** Tiny limits, so that a few commands are enough to fill segments and files. */
 const SMALL = {
   sweepAtOnce: 2,
   sweepPerCommand: 1,
@@ -25,14 +25,14 @@ const SMALL = {
   fileBytes: 512,
   cacheBytes: 256,
 }
-/** The log entries between two compactions. */
+/** Compaction interval, in log entries. */
 const COMPACT_EVERY = 16
-/** The log entries between two jumps of the revision, as `--bump-revision` makes them. */
+/** Interval between revision bumps (as with `--bump-revision`), in log entries. */
 const JUMP_EVERY = 37
 
 /**
- * The server's state machine with puts, deletions, transactions and reads of a few keys. Each result is the
- * previous value.
+ * Runs puts, deletes, transactions and reads on a few keys of the server's state machine. Each
+ * operation returns the previous value.
  */
 export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
@@ -82,12 +82,14 @@ function subjectOf(
   }
 }
 
-/** Every node compacts and jumps before the same commands, however they are grouped. */
+/**
+ * Schedules compactions and revision bumps by log index, so that they are independent of batching.
+ */
 function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
   if (index % JUMP_EVERY !== 0) return null
-  // To just below 2^31, then 2^32 and so on, which the next writes cross; now and then much further.
-  // A long run must stay clear of 2^53, where revisions end and the store refuses writes.
+  // Bump to just below the next multiple of 2^31 (occasionally 2^48), so that later writes cross
+  // it. Stay well below 2^53, where the store runs out of revisions and rejects writes.
   const step = index % (5 * JUMP_EVERY) === 0 && revision < 2 ** 52 ? 2 ** 48 : 2 ** 31
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }
@@ -123,7 +125,7 @@ function toTarget(value: string | null): CompareTarget {
     : { type: 'value', value: encoder.encode(value) }
 }
 
-/** The previous value. */
+/** Extracts the previous value from a result. */
 function outputOf(result: KvResult | RangeResult | KvFailure): KeyValueOutput {
   if (result.type === 'put') return textOf(result.prevKv?.value)
   if (result.type === 'delete-range') return textOf(result.prevKvs[0]?.value)

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Simulates seed after seed until an invariant is violated. */
+/** Runs consecutive seeds until an invariant is violated. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
@@ -42,18 +42,18 @@ async function main(): Promise<number> {
   return BROKEN
 }
 
-/** After so many seeds, every fault must have been injected. */
+/** Runs with at least this many seeds must cover every fault. */
 const MANY_SEEDS = 200
 
 interface Outcome {
   readonly broken: readonly Report[]
-  /** Faults that many seeds should have injected, and none did. */
+  /** Faults that were never injected despite a sufficient number of seeds. */
   readonly missing: readonly string[]
 }
 
 /**
- * Seeds start in order, so when one fails, all smaller ones have started: the first failing seed is the same
- * on any number of threads.
+ * Runs the seeds in ascending order, so the lowest failing seed does not depend on the thread
+ * count.
  */
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)
@@ -84,7 +84,7 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   progress.end()
   if (how.coverage) console.log(coverage.toString())
   if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
-  // Some faults need the simulator's own disks and network, or a state machine with files.
+  // Full fault coverage requires the built-in disks and network and a file-backed state machine.
   const isWhole =
     prints.length >= MANY_SEEDS &&
     how.machine === 'kv' &&
@@ -106,12 +106,15 @@ function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Argu
   ].join('\n')
 }
 
-/** Equal for the same seeds at the same commit, on any machine and any number of threads. */
+/**
+ * Computes the combined fingerprint, which depends on the seeds and the code but not on the host or
+ * thread count.
+ */
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
-/** A seed replays only with the same code. */
+/** Returns the current Git commit, because a seed is only reproducible with the same code. */
 function commit(): string {
   try {
     return execFileSync('git', ['describe', '--always', '--dirty'], { encoding: 'utf8' }).trim()

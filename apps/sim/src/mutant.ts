@@ -1,6 +1,6 @@
 /**
- * A mutant is a copy of the project in which a patch brings a known bug back. The working tree is never
- * modified.
+ * Builds mutants: temporary copies of the project, patched to reintroduce a known bug. The working
+ * tree is never modified.
  */
 import { execFile } from 'node:child_process'
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises'
@@ -14,7 +14,7 @@ import type { Machine } from './arguments.ts'
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** The folder of the patches. */
+/** The directory that contains the mutation patches. */
 export const PATCHES: string = join(root, 'apps/sim/mutations')
 
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
@@ -26,13 +26,13 @@ const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
 }
 
 export interface Mutation {
-  /** The id of the bug and a short name: `T5.1-figure-8`. */
+  /** The bug ID and a short name, such as `T5.1-figure-8`. */
   readonly name: string
   /** The bug in the patched code. */
   readonly description: string
   /** The project that had this bug. */
   readonly origin: string
-  /** The simulation that must detect it, by the first letter of the id. */
+  /** The simulation expected to detect the bug, selected by the first letter of the ID. */
   readonly machine: Machine
 }
 
@@ -44,7 +44,7 @@ export async function mutations(): Promise<readonly Mutation[]> {
   return all.sort((a, b) => order.compare(a.name, b.name))
 }
 
-/** The first lines of a patch are the bug and its origin. */
+/** Reads the bug description and origin from the first two lines of a patch. */
 async function readMutation(file: string): Promise<Mutation> {
   const [description = '', as = ''] = (await readFile(join(PATCHES, file), 'utf8')).split('\n')
   const origin = /^As in: (.+)$/.exec(as)?.[1]
@@ -54,12 +54,15 @@ async function readMutation(file: string): Promise<Mutation> {
   return { name: file.slice(0, -'.patch'.length), description, origin, machine }
 }
 
-/** A simulation worker with the bug. Disposal removes it. */
+/** A worker bundle that contains the bug. It is deleted on disposal. */
 export interface Mutant extends AsyncDisposable {
   readonly worker: URL
 }
 
-/** Builds a mutant, or with null the project as it is. Rejects if the patch does not apply. */
+/**
+ * Builds a mutant, or an unmodified copy if `mutation` is null. Rejects if the patch does not
+ * apply.
+ */
 export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
   const folder = await mkdtemp(join(tmpdir(), 'coracle-mutant-'))
   const dispose = (): Promise<void> => rm(folder, { recursive: true, force: true })
@@ -75,11 +78,12 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       platform: 'node',
       target: 'node20.19',
       conditions: ['@coracle/source'],
-      // The copy has only the packages of the workspace.
+      // Resolve third-party dependencies from the original tree, because only workspace packages
+      // are copied.
       nodePaths: ['cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
         join(root, 'packages', name, 'node_modules'),
       ),
-      // Some of those are CommonJS.
+      // Provide `require` for CommonJS dependencies.
       banner: {
         js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url)",
       },
@@ -96,7 +100,7 @@ async function applyPatch({ name }: Mutation, folder: string): Promise<void> {
   await run('git', ['apply', join(PATCHES, `${name}.patch`)], { cwd: folder })
 }
 
-/** Copies the packages, and links them under their names. */
+/** Copies the workspace packages and symlinks them into node_modules. */
 async function copySources(folder: string): Promise<void> {
   await mkdir(join(folder, 'node_modules/@coracle'), { recursive: true })
   const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`)

@@ -5,8 +5,8 @@ export const TABLE_HEAD = '| id | mutation | bug | as in | violation |'
 const HEAD = `${TABLE_HEAD}\n| --- | --- | --- | --- | --- |\n`
 
 /**
- * Writes results into the table at the end of the page. Rows of other mutations stay, except for those that are
- * not in `names`, the ordered list of all mutations.
+ * Merges results into the table at the end of the page. Rows are ordered by `names`, and unlisted
+ * mutations are removed.
  */
 export function withRows(
   page: string,
@@ -21,7 +21,10 @@ export function withRows(
   return `${before}${HEAD}${names.flatMap((name) => rows.get(name) ?? []).join('\n')}\n`
 }
 
-/** `| T5.1 | figure 8 | …` is the row of T5.1-figure-8. */
+/**
+ * Extracts the mutation name from a row. For example, `| T5.1 | figure 8 | …` gives
+ * `T5.1-figure-8`.
+ */
 export function nameIn(row: string): string {
   const [, trap = '', words = ''] = /^\| (\S+) \| ([^|]+) \|/.exec(row) ?? []
   return `${trap}-${words.replaceAll(' ', '-')}`
@@ -29,9 +32,9 @@ export function nameIn(row: string): string {
 
 function rowOf({ mutation, found, seeds }: MutationResult): string {
   const [trap = '', ...words] = mutation.name.split('-')
-  // The seed that kills a mutant changes with the code, so the page would soon name a wrong one.
+  // Omit the failing seed, because code changes would soon make it stale.
   const outcome = found?.rule ?? `survived ${seeds} seeds`
   const cells = [trap, words.join(' '), mutation.description, mutation.origin, outcome]
-  // An unescaped bar would end the cell.
+  // Escape pipes, which delimit table cells.
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
 }

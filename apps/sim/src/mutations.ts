@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** Mutation testing: brings known bugs back, one at a time, and checks that the simulation finds each. */
+/**
+ * Mutation testing. Reintroduces known bugs one at a time and checks that the simulation detects
+ * them.
+ */
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
@@ -59,7 +62,10 @@ async function main(): Promise<number> {
   return found === chosen.length ? 0 : 1
 }
 
-/** Apart from the loop, in which esbuild's `using` would repeat one failure in every later turn. */
+/**
+ * This is a separate function because, inside a loop, esbuild's `using` transform rethrows an error
+ * in every later iteration.
+ */
 async function tryMutation(
   mutation: Mutation,
   args: ReturnType<typeof parse>,
@@ -68,7 +74,10 @@ async function tryMutation(
   return await simulateMutant(mutation, mutant, args)
 }
 
-/** A copy that cannot run at all would kill every mutant. */
+/**
+ * Checks that the unmodified build passes. Otherwise, every mutant would be falsely reported as
+ * killed.
+ */
 async function passesUnchanged(chosen: readonly Mutation[]): Promise<boolean> {
   await using unchanged = await buildMutant(null)
   for (const mutation of new Map(chosen.map((each) => [each.machine, each])).values()) {

@@ -1,9 +1,9 @@
 import type { Report } from './report.ts'
 
-/** The interval between progress lines if the output is no terminal, in milliseconds. */
+/** Interval between progress lines when stdout is not a TTY. */
 const LINE_EVERY_MS = 30_000
 
-/** One line with the amount of work so far and its rate. */
+/** Prints a progress line with totals and throughput. */
 export class Progress {
   readonly #count: number
   readonly #startedAt = performance.now()

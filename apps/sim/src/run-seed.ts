@@ -2,10 +2,10 @@
 import type { Worker } from 'node:worker_threads'
 import type { Report } from './report.ts'
 
-/** A seed without a report: its thread crashed, or exceeded its time. */
+/** Thrown when a worker thread crashes or times out before producing a report. */
 export class SeedFailure extends Error {
   override readonly name = 'SeedFailure'
-  /** The violation that this amounts to. */
+  /** The violation to report for this failure. */
   readonly rule: 'no crash' | 'termination'
 
   constructor(seed: number, rule: SeedFailure['rule'], cause: unknown) {
@@ -15,16 +15,21 @@ export class SeedFailure extends Error {
 }
 
 export interface Limits {
-  /** The limit on the CPU and idle time of the thread, in milliseconds. Waiting for a core does not count. */
+  /**
+   * Limit on the thread's CPU time plus idle time, in milliseconds. Excludes time spent waiting for
+   * a CPU.
+   */
   readonly timeoutMs: number
-  /** The number of threads that share the cores of this process. */
+  /** Number of worker threads in this process. */
   readonly threads: number
 }
 
-/** How often the time of a thread is checked. */
+/** Interval between timeout checks. */
 const CHECK_MS = 1_000
 
-/** Rejects with a {@link SeedFailure}, after which the thread must be terminated. */
+/**
+ * Runs one seed. If this rejects with a {@link SeedFailure}, the caller must terminate the worker.
+ */
 export function runSeed(
   worker: Worker,
   seed: number,

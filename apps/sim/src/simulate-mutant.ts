@@ -1,4 +1,4 @@
-/** Simulates a mutant, seed after seed, until an invariant is violated. */
+/** Runs consecutive seeds against a mutant until an invariant is violated. */
 import { Worker } from 'node:worker_threads'
 import { runSeed, SeedFailure, type Limits } from './run-seed.ts'
 import type { Mutant, Mutation } from './mutant.ts'
@@ -12,7 +12,7 @@ export interface MutationResult {
   readonly seconds: number
 }
 
-/** A seed that takes this long is in an endless loop, which kills the mutant, too. */
+/** A timeout is treated as an infinite loop and counts as killing the mutant. */
 const SEED_TIMEOUT_MS = 120_000
 
 export async function simulateMutant(
@@ -39,12 +39,12 @@ export async function simulateMutant(
   }
   await Promise.all(Array.from({ length: workers }, work))
   const seconds = (performance.now() - startedAt) / 1000
-  // The smallest seed counts, whichever thread finished first.
+  // Report the lowest failing seed, regardless of completion order.
   const [found = null] = broken.sort((a, b) => a.seed - b.seed)
   return { mutation, found, seeds: next - 1, seconds }
 }
 
-/** The violation of a seed, or null. A crashed thread is a violation, too. */
+/** Returns the invariant that a seed violates, or null. A worker crash counts as a violation. */
 async function violationOf(thread: Worker, seed: number, limits: Limits): Promise<string | null> {
   try {
     const { violation } = await runSeed(thread, seed, limits)

@@ -3,13 +3,13 @@ import type { Report } from './report.ts'
 import type { Machine } from './arguments.ts'
 import { runSeed } from './run-seed.ts'
 
-/** Most seeds take less than a second, and the slowest so far took 82 s: after this time, a seed is in a loop. */
+/** Detects infinite loops. Most seeds take under a second, and the slowest observed took 82 s. */
 const SEED_TIMEOUT_MS = 300_000
 
 /** Options that all seeds share. */
 export interface Setting {
   readonly machine: Machine
-  /** The length of the trace to keep. */
+  /** Number of trace lines to keep. */
   readonly traceLines: number
   readonly memoryStorage: boolean
   readonly memoryTransport: boolean
@@ -23,7 +23,7 @@ export interface Work {
   readonly done: (report: Report) => void
 }
 
-/** Runs seeds on several threads. A thread that crashes or hangs ends the run. */
+/** Runs seeds on worker threads. Rejects if a worker crashes or hangs. */
 export async function runSeeds({ next, workers, setting, done }: Work): Promise<void> {
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
   const work = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** A worker thread: it receives seeds, simulates them, and answers each with a report. */
+/** Worker thread that simulates each seed it receives and posts a report. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { simulate, type StorageWorld, type TransportWorld } from '@coracle/simulator'
 import { memoryDisk } from '@coracle/storage-memory'
@@ -12,7 +12,7 @@ import type { Report } from './report.ts'
 import { simulateTables } from './tables/simulate.ts'
 import type { Setting } from './threads.ts'
 
-// Thousands of nodes fail as intended, and their stack traces are never read.
+// Skip stack trace capture, because injected faults cause thousands of expected errors.
 Error.stackTraceLimit = 0
 
 const { machine, traceLines, memoryStorage, memoryTransport } = workerData as Setting
@@ -35,7 +35,7 @@ function run(seed: number): Promise<Report> {
 parentPort?.on('message', (seed: number) => {
   run(seed).then(
     (report) => parentPort?.postMessage(report),
-    // An unhandled rejection ends this thread, and its parent receives the error.
+    // The unhandled rejection terminates the worker and propagates the error to the parent thread.
     (error: unknown) => {
       throw error
     },

@@ -2,10 +2,10 @@ import type { Violation } from '@coracle/simulator'
 import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
 import type { Report } from './report.ts'
 
-/** Without faults, everything must happen within this many election timeouts. */
+/** Liveness deadline in the absence of faults, in election timeouts. */
 const LIVENESS_TIMEOUTS = 100
 
-/** The clock of one seed, and what its parts record. */
+/** The clock, trace and statistics for one run. */
 export class RecordedWorld {
   readonly clock: VirtualClock = new VirtualClock()
   readonly fingerprint: Fingerprint = new Fingerprint()
@@ -43,7 +43,7 @@ export class RecordedWorld {
     work.catch((error: unknown) => this.violated('no unexpected error', String(error)))
   }
 
-  /** Waits for a condition that must come true. */
+  /** Polls a condition, and reports a liveness violation on timeout. */
   async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
     while (!(await isTrue())) {
@@ -52,7 +52,7 @@ export class RecordedWorld {
     }
   }
 
-  /** Runs the clock until `work` has ended, or a property is violated. */
+  /** Runs the clock until `work` completes or an invariant is violated. */
   async run(work: Promise<unknown>, of: Pick<Report, 'seed' | 'plan'>): Promise<Report> {
     let isOver = false
     this.spawn(work.then(() => (isOver = true)))

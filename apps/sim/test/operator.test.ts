@@ -45,7 +45,7 @@ test('a leader that closes right after its election leaves a majority behind', (
 
 test('a voter that has restarted keeps its vote when another one is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // Without the preference of a founder, a closing voter loses its vote immediately.
+    // A voter that is not listed in `founders` is demoted as soon as it shuts down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
     // A closing voter notifies the leader only if the membership has a learner.

@@ -21,7 +21,7 @@ test('the successor of a member that is removed after the faults reaches the fin
     await fleet.whole()
     const removed = fleet.hosts.find((host) => host !== fleet.leader)!
     const { id } = removed
-    // Without the log, it is still behind when the final check begins.
+    // Block replication so that the member is still lagging when the final check starts.
     for (const host of fleet.hosts) world.network.cut(host.id, id)
     const clients = new Clients(world, fleet, ledger)
     await world.eventually('a write is acknowledged', () => world.tally.acknowledged > 0)

@@ -5,7 +5,7 @@ import { runSeed } from '../src/run-seed.ts'
 const LONG = { timeoutMs: 60_000, threads: 1 }
 const SHORT = { timeoutMs: 1, threads: 1 }
 
-/** A thread that runs this code for every seed. */
+/** Starts a worker that runs the given code for each seed. */
 function thread(deed: string): Worker {
   const source = `const { parentPort } = require('node:worker_threads')
 parentPort.on('message', (seed) => { ${deed} })`

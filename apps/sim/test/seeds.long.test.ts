@@ -1,4 +1,4 @@
-/** Each simulation, for more seeds or longer ones than the quick tests can afford. */
+/** Runs more seeds and longer simulations than the quick tests. */
 import { expect, test } from 'vitest'
 import { simulateLiveness } from '../src/liveness/simulate.ts'
 import { simulateOperator } from '../src/operator/simulate.ts'

@@ -1,12 +1,12 @@
 import { type Deployment, failureOf } from './deployment.ts'
 
-/** Together they exceed the in-flight window, and several commands cross a link per tick. */
+/** Enough writers to exceed the in-flight window and send several commands per tick. */
 const WRITERS = 56
 const COMMAND = new Uint8Array(1_000)
-/** In election timeouts: two heartbeat intervals. */
+/** Two heartbeat intervals, expressed in election timeouts. */
 const MAX_COMMIT_DELAY = 0.4
 
-/** Fills the links of the victim, which leads. Writers start one by one, so that messages stay small. */
+/** Saturates the leader's links. Writers are staggered to keep messages small. */
 export async function createBacklog({ world, victim }: Deployment): Promise<void> {
   const write = async (): Promise<void> => {
     while (victim.node !== null) await failureOf(victim.node.propose(COMMAND))
@@ -17,7 +17,7 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
   }
 }
 
-/** A follower must promptly learn which of its acknowledged entries are committed. */
+/** Checks that commit index updates reach followers promptly despite the backlog. */
 export async function checkCommitDelay({ world, victim, healthy }: Deployment): Promise<void> {
   for (let sample = 0; sample < 10; sample++) {
     const { commitIndex = Infinity, peers = [] } = victim.node?.status() ?? {}

@@ -3,7 +3,7 @@ import { Host } from './host.ts'
 import { KEEP_ENTRIES } from './plan.ts'
 import type { World } from './world.ts'
 
-/** A healthy majority, and the victim of the scenario's fault. */
+/** A cluster with a healthy majority and one faulty member (`victim`). */
 export class Deployment {
   readonly world: World
   readonly victim: Host
@@ -60,7 +60,7 @@ export class Deployment {
     })
   }
 
-  /** Drops the victim's messages in these directions. */
+  /** Partitions the victim in the given directions. */
   cut(...directions: readonly ('incoming' | 'outgoing')[]): void {
     const { network } = this.world
     for (const { id } of this.healthy) {
@@ -79,7 +79,7 @@ export class Deployment {
   }
 }
 
-/** Resolves with the error of a request, or null. */
+/** Resolves with the request's RaftError, or null on success. */
 export async function failureOf(request: Promise<unknown>): Promise<RaftError | null> {
   try {
     await request

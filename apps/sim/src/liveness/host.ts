@@ -20,21 +20,21 @@ const CHUNK = new Uint8Array(2_000)
 /** Includes the offer that the node is about to reject. */
 const MAX_PENDING_OFFERS = 5
 
-/** A machine that runs a plain node or a member of `cluster`, and its injected faults. */
+/** A host with injectable faults that runs a plain Raft node or a `cluster` member. */
 export class Host {
   readonly address: string
   id: NodeId = ''
-  /** Null until the start is complete, and after a crash. */
+  /** The running node, or null during startup and after a crash. */
   node: RaftNode | null = null
   isRemoved = false
   syncMs = 1
-  /** The snapshot transfers that this host has begun to receive. */
+  /** Number of incoming snapshot transfers started. */
   transfers = 0
-  /** The connection of an outgoing snapshot transfer is reset after this time. */
+  /** If set, outgoing snapshot connections are reset after this delay. */
   resetsTransfersAfterMs: number | null = null
   /** Awaited before each received chunk of a snapshot. A rejection fails the transfer. */
   beforeChunk: () => Promise<void> = async () => {}
-  /** Whether an outgoing message is lost, without a report by the transport. */
+  /** Selects outgoing messages to drop silently. */
   loses: (message: Message) => boolean = () => false
   readonly #world: World
   readonly #founders: readonly string[]

@@ -6,7 +6,7 @@ import { ELECTION_MS, KEEP_ENTRIES, LOADS, SNAPSHOT_BYTES } from './plan.ts'
 /** Longer than the request timeout. */
 const MAX_REQUEST_MS = 8 * ELECTION_MS
 
-/** Clients that write and read continuously at the healthy members. */
+/** Clients that continuously send reads and writes to the healthy members. */
 export class SustainedLoad {
   readonly #deployment: Deployment
   readonly #pending = new Set<{ readonly atMs: number }>()

@@ -1,7 +1,7 @@
 import type { Random } from '@coracle/simulator/world'
 
 export const ELECTION_MS = 1_000
-/** Sizes are scaled down along with the bandwidth, which keeps a seed cheap. */
+/** Bandwidth and data sizes are scaled down together to keep simulations fast. */
 export const BYTES_PER_MS = 20
 export const SNAPSHOT_BYTES = 10_000
 export const KEEP_ENTRIES = 16
@@ -9,7 +9,7 @@ export const KEEP_ENTRIES = 16
 export interface Load {
   readonly writers: number
   readonly commandBytes: number
-  /** The minimum time between the starts of two writes of one writer. */
+  /** Minimum interval between a writer's requests, measured start to start. */
   readonly intervalMs: number
 }
 
@@ -18,17 +18,17 @@ export const LOADS: Readonly<
 > = {
   light: { writers: 2, commandBytes: 2_000, intervalMs: 1_000 },
   'small commands': { writers: 6, commandBytes: 20, intervalMs: 0 },
-  // Each of these queues two election timeouts of data on a link.
+  // The next two workloads each create a backlog that takes two election timeouts to transmit.
   saturating: { writers: 5, commandBytes: 8_000, intervalMs: 0 },
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }
 
 export interface Plan {
   readonly scenario: string
-  /** `startNode` of raft-core, or `startMember` of cluster. */
+  /** Selects `startNode` from raft-core or `startMember` from cluster. */
   readonly product: 'node' | 'cluster'
   readonly voters: number
-  /** The faulty member is the initial leader, another voter, or an additional learner. */
+  /** The initial role of the faulty member. */
   readonly victim: 'leader' | 'follower' | 'learner'
   /** The leader priorities of the victim and of all other members. */
   readonly priorities: readonly [number, number]
@@ -40,7 +40,7 @@ export interface Plan {
   readonly snapshotEntries: number
 }
 
-/** Draws the values that `fixed` leaves open. */
+/** Generates a random plan, with overrides from `fixed`. */
 export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scenario'>): Plan {
   const load = fixed.load ?? random.pick(['light', 'saturating', 'large commands'] as const)
   return {

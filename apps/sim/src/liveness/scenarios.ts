@@ -3,22 +3,22 @@ import { checkCommitDelay, createBacklog } from './backlog.ts'
 import { type Deployment, failureOf } from './deployment.ts'
 import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
 
-/** A constant fault that leaves a healthy majority. Times are in election timeouts. */
+/** A persistent fault that leaves a healthy majority. Durations are in election timeouts. */
 export interface Scenario {
-  /** The part of the plan that the scenario depends on. */
+  /** Plan overrides required by the scenario. */
   readonly plan?: Partial<Plan>
-  /** The time that the cluster has to adapt. Default 15. */
+  /** Grace period before the checks start. Default: 15. */
   readonly settling?: number
-  /** The time for which the load must then be served. Default 20. */
+  /** Duration of the checks. Default: 20. */
   readonly duration?: number
-  /** The elections allowed during that time. Default 0. */
+  /** Maximum number of elections during the checks. Default: 0. */
   readonly maxElections?: number
   inject(deployment: Deployment): Promise<void> | void
   /** Checks the final state of the victim. */
   verify?(deployment: Deployment): Promise<void> | void
 }
 
-/** A victim that works again would take over if it had a higher priority. */
+/** Equal priorities prevent the victim from reclaiming leadership after it recovers. */
 const EQUAL = { priorities: [1, 1] } as const
 const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
@@ -88,7 +88,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Nothing predicts the crash, so the attempts can only become rare. */
+  /** The crashes are unpredictable, so backoff can only reduce the number of elections. */
   'preferred member crashes whenever it leads': {
     plan: {
       victim: 'leader',
@@ -140,7 +140,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     verify: checkCommitDelay,
   },
 
-  /** As on a path that drops large packets: the bulk connection times out after every reconnect. */
+  /**
+   * Simulates a path that drops large packets, so the bulk connection times out after every
+   * reconnect.
+   */
   'leader delivers heartbeats but no entries': {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
     // If the others split the vote, the victim can win another term with its longer log.

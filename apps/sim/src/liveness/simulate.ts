@@ -7,13 +7,13 @@ import { type Scenario, SCENARIOS } from './scenarios.ts'
 import { World } from './world.ts'
 
 /**
- * Runs sustained load on a majority that is healthy but slow or distant, while one member has a
- * constant fault. Reads and writes must keep completing, elections must stop, and logs must stay bounded.
+ * Runs sustained load over slow or high-latency links while one member has a persistent fault.
+ * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded.
  */
 export function simulateLiveness(options: {
   readonly seed: number
   readonly traceLines: number
-  /** Overrides the values that the seed would draw. */
+  /** Overrides for the generated plan. */
   readonly plan?: Partial<Plan>
 }): Promise<Report> {
   const { seed, traceLines } = options

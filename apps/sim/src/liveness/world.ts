@@ -7,7 +7,10 @@ import { BYTES_PER_MS, ELECTION_MS, type Plan } from './plan.ts'
 /** A request between members needs a TCP and a TLS handshake first. */
 const HANDSHAKE_ROUND_TRIPS = 2
 
-/** The clock and the network of one seed. Links are slow and long, but reliable. */
+/**
+ * The clock and network for one run. Links are reliable, with low bandwidth and configurable
+ * latency.
+ */
 export class World extends RecordedWorld {
   readonly random: Random
   readonly plan: Plan
@@ -42,12 +45,12 @@ export class World extends RecordedWorld {
     })
   }
 
-  /** Lets this many election timeouts pass. */
+  /** Sleeps for the given number of election timeouts. */
   pass(timeouts: number): Promise<void> {
     return this.clock.sleep(timeouts * ELECTION_MS)
   }
 
-  /** The network of a member of `cluster`. */
+  /** Creates the network adapter for a `cluster` member. */
   connect(attach: (id: NodeId) => Transport, isAlive: () => boolean): Network {
     return {
       attach: (endpoint) => {

@@ -5,20 +5,20 @@ import type { World } from './world.ts'
 interface Listener {
   readonly endpoint: Endpoint
   handlers: TransportHandlers | null
-  /** Each fails a snapshot that is being sent to this process. */
+  /** Abort callbacks for incoming snapshot transfers. */
   readonly transfers: Set<() => void>
 }
 
 /**
- * A network that delivers by address, as sockets do. The simulator's own delivers by id, and so can
- * neither have a copy of a member nor lead to the wrong one.
+ * A network that routes by address, like real sockets. The simulator's default network routes by
+ * node ID, so it cannot model cloned members or misrouted connections.
  */
 export class Addresses {
-  /** Names that stand for several addresses. */
+  /** DNS names that resolve to multiple addresses. */
   readonly services: Map<string, () => readonly string[]> = new Map()
-  /** Names that lead to another address than their own. */
+  /** Stale DNS records, mapping a name to the wrong address. */
   readonly staleNames: Map<string, string> = new Map()
-  /** The requests that have reached a member: each would be a TLS handshake. */
+  /** Number of delivered requests. Each would cost a TLS handshake in production. */
   requests = 0
   readonly #world: World
   readonly #listeners = new Map<string, Listener>()
@@ -38,12 +38,12 @@ export class Addresses {
     this.staleNames.clear()
   }
 
-  /** The process at this address takes nothing from its sockets until then. */
+  /** Suspends delivery to the address until `untilMs`. */
   stall(address: string, untilMs: number): void {
     this.#stalledUntilMs.set(address, untilMs)
   }
 
-  /** The process at this address has ended. */
+  /** Unbinds the address after its process exits. */
   release(address: string): void {
     for (const fail of this.#listeners.get(address)?.transfers ?? []) fail()
     this.#listeners.delete(address)
@@ -71,7 +71,7 @@ export class Addresses {
     const { clock, random, plan, tally } = this.#world
     let peers = new Map<NodeId, string>()
     const arrivalsMs = new Map<NodeId, number>()
-    /** The handshake of a transport refuses a node with another id. */
+    /** Like a real transport handshake, reject a peer with an unexpected node ID. */
     const reach = (id: NodeId): Listener | undefined => {
       const listener = this.#reach(own, peers.get(id) ?? '')
       return listener?.endpoint.id === id ? listener : undefined

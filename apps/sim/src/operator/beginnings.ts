@@ -1,4 +1,4 @@
-/** The ways in which a deployment comes to have its first members. */
+/** Cluster bootstrap scenarios. */
 import { restoreBackup } from '@coracle/cluster'
 import { Deployment } from './deployment.ts'
 import { createEnvironment, type Host } from './host.ts'
@@ -11,7 +11,7 @@ export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Pro
     await found(deployment)
   },
 
-  /** The second member must not get a vote before there is a third. */
+  /** The second member must remain a learner until a third member joins. */
   async 'grow from one'(deployment) {
     const { world } = deployment
     const [first] = deployment.addHosts(1) as [Host]
@@ -28,7 +28,10 @@ export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Pro
     await deployment.startAll(deployment.addHosts(1))
   },
 
-  /** Each ran alone, or the image has the directory of one that did. The operator follows the refusals. */
+  /**
+   * Every host has data from a standalone run, either its own or from a disk image. Startup must be
+   * blocked until the operator wipes all but one host.
+   */
   async 'each ran alone'(deployment) {
     const { world } = deployment
     const hosts = addFounders(deployment)
@@ -54,7 +57,7 @@ export async function found(deployment: Deployment): Promise<void> {
   await deployment.startAll(addFounders(deployment))
 }
 
-/** A second deployment from a backup of the first, which runs on. */
+/** Restores a backup into a second deployment while the original keeps running. */
 export async function restore(original: Deployment, name: string): Promise<Deployment> {
   const { world, addresses } = original
   const restored = new Deployment(name, world, addresses)

@@ -5,23 +5,23 @@ import { Host } from './host.ts'
 import { encodeCall } from './tickets.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
-/** A call that takes longer has failed: the cluster was without a majority. */
+/** Request deadline, in election timeouts. Exceeding it indicates that the cluster lost quorum. */
 const CALL_TIMEOUTS = 4
 
-/** The hosts that an operator starts with one set of options, and what must hold for them. */
+/** A group of hosts with shared options, and the invariant checks for that group. */
 export class Deployment {
   readonly name: string
   readonly world: World
   readonly addresses: Addresses
   hosts: Host[] = []
-  /** Without founders, members join by a name that stands for all hosts. */
+  /** The initial members. If empty, members join through a DNS name that resolves to all hosts. */
   founders: readonly string[] = []
-  /** The number of voters that the cluster should come to rest at. */
+  /** The expected steady-state number of voters. */
   voters = 3
-  /** The options of the members that start from now on. */
+  /** Options for members started from now on. */
   policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null
-  /** The highest number that was handed out. */
+  /** The highest sequence number issued so far. */
   tickets = 0
   #calls = 0
   #hostCount = 0
@@ -38,7 +38,7 @@ export class Deployment {
     return { ...policy, ...(founders.length > 0 ? { founders } : { join: name }) }
   }
 
-  /** The latest that a serving member has. */
+  /** The latest membership known to any running member. */
   get membership(): Membership | undefined {
     const statuses = this.hosts.flatMap(({ member }) => member?.node.status() ?? [])
     return statuses.sort((a, b) => b.membershipIndex - a.membershipIndex)[0]?.membership
@@ -49,7 +49,7 @@ export class Deployment {
     return `${this.name}${String(this.#hostCount).padStart(2, '0')}`
   }
 
-  /** A host that the deployment does not count as its own. */
+  /** Creates a host without adding it to the deployment. */
   createHost(address: string = this.drawAddress()): Host {
     return new Host(address, this.world, this.addresses)
   }
@@ -60,7 +60,7 @@ export class Deployment {
     return added
   }
 
-  /** Closes these hosts one by one, for good. */
+  /** Shuts down and decommissions the hosts one at a time. */
   async retire(hosts: readonly Host[]): Promise<void> {
     for (const host of hosts) {
       await host.close()
@@ -77,7 +77,7 @@ export class Deployment {
     host.start(options, (member) => this.#checkCluster(host, member))
   }
 
-  /** Starts the hosts within an election timeout, and resolves when all of them serve. */
+  /** Starts the hosts at about the same time, and resolves once they are all serving. */
   async startAll(hosts: readonly Host[]): Promise<void> {
     await this.launch(hosts)
     await this.world.eventually(`${hosts.map(({ address }) => address).join()} started`, () =>
@@ -94,7 +94,7 @@ export class Deployment {
     }
   }
 
-  /** Resolves when all hosts are ready, and the right ones vote. */
+  /** Resolves once all hosts are ready and the expected hosts are voters. */
   async whole(): Promise<void> {
     await this.world.eventually(`${this.name} is whole with ${this.voters} voters`, () => {
       if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
@@ -110,7 +110,7 @@ export class Deployment {
     })
   }
 
-  /** Takes the next number, at any member, and repeats the call until it has one. */
+  /** Requests the next sequence number from a random member, retrying until it succeeds. */
   async call({ mustSucceed }: { readonly mustSucceed: boolean }): Promise<void> {
     const { world } = this
     const command = encodeCall(256 * this.name.charCodeAt(0) + (this.#calls += 1))
@@ -155,7 +155,7 @@ export class Deployment {
     await Promise.all([load(), steps().then(() => (progress.isOver = true))])
   }
 
-  /** At this moment of a rollout, every voter must be a process that runs. */
+  /** Checks that every voter is running at this stage of a rollout. */
   checkVotersRun(moment: string): void {
     if (this.world.plan.loss > 0) return
     const { voters = [], peers = [] } = this.membership ?? {}

@@ -1,6 +1,7 @@
 /**
- * A recovery or a restore in place, by an operator who starts the machines in any order, forgets some,
- * or chooses two. There must never be two clusters, and the chosen data must come back in the end.
+ * In-place recovery and restore scenarios. The operator starts hosts in random order, and may
+ * forget to wipe some or recover more than one. There must be no split brain, and the cluster must
+ * eventually serve the chosen data.
  */
 import { recoverMember, restoreBackup } from '@coracle/cluster'
 import type { Deployment } from './deployment.ts'
@@ -49,7 +50,8 @@ async function survive(
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
 
-  // Empty founders cannot know of data at another machine that is down.
+  // Wiped initial members may bootstrap a new cluster, because they cannot detect data on a host
+  // that is down.
   const mayFound = founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
   if (forgotten.length + alsoChosen.length > 0 || mayFound) await followAdvice(deployment, chosen)
   for (const host of deployment.hosts) host.mayBeRefused = false
@@ -60,9 +62,9 @@ async function survive(
   await deployment.retire(deployment.hosts.slice(deployment.voters))
 }
 
-/** Members that close one by one leave their votes to those that are forgotten. */
+/** Stops the hosts. A sequential graceful shutdown promotes the members that were left running. */
 async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
-  // No ticket may be lost, whichever of them is chosen.
+  // Let every host catch up, so that any of them can be recovered without data loss.
   for (const { member } of hosts)
     await world.eventually('a read', async () => {
       const [read] = await Promise.allSettled([member?.node.read()])
@@ -106,7 +108,10 @@ function checkOneCluster({ world, hosts }: Deployment): void {
     world.violated('one cluster', `${leading.map(({ address }) => address).join(' and ')} lead`)
 }
 
-/** What does not serve with the chosen member is stopped and emptied. */
+/**
+ * Follows the advice in the error message by wiping and restarting every host outside the chosen
+ * member's cluster.
+ */
 async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
   const others = hosts.filter((host) => host !== chosen)
@@ -123,7 +128,10 @@ async function followAdvice(deployment: Deployment, chosen: Host): Promise<void>
   for (const host of strays) host.start(deployment.options, () => {})
 }
 
-/** A restore changes the id of the cluster, and a recovery removes all other members. */
+/**
+ * Whether two hosts are in the same cluster. A restore changes the cluster ID, whereas a recovery
+ * removes all other members.
+ */
 function serveTogether({ member: a }: Host, { member: b }: Host): boolean {
   if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false
   const removed = [a, b].flatMap(({ node }) => node.status().membership.removed)

@@ -6,17 +6,17 @@ import type { Addresses } from './addresses.ts'
 import { Tickets } from './tickets.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
-/** A machine: an address, a directory, and at most one process. */
+/** A simulated host with an address, a data directory and at most one process. */
 export class Host {
   address: string
   zone: string | undefined
-  /** From the end of its start until it begins to close. */
+  /** The running member, or null while it is starting, closing or stopped. */
   member: RunningMember<number> | null = null
-  /** The code of the error with which its last process ended. */
+  /** The error code from the last process exit. */
   refusal: string | null = null
-  /** What its last process has told the operator: its warnings, and its error. */
+  /** Warnings and errors reported by the latest process. */
   complaints: string[] = []
-  /** The operator has made a mistake here, so a refusal is no violation. */
+  /** Set if the host is deliberately misconfigured, so that being rejected is not a violation. */
   mayBeRefused = false
   readonly #world: World
   readonly #addresses: Addresses
@@ -59,7 +59,7 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Longer than any seed: a rollout must not depend on it.
+        // Effectively disabled, because rollouts must not rely on this timeout.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {
@@ -86,7 +86,10 @@ export class Host {
     this.kill()
   }
 
-  /** Synchronous work of the service. What the caller does next comes before any timer or message. */
+  /**
+   * Simulates a blocked event loop. The caller resumes before any pending timer or message is
+   * processed.
+   */
   async stall(timeouts: number): Promise<void> {
     const world = this.#world
     world.record('operator: stall', this.address)
@@ -95,7 +98,7 @@ export class Host {
     await world.pass(timeouts)
   }
 
-  /** No write ends until the result is called. */
+  /** Blocks all disk writes until the returned function is called. */
   hangDisk(): () => void {
     this.#world.record('operator: disk hangs', this.address)
     let resume = (): void => {}
@@ -116,13 +119,13 @@ export class Host {
     this.#disk = this.#createDisk()
   }
 
-  /** Only while no process runs. */
+  /** Opens the storage. The host must be stopped. */
   openDisk(): Storage {
     this.#disk.crash()
     return this.#disk.open()
   }
 
-  /** An image of the directory, while no process runs. */
+  /** Clones the data directory to another host. This host must be stopped. */
   async copyDiskTo(host: Host): Promise<void> {
     const source = this.openDisk()
     const { compacted, lastIndex, hardState, owner } = await source.load()
@@ -153,7 +156,10 @@ export class Host {
   }
 }
 
-/** Timers keep their interval from the start, as the system's do: some rules rest on timing. */
+/**
+ * Creates an environment whose timers first fire after a full interval, like real timers. Some
+ * cluster logic depends on this timing.
+ */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,
   isAlive: () => boolean,

@@ -1,11 +1,14 @@
-/** What happens to machines without anybody's mistake. The cluster must go on by itself. */
+/** Infrastructure events that the cluster must survive without operator intervention. */
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import { type Operation, restartEach } from './rollouts.ts'
 import { ELECTION_MS } from './world.ts'
 
 export const MISHAPS: Readonly<Record<string, Operation>> = {
-  /** New machines have joined. The old ones end together, or after work that blocks their process. */
+  /**
+   * After new hosts join, the old hosts shut down concurrently or sequentially, possibly after an
+   * event loop stall.
+   */
   async 'switch to new machines'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
@@ -14,7 +17,8 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
     await deployment.startAll(deployment.addHosts(deployment.voters))
     const isAtOnce = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      // A hand-over rightly fails if a majority is paused for longer than it waits.
+      // Keep concurrent stalls short, because a graceful shutdown is expected to time out if a
+      // majority stalls for too long.
       await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
       await deployment.retire([host])
     }
@@ -24,7 +28,9 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** The signals arrive within half an election timeout, and only the founders start again. */
+  /**
+   * All members shut down within half an election timeout, and only the initial members restart.
+   */
   async 'stop all at once'(deployment) {
     const { world, founders, hosts } = deployment
     if (world.plan.loss > 0 || founders.length !== hosts.length) return false
@@ -60,7 +66,10 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
     })
   },
 
-  /** Two machines in each of three zones, of which one is down for maintenance. Then a zone fails. */
+  /**
+   * Runs two hosts in each of three zones. One zone restarts for maintenance, and then a zone
+   * fails.
+   */
   async 'a zone fails'(deployment) {
     const { world, hosts } = deployment
     if (hosts.length !== 3) return false
@@ -92,7 +101,7 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** No leader lasts for `removeAfterMs`. */
+  /** A dead host must be removed even if leaders change more often than `removeAfterMs`. */
   async 'a machine is gone'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
@@ -114,7 +123,7 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
   },
 }
 
-/** The other operations must not depend on these timeouts, so they hold only during `work`. */
+/** Applies the timeouts only during `work`, so that other scenarios cannot rely on them. */
 async function withPolicy(
   deployment: Deployment,
   policy: Deployment['policy'],

@@ -1,4 +1,7 @@
-/** Mistakes and accidents. Each must end in a refusal or a wait, and the way out must work. */
+/**
+ * Operator errors. The affected member must fail or wait safely, and the recovery procedure must
+ * work.
+ */
 import { recoverMember } from '@coracle/cluster'
 import { found, restore, runAlone } from './beginnings.ts'
 import { Deployment } from './deployment.ts'
@@ -6,7 +9,10 @@ import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
 
 export const MISTAKES: Readonly<Record<string, Operation>> = {
-  /** Images of some or all members start while the originals run, with these options or their own. */
+  /**
+   * Starts clones of some or all members while the originals are running, with the same or
+   * different options.
+   */
   async 'copy directories'(deployment) {
     const { world, addresses } = deployment
     const originals = world.random.shuffle(deployment.hosts).slice(0, world.random.pick([1, 3]))
@@ -21,7 +27,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const founders = copies.map(({ address }) => address)
     const isCutOff = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
     if (isCutOff) {
-      // The original and the leader hear each other; the copy hears all but the original.
+      // Partition the clone from the original only. Both can still reach the other members.
       addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
       await deployment.whole()
     }
@@ -34,7 +40,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await awaitRefusals(copies, deployment)
   },
 
-  /** A copy takes the place of a member that is down, and then the member returns. */
+  /** A clone replaces a stopped member, and then the original restarts. */
   async 'return after a copy'(deployment) {
     const original = deployment.world.random.pick(deployment.hosts)
     await original.close()
@@ -57,7 +63,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await awaitRefusals([host], deployment)
   },
 
-  /** Their votes have gone to others, so the cluster runs on without them. */
+  /** The initial members restart with empty disks after other members replaced them as voters. */
   async 'founders return empty'(deployment) {
     const { world, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
@@ -74,7 +80,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** Two founders are empty, and the name of the survivor leads to one of them or to a further pod. */
+  /**
+   * Two initial members lose their data, and the survivor's DNS name resolves to one of them or to
+   * an extra pod.
+   */
   async 'lose a majority, with a stale name'(deployment) {
     const { world, addresses, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
@@ -94,7 +103,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** The others still have their majority. */
+  /** Recovers a member while the rest of the cluster still has a quorum. */
   async 'recover by mistake'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
@@ -110,7 +119,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** Each of two clusters with one secret gets an address that the other still lists. */
+  /**
+   * Two clusters share a secret, and each reuses an address that is still in the other's
+   * membership.
+   */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment
     const other = new Deployment(drawName(deployment), world, addresses)
@@ -127,7 +139,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     for (const [at, each] of pair.entries()) {
       const host = each.createHost(vacated[at])
       each.hosts.push(host)
-      // For a while, only the other cluster reaches it.
+      // Temporarily make the host reachable only from the other cluster.
       for (const { address } of each.hosts) addresses.cut(address, host.address)
       each.start(host)
       await world.pass(3)
@@ -138,7 +150,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     for (const host of other.hosts) other.drop(host)
   },
 
-  /** The restored cluster serves beside the original, which refuses its members. */
+  /** A restored cluster runs alongside the original, which must reject the restored members. */
   async 'restore a backup'(deployment) {
     if (deployment.world.plan.loss > 0) return false
     const restored = await restore(deployment, drawName(deployment))

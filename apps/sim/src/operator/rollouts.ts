@@ -1,8 +1,8 @@
-/** What the manual tells an operator to do. No call may fail, and no member may be refused. */
+/** Documented rollout procedures. No request may fail, and no member may be rejected. */
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 
-/** False if it does not apply to the deployment as it is. */
+/** An operator scenario. Resolves with false if its preconditions are not met. */
 export type Operation = (deployment: Deployment) => Promise<false | void>
 
 export const ROLLOUTS: Readonly<Record<string, Operation>> = {
@@ -25,7 +25,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const { world } = deployment
     deployment.founders = []
     for (const host of pickTwo(deployment)) {
-      // A leader that is killed costs an election, which no rollout can avoid.
+      // Never kill the leader, because that always causes an election.
       const isKilled = host.member?.node.status().role !== 'leader' && world.random.chance(0.3)
       await deployment.rollOut(async () => {
         if (!isKilled) await host.close()
@@ -49,7 +49,10 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     })
   },
 
-  /** As a chart does that makes `founders` from the number of pods: the new ones first. */
+  /**
+   * Emulates a Helm chart that derives `founders` from the replica count and starts the new pods
+   * first.
+   */
   async 'scale with founders'(deployment) {
     const { founders, hosts, world } = deployment
     if (founders.length !== 3 || hosts.length !== 3) return false
@@ -103,7 +106,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     })
   },
 
-  /** Some of the new addresses may be old ones of other members. */
+  /** Members may receive addresses that previously belonged to other members. */
   async 'move all'(deployment) {
     const { hosts, world, founders } = deployment
     for (const host of hosts) host.kill()

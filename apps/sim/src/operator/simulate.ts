@@ -10,7 +10,10 @@ import { World } from './world.ts'
 
 const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISHAPS, ...MISTAKES, ...DISASTERS })
 
-/** Runs real members through what operators do to them: rollouts, mishaps, copies and disasters. */
+/**
+ * Runs real members through operational scenarios: rollouts, infrastructure failures, cloned disks
+ * and disaster recovery.
+ */
 export function simulateOperator(options: {
   readonly seed: number
   readonly traceLines: number
@@ -30,7 +33,7 @@ async function operate(world: World): Promise<void> {
   const [beginning, begin] = world.random.pick(Object.entries(BEGINNINGS))
   await begin(deployment)
   await check(beginning)
-  // Seeds are short, so that there can be many.
+  // Keep each run short so that more seeds can be tested.
   const count = world.random.pick([1, 1, 2])
   for (let done = 0; done < count;) {
     const [name, operation] = world.random.pick(OPERATIONS)

@@ -1,6 +1,9 @@
 import type { StateMachine } from '@coracle/raft-core'
 
-/** Hands out the numbers from 1, one to each call, however often the call is repeated. */
+/**
+ * A state machine that issues sequence numbers starting at 1. Retried requests receive the same
+ * number.
+ */
 export class Tickets implements StateMachine<number> {
   readonly durableIndex = 0
   #calls: number[] = []

@@ -6,9 +6,12 @@ export const ELECTION_MS = 80
 
 export interface Plan {
   readonly meanDelayMs: number
-  /** Of Raft's messages. With any loss, a rollout may meet an election, and is not held to its promises. */
+  /**
+   * Raft message loss probability. Loss can trigger elections, so a non-zero value disables the
+   * rollout availability checks.
+   */
   readonly loss: number
-  /** An address without a process lets requests time out, as a machine that is gone does. */
+  /** Whether requests to an unbound address time out instead of being refused. */
   readonly hasBlackHoles: boolean
   readonly snapshotEntries: number
 }
@@ -29,7 +32,7 @@ export class World extends RecordedWorld {
     }
   }
 
-  /** Lets this many election timeouts pass. */
+  /** Sleeps for the given number of election timeouts. */
   pass(timeouts: number): Promise<void> {
     return this.clock.sleep(timeouts * ELECTION_MS)
   }

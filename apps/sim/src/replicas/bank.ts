@@ -1,15 +1,15 @@
-/** The machine of the simulation of mistakes, in every release that a developer may deploy. */
+/** The state machine for `--machine mistakes`, in its correct and buggy variants. */
 import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
 
 interface State {
   /** The balance after each payment. */
   readonly balances: number[]
   readonly ids: Set<number>
-  /** Nobody is told these, so only a check finds that they differ. */
+  /** Never returned to clients, so only a consistency check can detect divergence in this field. */
   notes: unknown
 }
 
-/** The position of a payment, and the balance after it. */
+/** A payment's position and the resulting balance. */
 export type Paid = readonly [position: number, balance: number]
 
 type Pay = (context: Context<State>, id: number) => Paid
@@ -40,7 +40,10 @@ interface World {
 const FROZEN = Object.freeze({ count: 0 })
 const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
 
-/** The release with a mistake, or with null the mended one. Each command has its own source text. */
+/**
+ * Creates the state machine with the given bug, or the correct version for null. Each command
+ * variant has distinct source code.
+ */
 export function createBank(mistake: Mistake | null, world: World): Machine {
   const book = (state: State, id: number, sum: number): Paid => {
     if (state.ids.has(id)) world.violated('at most once', `payment ${id} is applied again`)

@@ -5,16 +5,16 @@ import type { Ledger, LedgerReplica, Operation } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
-/** Calls and reads at random replicas, and checks every answer. */
+/** Sends commands and reads to random replicas and validates every response. */
 export class Clients {
-  /** Calls and reads that begin now must succeed. */
+  /** Whether new requests are required to succeed. */
   expectsSuccess = false
   readonly #world: World
   readonly #fleet: Fleet<LedgerReplica>
   readonly #ledger: Ledger
-  /** The operations whose error said that they were not applied. */
+  /** IDs of operations that were reported as not applied. */
   readonly #refused: number[] = []
-  /** The operations with an idempotency key, which may be repeated at any time. */
+  /** Operations with an idempotency key, which may be retried at any time. */
   readonly #keyed: Operation[] = []
   #nextId = 0
   /** Every later read must see this many operations. */
@@ -28,7 +28,7 @@ export class Clients {
     world.spawn(this.#run())
   }
 
-  /** Ends the load, and checks that all replicas reach the final state. */
+  /** Stops the load and checks that all replicas converge. */
   async finish(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -44,7 +44,10 @@ export class Clients {
       world.violated('call outcome', `operation ${applied} was refused, but applied`)
   }
 
-  /** Resolves when the host has the final state. A removal may still be under way: then its successor must. */
+  /**
+   * Resolves once the host reaches the final state. If a pending removal stops the replica, waits
+   * for its replacement.
+   */
   async #follow(host: Host<LedgerReplica>): Promise<void> {
     const { replica } = host
     const progress = replica?.watch(({ ids, timers }) => ({

@@ -4,7 +4,7 @@ import type { AnyReplica, Host } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
-/** Injects faults that the cluster must survive, and then ends them. */
+/** Injects recoverable faults until `untilMs`, then clears them. */
 export async function injectFaults<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
@@ -15,7 +15,7 @@ export async function injectFaults<Running extends AnyReplica>(
 ): Promise<void> {
   const { clock, random, plan, network } = world
   const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
-  /** The cluster survives the loss of one member at a time: the next waits for its successor. */
+  /** Lose only one member at a time, and wait for its replacement before losing another. */
   let lost: { readonly host: Host<Running>; readonly id: string } | null = null
   const mayLose = (host: Host<Running>): boolean => {
     if (lost !== null && (lost.host.replica === null || lost.host.id === lost.id)) return false
@@ -24,7 +24,7 @@ export async function injectFaults<Running extends AnyReplica>(
   }
   const faults: Readonly<Record<string, (host: Host<Running>) => void>> = {
     restart(host) {
-      // A close that would cost the majority takes the votes of absent members.
+      // A graceful shutdown may demote unreachable voters to preserve the quorum.
       fleet.minVoters = Math.min(fleet.minVoters, 3)
       host.restart()
     },
@@ -50,7 +50,7 @@ export async function injectFaults<Running extends AnyReplica>(
       host.start()
     },
     leave(host) {
-      // A cluster does not rest at two voters.
+      // A cluster left with two voters shrinks to one.
       fleet.minVoters = 1
       if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
@@ -60,7 +60,8 @@ export async function injectFaults<Running extends AnyReplica>(
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
     strikes?.(host)
-    // A removal with an unknown outcome may still happen, and would disturb the other scenarios.
+    // Only the recovery scenario tolerates a removal with an unknown outcome, which may take effect
+    // later.
     if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
     if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
     world.record(`fault: ${name}`, host.address)
@@ -72,12 +73,13 @@ export async function injectFaults<Running extends AnyReplica>(
     host.disk.endFaults()
     host.start()
   }
-  // The other scenarios begin when all stalls have ended, and all held messages have arrived.
+  // The remaining scenarios need a stable cluster, so wait for stalls and delayed messages to
+  // clear.
   if (plan.scenario !== 'recovery' && plan.scenario !== 'mistake')
     await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
 }
 
-/** Founders crash or lose their disks just after a reply, which arrives much later. */
+/** Disrupts bootstrap by delaying responses and crashing or wiping their senders. */
 export async function disturbFounding<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
@@ -85,7 +87,8 @@ export async function disturbFounding<Running extends AnyReplica>(
   const { clock, random, plan, network } = world
   const loseDisk = (host: Host<Running>): void => {
     world.record('fault: disk lost', host.address)
-    // Its connections end. Raft's own messages must not outlive a majority of the disks.
+    // Drop the host's in-flight messages, which Raft cannot handle safely once a majority of disks
+    // is lost.
     for (const { id } of fleet.hosts) network.cut(host.id, id)
     host.loseDisk()
   }

@@ -5,14 +5,14 @@ import { type AnyReplica, Host, type Program } from './host.ts'
 import { Requests } from './requests.ts'
 import type { World } from './world.ts'
 
-/** All hosts, and the properties of the memberships on their disks. */
+/** Manages all hosts and checks invariants on their persisted memberships. */
 export class Fleet<Running extends AnyReplica> {
   readonly requests: Requests
   hosts: readonly Host<Running>[]
-  /** Only a member that leaves or closes may reduce the number of voters. */
+  /** Minimum allowed voter count. Lowered only when a member leaves or shuts down gracefully. */
   minVoters: number
   readonly #world: World
-  /** The voters in the first entry of each disk. */
+  /** The voters in each disk's bootstrap entry. */
   readonly #foundings = new Map<VirtualDisk, string>()
 
   constructor(world: World, program: Program<Running>) {
@@ -32,7 +32,10 @@ export class Fleet<Running extends AnyReplica> {
     return this.hosts.find(({ replica }) => replica?.status().role === 'leader')
   }
 
-  /** Resolves when all hosts serve, they alone are the members, and no voter is missing. */
+  /**
+   * Resolves once all hosts are serving, the membership matches the hosts, and the voter count is
+   * restored.
+   */
   whole(): Promise<void> {
     return this.#world.eventually('the cluster is whole', () =>
       this.hosts.every(({ replica }) => {

@@ -6,18 +6,18 @@ import { ELECTION_MS } from './plan.ts'
 import type { Requests } from './requests.ts'
 import type { World } from './world.ts'
 
-/** A replica of any machine. */
+/** A replica of any state machine. */
 export type AnyReplica = Pick<Replica<unknown, unknown>, 'status' | 'close' | 'leave'>
 
-/** What the hosts run, and what happens when it ends. */
+/** The application that the hosts run. */
 export interface Program<Running extends AnyReplica> {
-  /** The code and the further options of a host's next start. */
+  /** Returns the state machine and extra options for a host's next start. */
   launch(host: Host<Running>): {
     readonly name: string
     readonly machine: Machine
     readonly options?: ReplicaOptions
   }
-  /** Learns of an end with this error code, and returns whether it was to be expected. */
+  /** Called when a replica exits with an error. Returns whether the error was expected. */
   stopped(host: Host<Running>, code: string, wasReady: boolean): boolean
 }
 
@@ -28,20 +28,20 @@ interface Parts<Running extends AnyReplica> {
   readonly persisted: (host: Host<Running>, membership: Entry) => void
 }
 
-/** One process: from a start to a crash or shutdown. */
+/** One process lifetime, from startup to crash or shutdown. */
 interface Life<Running> {
   replica: Running | null
   wasReady: boolean
   stalledUntil: number
 }
 
-/** A machine at a fixed address, whose supervisor starts the replica again when it stops. */
+/** A host with a fixed address that automatically restarts its replica. */
 export class Host<Running extends AnyReplica = AnyReplica> {
   readonly address: string
   disk: VirtualDisk
-  /** The id on the disk, or '' before it is known. */
+  /** The persisted node ID, or an empty string if not yet known. */
   id: NodeId = ''
-  /** The supervisor starts nothing. */
+  /** Prevents the replica from starting while set. */
   isHeld = false
   readonly #parts: Parts<Running>
   #life: Life<Running> | null = null
@@ -52,7 +52,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
     this.disk = this.#emptyDisk(parts.world.plan.disk)
   }
 
-  /** The replica, from the end of its start until it begins to close. */
+  /** The running replica, or null while it is starting, closing or stopped. */
   get replica(): Running | null {
     return this.#life?.replica ?? null
   }
@@ -71,7 +71,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
     world.spawn(ended.then((cause) => this.#stopped(life, cause)))
   }
 
-  /** Power loss. */
+  /** Simulates power loss. */
   crash(): void {
     this.#life = null
     this.#parts.requests.endpoints.delete(this.address)
@@ -85,7 +85,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
     this.disk = this.#emptyDisk(this.disk.conditions)
   }
 
-  /** Graceful shutdown, after which the replica starts again. */
+  /** Restarts the replica gracefully. */
   restart(): void {
     const life = this.#life
     if (life === null || life.replica === null) return
@@ -164,7 +164,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
         return {
           transport: world.network.attach({ ...process, id, isLaterVersion: false, sent }),
           request: (to, request) => requests.send(endpoint, to, request),
-          // The end of the process disconnects it.
+          // No-op, because the endpoint is disconnected on process exit.
           async [Symbol.asyncDispose]() {},
         }
       },

@@ -1,4 +1,6 @@
-/** The machine under test. It reports what it applies, so that the properties see every replica. */
+/**
+ * The state machine under test. It checks invariants across all replicas as it applies commands.
+ */
 import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
 import type { Host, Program } from './host.ts'
 import type { World } from './world.ts'
@@ -15,7 +17,7 @@ interface State {
 export interface Operation {
   readonly id: number
   readonly timer: string
-  /** Sets the timer, or with null cancels it. */
+  /** The timer delay, or null to cancel the timer. */
   readonly delayMs: number | null
 }
 
@@ -26,11 +28,11 @@ export type LedgerReplica = Replica<State, Commands>
 export type Release = 'v1' | 'v2' | 'v2 without v1'
 
 export class Ledger implements Program<LedgerReplica> {
-  /** The code of each host's next start, by address. Default: v1. */
+  /** The release that each host runs on its next start, by address. Default: v1. */
   readonly releases: Map<string, Release> = new Map()
-  /** The addresses whose commands compute another state, so that they must stop. */
+  /** Addresses of replicas with injected divergence, which are expected to stop. */
   readonly faulty: Set<string> = new Set()
-  /** The id of the operation at each position, as the first replica applied it. */
+  /** Operation IDs in order, recorded by the first replica to apply each position. */
   readonly history: number[] = []
   readonly #world: World
   readonly #running = new Map<string, Release>()
@@ -49,14 +51,14 @@ export class Ledger implements Program<LedgerReplica> {
   stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
     const { address } = host
     if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
-    // Old code may be refused at its start, but never after it has announced its version.
+    // An old version may be rejected at startup, but never after it announced its version.
     else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)
       this.releases.set(address, 'v2')
     else return false
     return true
   }
 
-  /** While `isFaulty`, the machine computes another state than the others. */
+  /** Creates the state machine for a release. Its state diverges while `isFaulty` returns true. */
   #machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
     const [v1, v2] = [this.#version(1, isFaulty), this.#version(2, isFaulty)]
     const migrate = (state: State): State => ({ ...state, version: state.version + 1 })

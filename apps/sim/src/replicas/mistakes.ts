@@ -1,7 +1,7 @@
 /**
- * A developer deploys a mistake while faults strike, and then the mended code. No operator touches
- * the data: a replica that refuses to start is only started again. Only if all of them refuse does the
- * developer do what their message says.
+ * Deploys a buggy release during fault injection, followed by a fix. Data is never repaired
+ * manually: a replica that fails to start is simply restarted. If all replicas fail to start, the
+ * recovery steps in the error message are followed.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
@@ -30,9 +30,9 @@ class Developer implements Program<BankReplica> {
   readonly #mistake: Mistake
   readonly #fleet: Fleet<BankReplica>
   readonly #payers: Payers
-  /** The addresses whose next start has the mistake. */
+  /** Addresses that run the buggy release on their next start. */
   readonly #deployed = new Set<string>()
-  /** The addresses that have refused to start after the mistake was withdrawn from all. */
+  /** Addresses that failed to start after the fix was deployed everywhere. */
   readonly #refusingMended = new Set<string>()
   #wasRefused = false
 
@@ -70,7 +70,7 @@ class Developer implements Program<BankReplica> {
     return isRefusal
   }
 
-  /** Some members get the mistake. The mended code then reaches one after the other. */
+  /** Deploys the bug to some members, then rolls out the fix one member at a time. */
   async #rollOut(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -80,13 +80,13 @@ class Developer implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // If every member had the mistake, none may be left that knows the state without a replay.
+    // If every member ran the buggy release, they may all need a log replay to rebuild the state.
     const wasEverywhere = this.#deployed.size === hosts.length
     const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Members that the mistake keeps from starting may be needed for a majority.
+      // Do not wait if the quorum may depend on members that cannot start until they are fixed.
       await world.eventually(
         `${host.address} serves the mended code`,
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
@@ -96,8 +96,9 @@ class Developer implements Program<BankReplica> {
   }
 
   /**
-   * The mistake has answered calls and crashed, and the mended code would replay them to another state.
-   * The refusal says to start the previous code once more and to close it.
+   * Follows the recovery steps in the error message: start the previous release again and shut it
+   * down cleanly. This is needed after a crash if the fixed code would replay acknowledged commands
+   * to a different state.
    */
   async #takeWayOut(): Promise<void> {
     this.#world.record('scenario: the way out of a refusal', 'begins')
@@ -107,7 +108,7 @@ class Developer implements Program<BankReplica> {
     await this.#withdrawEverywhere()
   }
 
-  /** All members stop, and start with the mistake. Then it is withdrawn in the same way. */
+  /** Deploys the bug and then the fix, each with a full cluster restart. */
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -116,7 +117,8 @@ class Developer implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
-    // Several members start at different moments, and so count as divided: they warn, and do not refuse.
+    // Only crash a single-member cluster. Staggered starts in a larger cluster count as mixed code
+    // versions, which causes a warning instead of a startup error.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
     await (mayCrash ? this.#crashIntoMendedCode() : this.#withdrawEverywhere())
@@ -145,7 +147,8 @@ class Developer implements Program<BankReplica> {
   }
 
   async #withdrawEverywhere(): Promise<void> {
-    // What the mistake has answered is history now, which the mended code could not replay.
+    // Shut down cleanly, because the fixed code cannot replay commands acknowledged by the buggy
+    // release.
     await this.#stopAll({ isCrash: false })
     this.#deployed.clear()
     for (const host of this.#fleet.hosts) host.start()

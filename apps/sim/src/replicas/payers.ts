@@ -4,16 +4,19 @@ import type { Fleet } from './fleet.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
-/** Members with these compute other balances at the same time. Nothing can hide that, only tell of it. */
+/**
+ * Bugs that make running replicas diverge. The divergence cannot be prevented, but it must be
+ * reported.
+ */
 const DIVIDING: readonly Mistake[] = ['edited command', 'random command']
 const WARNINGS = ['diverged', 'outcome-differs', 'state-unverified', 'code-differs']
 
-/** Pays and reads at random replicas, and compares all that they are told. */
+/** Sends payments and reads to random replicas and checks the responses for consistency. */
 export class Payers {
   readonly #world: World
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
-  /** The first balance that anyone was told for each position. */
+  /** The first balance returned for each position. */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
   readonly #refused: number[] = []
@@ -37,7 +40,10 @@ export class Payers {
     }
   }
 
-  /** Ends the load. Every replica must take a call, and all must come to the same state. */
+  /**
+   * Stops the load, then checks that every replica accepts a command and that all replicas
+   * converge.
+   */
   async finish(): Promise<void> {
     const world = this.#world
     this.#isStopped = true
@@ -47,7 +53,7 @@ export class Payers {
       for (const host of this.#fleet.hosts)
         while (host.replica === null || !(await this.#pay(host.replica)))
           await world.clock.sleep(ELECTION_MS)
-      // A call that is still under way may be answered after the reads.
+      // Copy the list now, because in-flight commands may be acknowledged after the reads.
       acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }
@@ -67,7 +73,7 @@ export class Payers {
       world.violated('call outcome', `payment ${applied} was refused, but applied`)
   }
 
-  /** The ids of the payments, if all replicas have the same state. */
+  /** Returns the payment IDs if all replicas have the same state, or null otherwise. */
   async #fetchAgreedIds(): Promise<readonly number[] | null> {
     const states = await Promise.all(
       this.#fleet.hosts.map(async ({ replica }) =>

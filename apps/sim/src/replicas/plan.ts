@@ -4,12 +4,12 @@ import type { DiskConditions, NetworkConditions, Random } from '@coracle/simulat
 export const TICK_MS = 20
 export const ELECTION_MS = 80
 
-/** What a seed simulates. */
+/** The simulation parameters generated from a seed. */
 export interface Plan {
   /**
-   * - `founding`: founders lose any number of disks while they found, so only safety is required.
-   * - `mistake`: a developer deploys one during the faults, and then mends it.
-   * - The others: faults under load and a recovery, followed by this.
+   * - `founding`: any number of disks are lost during bootstrap, so only safety is checked.
+   * - `mistake`: a buggy release is deployed during fault injection and then fixed.
+   * - All other scenarios run after the cluster recovers from fault injection under load.
    */
   readonly scenario:
     | 'founding'
@@ -20,7 +20,7 @@ export interface Plan {
     | 'mistake'
   readonly founders: readonly string[]
   readonly joiners: readonly string[]
-  /** Members restart with the second version of the machine, and sometimes with the first again. */
+  /** Whether restarts upgrade the state machine to v2, with occasional rollbacks to v1. */
   readonly upgrades: boolean
   readonly faultsMs: number
   readonly meanFaultMs: number
@@ -80,7 +80,10 @@ export function drawPlan(random: Random): Plan {
   }
 }
 
-/** Short runs of few members, without the replacement of silent ones: the code is under test. */
+/**
+ * Generates a short run on a small cluster. Unresponsive members are not replaced, because the
+ * focus is on application bugs.
+ */
 export function drawPlanOfMistakes(random: Random): Plan {
   const { network, disk, meanFaultMs } = drawPlan(random)
   return {

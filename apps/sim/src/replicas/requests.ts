@@ -1,11 +1,13 @@
 import type { Endpoint } from '@coracle/cluster'
 import type { World } from './world.ts'
 
-/** Carries the requests between members, with the delays, losses and cuts of the virtual network. */
+/**
+ * Delivers requests between members, subject to the virtual network's latency, loss and partitions.
+ */
 export class Requests {
   /** The running members, by address. */
   readonly endpoints: Map<string, Endpoint> = new Map()
-  /** Called when a reply has left its sender. Returns its additional delay. */
+  /** Called when a response is sent. Returns an extra delay in milliseconds. */
   onReply: (address: string, reply: string) => number = () => 0
   readonly #world: World
 
@@ -50,7 +52,8 @@ export class Requests {
   #carry(extraMs: number, arrive: () => void): void {
     const { clock, network, random } = this.#world
     const { loss, hold, holdMs } = network.conditions
-    // At the full rates, founders would rarely complete two rounds before the faults end.
+    // Reduce the fault rates, or the two bootstrap rounds would rarely complete during fault
+    // injection.
     if (random.chance(loss / 4)) return
     const heldMs = random.chance(hold / 4) ? random.next() * holdMs : 0
     clock.after(network.delay() + heldMs + extraMs, arrive)

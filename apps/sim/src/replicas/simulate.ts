@@ -7,7 +7,7 @@ import { Ledger, type LedgerReplica, type Release } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
-/** Runs real replicas, from empty disks on, with the simulator's clock, network and disks. */
+/** Bootstraps and runs real replicas on the simulator's clock, network and disks. */
 export async function simulateReplicas(options: {
   readonly seed: number
   readonly traceLines: number
@@ -54,7 +54,10 @@ function killVoter({ fleet }: Scene): void {
   fleet.hosts = fleet.hosts.filter((host) => host !== leader)
 }
 
-/** On a follower: a leader could pass its state on in a snapshot. */
+/**
+ * Corrupts a follower's state. The leader is excluded because it could spread the corruption
+ * through a snapshot.
+ */
 async function corruptState({ world, fleet, ledger }: Scene): Promise<void> {
   const host = world.random.pick(fleet.hosts.filter((each) => each !== fleet.leader))
   ledger.faulty.add(host.address)
@@ -69,7 +72,7 @@ async function rollOut(release: Release, { fleet, ledger }: Scene): Promise<void
   }
 }
 
-/** After an upgrade, a newcomer must not need the previous version. */
+/** Checks that a new member can join an upgraded cluster without the previous version's code. */
 async function dropPrevious({ world, fleet, ledger }: Scene): Promise<void> {
   await world.eventually('the cluster is upgraded', () =>
     fleet.hosts.every(({ replica }) => replica?.status().version === 2),

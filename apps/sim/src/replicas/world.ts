@@ -2,7 +2,7 @@ import { createRandom, type Random, VirtualNetwork } from '@coracle/simulator/wo
 import { RecordedWorld } from '../world.ts'
 import { drawPlan, ELECTION_MS, type Plan, TICK_MS } from './plan.ts'
 
-/** What all parts of one seed share. */
+/** State shared by all components in one run. */
 export class World extends RecordedWorld {
   readonly random: Random
   readonly plan: Plan

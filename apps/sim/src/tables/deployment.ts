@@ -1,4 +1,4 @@
-/** The processes of a service with their cluster, and what happens to them. */
+/** A simulated deployment of application processes and their cluster. */
 import {
   type Backup,
   FILL,
@@ -12,7 +12,7 @@ import { Ledger, PREFIX } from './ledger.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'
 
-/** With the number of revisions before the database was last emptied. */
+/** A backup and the number of revisions written before the database was last cleared. */
 interface Saved {
   readonly backup: Backup
   readonly emptiedAt: number
@@ -33,7 +33,7 @@ export class Deployment implements Parts {
     this.ledger = new Ledger(world)
   }
 
-  /** The rows, and the first backup, are older than the indexes. */
+  /** Writes the initial rows and takes the first backup before creating any indexes. */
   static async start(world: World): Promise<Deployment> {
     const deployment = new Deployment(world, await VirtualCluster.start(world, world.plan.members))
     const earlier = new Service(deployment, 1, { hasIndexes: false })
@@ -57,7 +57,7 @@ export class Deployment implements Parts {
     this.#hasCallers = false
   }
 
-  /** The history of the present timeline. */
+  /** Returns the history of the current timeline. */
   async readHistory(): Promise<readonly Revision[]> {
     return (await this.cluster.readHistory()).slice(this.#emptiedAt)
   }
@@ -78,7 +78,7 @@ export class Deployment implements Parts {
     this.ledger.beginTimeline(backup.history.slice(emptiedAt))
   }
 
-  /** As a test does between its cases. */
+  /** Deletes all data, as a test suite does between test cases. */
   async empty(): Promise<void> {
     const askedAt = this.ledger.mark()
     const { revision } = await this.cluster.admin.client.delete({ prefix: PREFIX })

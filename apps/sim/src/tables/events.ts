@@ -1,4 +1,7 @@
-/** What happens to a deployment while its callers call. Each event leaves it whole again. */
+/**
+ * Events injected under load. Each event restores the deployment to a healthy state before it
+ * completes.
+ */
 import { newRow, pretendFull, type Step } from '@coracle/test-fixtures/tables'
 import type { Deployment } from './deployment.ts'
 import { Service } from './service.ts'
@@ -17,7 +20,7 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   },
 
   async 'a compaction'({ cluster }) {
-    // One that comes right after another is refused.
+    // Ignore the error if this revision is already compacted.
     await Promise.allSettled([cluster.admin.client.compact((await cluster.readHistory()).length)])
   },
 
@@ -47,7 +50,10 @@ export const EVENTS: Readonly<Record<string, Event>> = {
     await deployment.startService(at)
   },
 
-  /** Ten times what the process can commit, since each of these transactions fills a batch. */
+  /**
+   * Generates ten times the process's maximum commit throughput. Each transaction fills an entire
+   * batch.
+   */
   async overload({ services, world }) {
     const { clock, below } = world
     const service = world.random.pick(services)

@@ -1,4 +1,4 @@
-/** Processes with a database of their own, for what the ledger's model does not have. */
+/** Processes that use a separate database, for features that the reference model does not cover. */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
 import type { Parts } from './service.ts'
@@ -10,7 +10,7 @@ export interface Process<Tables extends Definitions> {
   readonly link: VirtualLink
 }
 
-/** One for each delay of the plan, with its faults. */
+/** Starts one process for each latency in the plan, with fault injection enabled. */
 export async function startFleet<Tables extends Definitions>(
   { world, cluster }: Parts,
   tables: Tables,
@@ -29,7 +29,7 @@ export async function startFleet<Tables extends Definitions>(
   return fleet
 }
 
-/** Closes the living processes, after one of them has compared the indexes with their rows. */
+/** Verifies the indexes against the rows, then closes the surviving processes. */
 export async function stopFleet<Tables extends Definitions>(
   { world }: Parts,
   fleet: readonly Process<Tables>[],

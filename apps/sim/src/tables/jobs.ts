@@ -1,4 +1,6 @@
-/** Workers share jobs with keys and groups, which are added and cancelled while requests fail and a process dies. */
+/**
+ * Adds, processes and cancels keyed and grouped jobs during request failures and a worker crash.
+ */
 import { database, type Job, JobError, queue, table } from '@coracle/tables'
 import { type Revision, VirtualLink } from '@coracle/test-fixtures/tables'
 import { isSame } from './ledger.ts'
@@ -8,7 +10,7 @@ import type { World } from './world.ts'
 const PREFIX = 'hooks/'
 const TABLES = { jobs: queue<null>(), ended: table<string>() }
 const CALLS = 16
-/** Less than the time between two sweeps of a worker, which would make up for a job that it has missed. */
+/** Shorter than the worker's periodic rescan interval, because a rescan would mask missed jobs. */
 const DRAIN_MS = 20_000
 
 type Process = ReturnType<typeof open>
@@ -64,7 +66,7 @@ function work({ clock, random }: World, { db }: Process, limit: number): Promise
 }
 
 function add({ clock, random }: World, { db }: Process): Promise<unknown> {
-  // A negative delay stands for a clock that is behind, and puts the job before those that a worker has seen.
+  // A negative delay simulates a slow clock, and inserts the job behind the worker's cursor.
   const delayMs = random.pick([0, 100, -200, -2 * clock.now])
   const options = { delayMs, group: random.pick([undefined, 'a', 'a', 'b']) }
   const key = random.pick([undefined, undefined, 'x', 'y'])
@@ -82,7 +84,7 @@ async function cancel({ random }: World, { db }: Process): Promise<void> {
   })
 }
 
-/** Follows the keys through the history, and checks the rules after each revision. */
+/** Replays the history and checks the queue invariants after each revision. */
 function check(world: World, history: readonly Revision[], limit: number): void {
   const state = new Map<string, string>()
   const [added, started] = [new Set<string>(), new Set<string>()]

@@ -1,9 +1,9 @@
 /**
- * Checks that the calls are strictly serializable.
+ * Checks transactions for strict serializability.
  *
- * Every transaction that may write also puts a row into the table `log`, with what it has read. The order of
- * these rows in the cluster's history must be a serial order, so no search is needed, however many calls
- * overlap. A restore, or emptying the database, begins another timeline.
+ * Every read-write transaction records its reads in the `log` table. The commit order of these rows
+ * must be a valid serial order, so no search is needed, regardless of concurrency. Restoring or
+ * clearing the database starts a new timeline.
  */
 import {
   mayWrite,
@@ -23,23 +23,23 @@ export const DELETED: Output = [[]]
 export interface Operation {
   readonly id: number
   readonly steps: readonly Step[]
-  /** The process that has made the call. */
+  /** The calling process. */
   readonly caller?: object
-  /** A local read must see only the commits of its own process. */
+  /** Whether this is a local read, which is only guaranteed to see its own process's commits. */
   readonly isLocal?: boolean
-  /** Places in the order of all calls and returns. */
+  /** Logical timestamps of the invocation and the response. */
   readonly calledAt: number
   returnedAt: number
-  /** `failed`: the caller was told that nothing is written. */
+  /** `failed` means that the error guaranteed that nothing was written. */
   outcome: 'open' | 'unknown' | 'failed' | { readonly output: Output; readonly hasThrown: boolean }
 }
 
-/** A row of `log`. */
+/** A row in the `log` table. */
 export interface Logged {
   readonly id: number
   readonly output: Output
   readonly hasJob: boolean
-  /** The `createRevision` of the lock that it has required. */
+  /** The `createRevision` of the lock that fences the transaction. */
   readonly held?: number | undefined
 }
 
@@ -47,7 +47,7 @@ export class Ledger {
   readonly #world: World
   readonly #operations: Operation[] = []
   #moments = 0
-  /** When the present timeline began, and how many rows of the log it took over. */
+  /** The start time of the current timeline and the number of log rows that it inherited. */
   #since = { moment: 0, logged: 0 }
 
   constructor(world: World) {
@@ -58,7 +58,7 @@ export class Ledger {
     return this.#operations.filter(({ outcome }) => outcome === 'open')
   }
 
-  /** A place in the order of all calls and returns. */
+  /** Returns the next logical timestamp. */
   mark(): number {
     return ++this.#moments
   }
@@ -87,12 +87,12 @@ export class Ledger {
     this.#world.record(`call ${kind}`, `${operation.id}`)
   }
 
-  /** Calls that begin from now on must see all of this history. */
+  /** Starts a new timeline. Subsequent operations must see all of `history`. */
   beginTimeline(history: readonly Revision[]): void {
     this.#since = { moment: this.mark(), logged: readLog(history).length }
   }
 
-  /** Checks the present timeline, which ended at the moment `until`. Returns its last state. */
+  /** Checks the current timeline up to logical time `until`, and returns its final state. */
   check(history: readonly Revision[], until: number): Rows {
     const log = readLog(history)
     const states = this.#replay(log)
@@ -106,7 +106,7 @@ export class Ledger {
           other.returnedAt < calledAt &&
           (!operation.isLocal || (other.caller === operation.caller && places.has(other.id))),
       )
-      // Until its process has committed in this timeline, a local read may see an earlier one.
+      // A local read may see a previous timeline until its process commits in the current timeline.
       if (operation.isLocal && before.length === 0) continue
       const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
       const place = places.get(operation.id)
@@ -126,7 +126,7 @@ export class Ledger {
     return states.at(-1) as Rows
   }
 
-  /** The state before the log, and after each of its rows. */
+  /** Returns the initial state, followed by the state after each log row. */
   #replay(log: readonly Logged[]): Rows[] {
     const states: Rows[] = [new Map()]
     const seen = new Set<number>()
@@ -146,7 +146,7 @@ export class Ledger {
     return states
   }
 
-  /** Returns how many rows of the log precede the end of the call. */
+  /** Validates an operation's outcome and returns its position in the serial order. */
   #checkOutcome(
     operation: Operation,
     {
@@ -175,7 +175,7 @@ export class Ledger {
         this.#violated('outcome', operation, 'has the result of another attempt')
       return place
     }
-    // It has written nothing, and takes the first place at which it could have read what it did.
+    // The operation wrote nothing, so serialise it at the earliest position that matches its reads.
     for (let at = floor; at < states.length; at++) {
       if (isSame(runOnModel(states[at] as Rows, steps).output, outcome.output)) return at
       if ((this.#operations[log[at]?.id ?? -1]?.calledAt ?? 0) > returnedAt) break
@@ -193,7 +193,10 @@ export class Ledger {
   }
 }
 
-/** The transactions of a history, in order. One that only deletes is known by the token that it deletes. */
+/**
+ * Extracts the transactions in commit order. A delete-only transaction is identified by its deleted
+ * token.
+ */
 export function readLog(history: readonly Revision[]): Logged[] {
   return history.flat().flatMap(({ type, pair }) => {
     const [table, key] = pair.keyText.slice(PREFIX.length).split('/')
@@ -202,7 +205,7 @@ export function readLog(history: readonly Revision[]): Logged[] {
   })
 }
 
-/** The rows that were put into a table, in order. */
+/** Returns the rows written to a table, in commit order. */
 export function readPuts(history: readonly Revision[], table: string): unknown[] {
   return history
     .flat()

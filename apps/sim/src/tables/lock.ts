@@ -1,4 +1,7 @@
-/** A lock that any caller takes away from its holder, and the check that no transaction commits without it. */
+/**
+ * Tests fencing. Any client can steal the lock, and a transaction that lost the lock must not
+ * commit.
+ */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Revision } from '@coracle/test-fixtures/tables'
 
@@ -9,7 +12,7 @@ export interface Held {
   readonly createRevision: number
 }
 
-/** Undefined after a failure. */
+/** Acquires the lock by force. Returns undefined on failure. */
 export async function stealLock(etcd: EtcdClient): Promise<Held | undefined> {
   const once = { retry: false, waitForReady: false }
   try {
@@ -20,7 +23,7 @@ export async function stealLock(etcd: EtcdClient): Promise<Held | undefined> {
   }
 }
 
-/** The first revision in which `listHeld` finds a grant that had ended; undefined if there is none. */
+/** Returns the first revision committed with a stale fencing token, if any. */
 export function findUnheld(
   history: readonly Revision[],
   listHeld: (revision: Revision) => readonly number[],

@@ -1,4 +1,7 @@
-/** All processes start one migration, while its rows are written, and its lock is lost or its process dies. */
+/**
+ * Runs the same migration from all processes during concurrent writes, lock loss and a process
+ * crash.
+ */
 import { table, typed } from '@coracle/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
 import type { Parts } from './service.ts'
@@ -34,7 +37,7 @@ export async function migrateRows(parts: Parts): Promise<void> {
     await clock.sleep(random.exponential(5))
     if (count !== troubleAt) continue
     if (random.chance(0.5)) victim.link.isAlive = false
-    // In place of the wait for a dead holder's lease.
+    // Delete the lock instead of waiting for its lease to expire.
     await cluster.admin.client.delete({ prefix: `${FLEET_PREFIX}.locks/` })
   }
   await world.eventually('the migration has ended', () =>

@@ -1,6 +1,6 @@
 /**
- * One thing happens between the reads of a transaction and its commit. Among many callers, some other
- * conflict would nearly always hide a comparison that is missing.
+ * Injects a single event between a transaction's reads and its commit. Under heavy load, unrelated
+ * conflicts would usually mask a missing conflict check.
  */
 import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
@@ -12,7 +12,9 @@ export const RACES: Readonly<Record<string, Event>> = {
     await race(a, [readThenWrite(world)], async () => await b?.call(randomSteps(world.below)))
   },
 
-  /** The first writes where the second lists, and the third reads what the first writes. */
+  /**
+   * Batches three transactions. The first writes a key that the second scans and the third reads.
+   */
   async 'a batch of neighbours is overtaken'({ services: [a, b], world }) {
     const key = world.below(24)
     const list: Step = { type: 'list', from: world.below(key + 1), limit: 24, reverse: false }
@@ -22,7 +24,7 @@ export const RACES: Readonly<Record<string, Event>> = {
     ]
     const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
     await race(a, neighbours, async () => {
-      // This takes the badge that the first wants, and so makes it fail.
+      // Take the badge so that the first transaction violates the unique constraint.
       if (world.random.chance(0.7))
         await b?.call([{ type: 'put', key: 0, row: newRow(1, 'red', 2) }])
     })
@@ -44,7 +46,10 @@ export const RACES: Readonly<Record<string, Event>> = {
     await old.db.close()
   },
 
-  /** Some of the reads begin just after a write has resolved, and ask a member that has not got it. */
+  /**
+   * Some reads start just after a write is acknowledged, and go to a member that has not replicated
+   * it.
+   */
   async 'reads follow writes closely'({ services: [a, b], world, cluster: { admin } }) {
     const key = world.below(24)
     const lagging = b?.link.findMember()
@@ -59,7 +64,10 @@ export const RACES: Readonly<Record<string, Event>> = {
     await Promise.all(calls)
   },
 
-  /** When a live query is back, the revision is as high as before, and no write to its table wakes it. */
+  /**
+   * The live query reconnects after the revision catches up again, with no write to its table to
+   * trigger a refresh.
+   */
   async 'a restore takes a write back'(deployment) {
     const { services, world, cluster } = deployment
     const saved = await deployment.backUp()

@@ -1,4 +1,4 @@
-/** One process of a service: its database, its callers, a worker and a live query. */
+/** An application process with a database handle, clients, a queue worker and a live query. */
 import { ClientError } from '@coracle/etcd-client'
 import {
   type OpenDatabase,
@@ -42,11 +42,11 @@ const TABLES: {
   jobs: queue<number>(),
 }
 
-/** The release before the indexes. */
+/** The previous schema, which has no indexes. */
 const EARLIER_TABLES = { ...TABLES, rows: table() } as unknown as typeof TABLES
 
 const MAX_REQUEST_BYTES = 16_384
-/** A call ends this much after its timeout at the latest. */
+/** Maximum time by which a request may overrun its timeout. */
 const GRACE_MS = 1_002
 
 export interface Parts {
@@ -57,16 +57,16 @@ export interface Parts {
 
 export interface CallOptions {
   readonly timeoutMs?: number
-  /** The caller gives up after so long. */
+  /** Aborts the request after this delay. */
   readonly abortMs?: number
-  /** It also writes a row that takes more than half of a commit. */
+  /** Also writes a padding row that uses over half of the request size limit. */
   readonly isLarge?: boolean
 }
 
 export class Service {
   readonly link: VirtualLink
   readonly db: OpenDatabase<typeof TABLES>
-  /** The latest result of its live query. */
+  /** The latest live query result. */
   shown: unknown
   readonly #isStrict: boolean
   readonly #world: World
@@ -99,7 +99,10 @@ export class Service {
     world.tally.lives++
   }
 
-  /** Resolves when its indexes are ready. From then on it may work, and follow the rows. */
+  /**
+   * Waits for the indexes to be ready, then starts the worker and live query if the plan enables
+   * them.
+   */
   async start(): Promise<void> {
     await this.db.ready()
     if (!this.#world.plan.hasFollowers) return
@@ -119,8 +122,8 @@ export class Service {
   }
 
   /**
-   * Deletes a row as a full database allows: without a put. `meanwhile` fills the database. In place of a
-   * row in the log, the call deletes one that was put there for it.
+   * Runs a delete-only transaction after `meanwhile` fills the database. Puts are rejected at that
+   * point, so the transaction records its commit by deleting a token instead of writing a log row.
    */
   async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
     const operation = this.#ledger.begin([{ type: 'delete', key }])
@@ -133,7 +136,10 @@ export class Service {
     this.#ledger.end(operation, (await toOutcome(deleted))[0])
   }
 
-  /** Makes a call, and repeats it under its idempotency key if it has one. Returns the code of a failure. */
+  /**
+   * Runs a transaction, retrying an unknown outcome if it has an idempotency key. Returns the error
+   * code, or null.
+   */
   async call(
     steps: readonly Step[],
     { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},

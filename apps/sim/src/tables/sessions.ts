@@ -1,4 +1,7 @@
-/** Sessions expire, lose their tokens to others, or are kept for ever, among processes whose clocks differ. */
+/**
+ * Tests row expiry under clock skew. Sessions expire, have their tokens reused, or are made
+ * permanent.
+ */
 import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
 import { toOutput } from '@coracle/test-fixtures/tables'
@@ -15,7 +18,7 @@ const TABLES = {
     expiresAt: 'until',
   }),
 }
-/** Longer than a round waits for a body. */
+/** Longer than a commit batch waits for a transaction callback. */
 const SLOW_MS = 300
 
 type Member = Process<typeof TABLES>
@@ -29,7 +32,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
   await Promise.all(fleet.map((member) => sessions.use(member)))
 
-  // Each deletion of the sweep is overtaken by a process whose clock still has time for the sessions.
+  // Race the expiry sweep against a renewal from a process whose clock is behind.
   await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
   for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
   const countRows = async (): Promise<number> =>
@@ -46,7 +49,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
 }
 
 class Sessions {
-  /** The keys of those that were told to stay for ever. */
+  /** Keys of the sessions that were made permanent. */
   readonly kept = new Set<number>()
   latest = 0
   readonly #world: World
@@ -65,7 +68,7 @@ class Sessions {
     }
   }
 
-  /** This may find its token taken. */
+  /** Creates a session, unless its token is already in use. */
   async open(member: Member, lifeMs: number): Promise<void> {
     const key = ++this.latest
     const token = this.#world.random.pick([key % 3, key])

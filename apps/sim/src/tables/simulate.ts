@@ -9,7 +9,10 @@ import { RACES } from './races.ts'
 import { expireSessions } from './sessions.ts'
 import { World } from './world.ts'
 
-/** Runs the processes of a service on real tables and real members, through faults, overload and restores. */
+/**
+ * Runs application processes against real tables and cluster members during faults, overload and
+ * restores.
+ */
 export function simulateTables(options: {
   readonly seed: number
   readonly traceLines: number
@@ -22,7 +25,7 @@ export function simulateTables(options: {
 async function serve(world: World): Promise<void> {
   const { clock, random } = world
   const deployment = await Deployment.start(world)
-  // Seeds are short, so that there can be many.
+  // Keep each run short so that more seeds can be tested.
   for (let count = random.whole(1, 3); count > 0; count--) {
     await clock.sleep(random.whole(10, 100))
     const [name, event] = random.pick(Object.entries(world.plan.callers === 0 ? RACES : EVENTS))
@@ -37,13 +40,15 @@ async function serve(world: World): Promise<void> {
   await close(deployment)
 }
 
-/** Without faults every call ends, and the history of all calls is serializable. */
+/**
+ * Stops the faults, then checks that all requests complete and that the history is serializable.
+ */
 async function settle(deployment: Deployment): Promise<void> {
   const { world, ledger, services } = deployment
   deployment.stopCallers()
   for (const { link } of services) link.faults = 0
   await world.eventually('every call has ended', () => ledger.open.length === 0)
-  // A request that is late arrives.
+  // Wait for delayed requests to arrive.
   await world.clock.sleep(200)
   const code = await world.random.pick(services).call(AUDIT)
   if (code !== null) world.violated('liveness', `the last call has failed with ${code}`)
@@ -51,7 +56,7 @@ async function settle(deployment: Deployment): Promise<void> {
   if (world.plan.hasFollowers) await awaitFollowers(deployment, rows)
 }
 
-/** Every live query shows the last state, and every job is finished once. */
+/** Checks that all live queries converge and that every job completes exactly once. */
 async function awaitFollowers(deployment: Deployment, rows: Rows): Promise<void> {
   const { world, ledger, services } = deployment
   let history = await deployment.readHistory()

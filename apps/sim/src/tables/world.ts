@@ -3,13 +3,13 @@ import { RecordedWorld } from '../world.ts'
 
 export interface Plan {
   readonly members: number
-  /** For each process: how long a request takes to the cluster. */
+  /** One-way latency from each process to the cluster. */
   readonly delaysMs: readonly number[]
-  /** The callers of each process, who make one call after the other. Without any, calls race in pairs. */
+  /** Number of sequential clients per process. If 0, the scripted races run instead. */
   readonly callers: number
-  /** The share of requests that are lost, late or repeated. */
+  /** Fraction of requests that are lost, delayed or duplicated. */
   readonly faults: number
-  /** What a slow body waits for, on average. */
+  /** Mean pause inside a slow transaction callback. */
   readonly pauseMs: number
   readonly maxTxnOps: number
   /** Whether the processes also have a worker and a live query. */
@@ -35,6 +35,6 @@ export class World extends RecordedWorld {
     }
   }
 
-  /** A random whole number below the bound. */
+  /** Returns a random integer in [0, bound). */
   readonly below = (bound: number): number => this.random.whole(0, bound - 1)
 }
