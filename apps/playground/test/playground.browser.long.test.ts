@@ -48,7 +48,7 @@ async function step(page: Page, count: number): Promise<void> {
 }
 
 test.runIf(hasChromium)(
-  'Figure 8 plays to its end; from (c), another way commits, and its address replays it',
+  'plays Figure 8, branches at (c) to commit, and replays the branch from its URL',
   async () => {
     const page = await open('')
     await page.getByRole('link', { name: 'Figure 8', exact: true }).click()
@@ -73,7 +73,7 @@ test.runIf(hasChromium)(
 )
 
 test.runIf(hasChromium)(
-  'clicks propose, drop, crash, restart, partition and change the members',
+  'the controls trigger proposals, message loss, crashes, restarts, partitions and membership changes',
   async () => {
     const page = await open('#moves=advance*20&at=20')
     for (const [names, steps, fact] of [
@@ -99,7 +99,7 @@ test.runIf(hasChromium)(
   },
 )
 
-test.runIf(hasChromium)('a link that is no run says why, until the run goes on', async () => {
+test.runIf(hasChromium)('shows an error for an invalid link until the next step', async () => {
   const page = await open('#story=election')
   await page.goto(`${url}#moves=fly`)
   expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
@@ -111,7 +111,7 @@ test.runIf(hasChromium)('a link that is no run says why, until the run goes on',
 test.runIf(hasChromium).each([
   ['light', 1440],
   ['dark', 390],
-] as const)('the %s page is accessible, and fits %i pixels', async (colorScheme, width) => {
+] as const)('the %s theme is accessible and fits a %i px viewport', async (colorScheme, width) => {
   const page = await open('#story=figure-8&at=26', {
     colorScheme,
     viewport: { width, height: 900 },
@@ -124,7 +124,7 @@ test.runIf(hasChromium).each([
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
 })
 
-test.runIf(hasChromium)('on a phone, the list of stories shows the last one, too', async () => {
+test.runIf(hasChromium)('the last story link is visible on a phone screen', async () => {
   const page = await open('#story=joint-needs-both', { viewport: { width: 390, height: 800 } })
   const link = page.getByRole('link', { name: 'Joint consensus' })
   expect(await link.evaluate((a) => a.getBoundingClientRect().right)).toBeLessThan(390)

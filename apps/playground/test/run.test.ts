@@ -23,7 +23,7 @@ const termsOf = ({ nodes }: Frame): string =>
 const rulesAt = (timeline: Timeline, at: number) =>
   notesOf(timeline.frame(at), timeline.frame(at - 1)).map(({ rule }) => rule)
 
-test.each(stories)('$title ends as its scenario does', ({ name, text }) => {
+test.each(stories)('$title reaches the same final state as its scenario', ({ name, text }) => {
   const { frames, story } = open(`#story=${name}`)
   for (const { id, log, term, commitIndex } of frames.at(-1)!.nodes.filter(moves.isRunning)) {
     const [held, status] = runScenario(`${text}\nlog ${id}\nstatus ${id}\n----`)
@@ -43,7 +43,7 @@ describe('Figure 8', () => {
     ['figure-8', '(d)', '13 13 13 13 135', 1],
     ['figure-8-commits', 'Figure', '124 124 12 1 13', 1],
     ['figure-8-commits', '(e)', '124 124 124 1 13', 3],
-  ])('%s %s has the logs that it tells of', (name, panel, terms, commitIndex) => {
+  ])('%s %s shows the expected logs', (name, panel, terms, commitIndex) => {
     const timeline = open(`#story=${name}`)
     const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(panel))!
     expect(termsOf(timeline.frame(end))).toBe(terms)
@@ -51,7 +51,7 @@ describe('Figure 8', () => {
   })
 })
 
-test('the file of every rule exists', () => {
+test('every rule references an existing source file', () => {
   expect(
     Object.values(RULES).filter(
       ({ file }) => !existsSync(new URL(`raft-core/src/${file}`, packages)),
@@ -71,19 +71,19 @@ test.each([
   ['pre-vote-after-isolation', 'S3 returns', 'noPreVote'],
   ['joint-needs-both', 'Three of five', 'joint'],
   ['joint-needs-both', 'Both majorities', 'change'],
-] as const)('in %s, "%s" rests on the rule %s', (name, chapter, rule) => {
+] as const)('%s: chapter "%s" cites the %s rule', (name, chapter, rule) => {
   const timeline = open(`#story=${name}`)
   const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(chapter))!
   expect(rulesAt(timeline, end)).toContain(RULES[rule])
 })
 
-test('an isolated leader steps down by CheckQuorum', () => {
+test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   const timeline = open('#moves=advance*20,partition S1 | S2 S3 S4 S5,advance*50')
   const at = timeline.frames.findLastIndex(({ nodes }) => nodes[0]!.role === 'leader') + 1
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
-test.each(files)('after any moves in $title, the address replays the same run', ({ name }) => {
+test.each(files)('$title: random moves round-trip through the URL', ({ name }) => {
   const random = createRandom(name)
   let timeline = open(`#story=${name}`)
   for (let turn = 1; turn <= 150; turn += 1) {
@@ -114,6 +114,6 @@ test.each([
   ['#moves=tick S1 999999999', 'is no move'],
   ['#moves=crash S7', 'there is no node S7'],
   [`#moves=heal*${MAX_STEPS},heal`, `a run ends after ${MAX_STEPS} steps`],
-])('%s is refused', (address, why) => {
+])('rejects %s', (address, why) => {
   expect(() => open(address)).toThrow(why)
 })
