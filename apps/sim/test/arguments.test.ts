@@ -13,12 +13,12 @@ const DEFAULTS = {
   memoryTransport: false,
 }
 
-describe('seeds are selected', () => {
-  test('by number', () => {
+describe('parseArguments', () => {
+  test('selects a single seed with --seed', () => {
     expect(parseArguments(['--seed', '3053'], 2)).toEqual({ ...DEFAULTS, from: 3053, count: 1 })
   })
 
-  test('by count, from 1 or another first seed', () => {
+  test('selects a range with --seeds and --from', () => {
     expect(parseArguments(['--seeds', '9'], 2)).toEqual({ ...DEFAULTS, from: 1, count: 9 })
     expect(parseArguments(['--seeds', '10', '--from', '7', '--lines', '5'], 2)).toEqual({
       ...DEFAULTS,
@@ -28,7 +28,7 @@ describe('seeds are selected', () => {
     })
   })
 
-  test('by duration', () => {
+  test('sets a time limit with --seconds', () => {
     expect(
       parseArguments(
         [
@@ -73,7 +73,7 @@ describe('seeds are selected', () => {
     [['--transport', 'pigeon', '--seed', '1']],
     [['--sead', '1']],
     [['1']],
-  ])('%j is rejected', (args) => {
+  ])('rejects %j', (args) => {
     expect(() => parseArguments(args, 2)).toThrow(TypeError)
   })
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { kvWorkload } from '../src/kv-workload.ts'
 
-test('the jumps of a long run do not use up the revisions', async () => {
+test('revision bumps do not exhaust the revision range in a long run', async () => {
   const workload = kvWorkload()
   const machine = workload.open()
   const put = (index: number) =>

@@ -13,18 +13,20 @@ test.each(Object.keys(SCENARIOS))('a majority serves sustained load: %s', (scena
   expectLive({ scenario, product: 'node', voters: 3 }),
 )
 
-test.each(['node', 'cluster'] as const)('%s serves on distant, saturated links', (product) =>
-  expectLive({
-    scenario: 'no fault',
-    product,
-    victim: 'learner',
-    load: 'saturating',
-    roundTripMs: 500,
-    tickMs: 100,
-  }),
+test.each(['node', 'cluster'] as const)(
+  '%s stays available on saturated, high-latency links',
+  (product) =>
+    expectLive({
+      scenario: 'no fault',
+      product,
+      victim: 'learner',
+      load: 'saturating',
+      roundTripMs: 500,
+      tickMs: 100,
+    }),
 )
 
-test('a seed replays', async () => {
+test('is deterministic for a given seed', async () => {
   const run = () => simulateLiveness({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

@@ -31,7 +31,7 @@ describe('mutations', () => {
     )
   })
 
-  test('a row names the violation, and not the seed that killed the mutant', () => {
+  test('a table row contains the violation but not the seed', () => {
     const mutation = all[0]!
     const found = { seed: 7, rule: 'liveness' }
     const page = withRows('', [{ mutation, found, seeds: 7, seconds: 1 }], [mutation.name])

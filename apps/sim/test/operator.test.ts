@@ -33,7 +33,7 @@ function leads({ member }: Host): boolean {
   return member?.node.status().role === 'leader'
 }
 
-test('a leader that closes right after its election leaves a majority behind', () =>
+test('preserves the quorum when a leader shuts down immediately after its election', () =>
   runScript(5, async (deployment, leader, [successor, ...others]) => {
     const { world } = deployment
     await deployment.retire(others.slice(0, 2))
@@ -43,7 +43,7 @@ test('a leader that closes right after its election leaves a majority behind', (
     await deployment.call({ mustSucceed: false })
   }))
 
-test('a voter that has restarted keeps its vote when another one is replaced', () =>
+test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
     // A voter that is not listed in `founders` is demoted as soon as it shuts down.
     deployment.founders = []
@@ -71,7 +71,7 @@ test('a voter that has restarted keeps its vote when another one is replaced', (
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
-test('a seed replays', async () => {
+test('is deterministic for a given seed', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

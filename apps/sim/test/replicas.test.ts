@@ -7,7 +7,7 @@ import { ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
-test('the successor of a member that is removed after the faults reaches the final state', async () => {
+test('the final check waits for the replacement of a removed member', async () => {
   const world = new World(2, 0)
   const ledger = new Ledger(world)
   const fleet = new Fleet(world, ledger)
@@ -35,12 +35,12 @@ test('the successor of a member that is removed after the faults reaches the fin
   expect((await world.run(run(), { seed: 2, plan: world.plan })).violation).toBeNull()
 })
 
-test('a seed replays', async () => {
+test('is deterministic for a given seed', async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })
 
-test('if all replicas refuse the mended code, the way out in their message works', async () => {
+test('the suggested recovery steps work when all replicas reject the fixed code', async () => {
   let wasTaken = false
   for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
     const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })

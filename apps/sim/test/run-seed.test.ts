@@ -16,8 +16,8 @@ parentPort.on('message', (seed) => { ${deed} })`
   return worker
 }
 
-describe('a worker thread', () => {
-  test('answers every seed with a report', async () => {
+describe('runSeed', () => {
+  test('returns a report for each seed', async () => {
     const worker = thread('parentPort.postMessage({ seed })')
     expect(await runSeed(worker, 7, LONG)).toEqual({ seed: 7 })
     expect(await runSeed(worker, 8, LONG)).toEqual({ seed: 8 })
@@ -29,7 +29,7 @@ describe('a worker thread', () => {
     ['exits', 'process.exit(3)', LONG, 'no crash'],
     ['does not answer', '', SHORT, 'termination'],
     ['loops forever', 'for (;;);', SHORT, 'termination'],
-  ])('that %s fails its seed', async (_, deed, limits, rule) => {
+  ])('rejects if the worker %s', async (_, deed, limits, rule) => {
     await expect(runSeed(thread(deed), 7, limits)).rejects.toMatchObject({
       message: 'the simulation of seed 7 failed',
       rule,

@@ -6,7 +6,7 @@ import { MISTAKES } from '../src/replicas/bank.ts'
 import { simulateMistakes } from '../src/replicas/mistakes.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 
-test('replicas keep their properties in every scenario', async () => {
+test('replica invariants hold in every scenario', async () => {
   const scenarios = new Set<unknown>()
   for (let seed = 1; seed <= 20; seed++) {
     const { violation, plan } = await simulateReplicas({ seed, traceLines: 0 })
@@ -16,7 +16,7 @@ test('replicas keep their properties in every scenario', async () => {
   expect(scenarios.size).toBe(5)
 })
 
-test('replicas come through every mistake of their developer', async () => {
+test('replicas recover from every kind of application bug', async () => {
   const left = new Set<unknown>(MISTAKES)
   for (let seed = 1; left.size > 0; seed++) {
     const { violation, plan } = await simulateMistakes({ seed, traceLines: 0 })
@@ -25,7 +25,7 @@ test('replicas come through every mistake of their developer', async () => {
   }
 })
 
-test('a cluster survives its operator', async () => {
+test('cluster invariants hold during operator scenarios', async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await simulateOperator({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
