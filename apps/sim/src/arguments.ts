@@ -25,25 +25,25 @@ export interface Arguments {
   readonly coverage: boolean
 }
 
-export const USAGE = `Deterministic simulation: a cluster of real nodes with fault injection, replayed by its seed.
+export const USAGE = `Runs deterministic cluster simulations with fault injection. Each run is reproducible from its seed.
 
   pnpm sim --seed 3053              replay one seed
-  pnpm sim --seeds 1000             seeds 1 to 1000, until one fails
+  pnpm sim --seeds 1000             run seeds 1 to 1000, stopping at the first failure
   pnpm sim --seeds 1000 --from 5001
-  pnpm sim --seconds 600            as many seeds as this time allows
+  pnpm sim --seconds 600            run seeds for 600 seconds
 
   --workers 2                       number of threads (default: one per core)
-  --machine simple                  the simplest state machine (default: kv, the server's)
-  --machine replica                 replicas: founding, healing, sessions, timers and upgrades
-  --machine operator                members under an operator: rollouts, moves, copies and restores
-  --machine mistakes                replicas whose developer deploys a mistake, and then mends it
-  --machine tables                  processes with tables: conflicts, overload, restores and lost answers
+  --machine simple                  minimal state machine (default: kv, the server's key-value store)
+  --machine replica                 replicas: bootstrap, self-healing, sessions, timers and upgrades
+  --machine operator                operations: rollouts, address changes, cloned disks and restores
+  --machine mistakes                replicas: deploying a buggy release, followed by a fix
+  --machine tables                  tables: conflicts, overload, restores and lost responses
   --machine liveness                sustained load on slow links, with one member permanently faulty
-  --storage memory                  storage-memory (default: virtual disks)
-  --transport memory                transport-memory (default: a virtual network)
+  --storage memory                  use storage-memory (default: virtual disks)
+  --transport memory                use transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred
   --keep-going                      continue after a failing seed
-  --lines 500                       lines of trace for a failing seed (default: 60)`
+  --lines 500                       trace lines to print for a failing seed (default: 60)`
 
 /** Parses the command line. Throws a TypeError for invalid arguments. */
 export function parseArguments(args: readonly string[], cores: number): Arguments {

@@ -11,14 +11,14 @@ import { type MutationResult, simulateMutant } from './simulate-mutant.ts'
 import { buildMutant, type Mutation, mutations } from './mutant.ts'
 import { withRows } from './mutation-table.ts'
 
-const USAGE = `Mutation testing: brings known bugs back, one at a time, until the simulation fails.
+const USAGE = `Mutation testing: reintroduces known bugs one at a time and checks that the simulation detects them.
 
-  pnpm mutations                    all mutations
-  pnpm mutations T5.1 T6            those whose names begin with these
+  pnpm mutations                    run all mutations
+  pnpm mutations T5.1 T6            run mutations with these name prefixes
 
-  --seeds 2000                      a mutant survives after so many seeds (default: 2000)
+  --seeds 2000                      maximum seeds per mutant (default: 2000)
   --workers 2                       number of threads (default: one per core)
-  --table FILE                      write the results into the table at the end of this page`
+  --table FILE                      update the results table at the end of FILE`
 
 process.exitCode = await main()
 

@@ -8,27 +8,27 @@ export class ScenarioError extends Error {
 
 /**
  * Runs a scenario file and returns the same text with the actual output of each block: the scenario
- * holds if both texts are equal.
+ * passes if both texts are equal.
  *
  * A file is a list of blocks, separated by empty lines. A block is commands, one per line, a line
  * `----`, and their output, one line per event. `#` starts a comment. `[a] [b] [type]` selects messages
  * by sender, receiver and type; a missing word or `*` matches all.
  *
- * | command | what it does |
+ * | command | description |
  * |---|---|
- * | `nodes a b c [option=value …]` | starts a cluster of these founders; `a.option=value` for `a` alone |
+ * | `nodes a b c [option=value …]` | starts a cluster with these initial members; `a.option=value` applies only to `a` |
  * | `stranger d` | starts an empty node, which waits to be added |
  * | `quietly …` | runs a command without output |
  * | `elect a` | makes `a` the leader, without output |
  * | `campaign a` | `a` starts an election now |
- * | `tick a [n]` | lets `n` ticks pass on `a` |
- * | `advance [n]` | `n` times: delivers the messages in flight, then lets a tick pass on every node |
+ * | `tick a [n]` | advances `a` by `n` ticks |
+ * | `advance [n]` | `n` times: delivers the messages in flight, then ticks every node |
  * | `propose a x=1 …` | the leader `a` appends commands |
  * | `forward a x=1 …` | the follower `a` sends commands to its leader |
  * | `read a n` | `a` requests a read index for the read numbered `n` |
  * | `transfer a b` | the leader `a` transfers its leadership to `b` |
  * | `forget a` | the follower `a` forgets its leader |
- * | `change a [if=n] step id …` | the leader `a` changes the membership, by steps such as `add-learner d`; with `if=n` only if the current one is that of index `n` |
+ * | `change a [if=n] step id …` | the leader `a` changes the membership, by steps such as `add-learner d`; with `if=n` only if the current membership index is `n` |
  * | `pause a n` | the process of `a` stalls for `n` ticks |
  * | `deliver [a] [b] [type]` | delivers messages that are in flight now |
  * | `stabilize` | delivers messages until none is in flight |
@@ -36,19 +36,19 @@ export class ScenarioError extends Error {
  * | `repeat`, `reverse` | duplicates all messages in flight; reverses their order |
  * | `cut a b` | drops everything from `a` to `b` from now on |
  * | `partition a b \| c` | cuts all links between the groups |
- * | `heal` | ends all cuts |
+ * | `heal` | heals all partitions |
  * | `unreachable a b` | reports to `a` that its messages to `b` are lost |
- * | `down a b …` | reports to `b` and the others that the process of `a` has ended |
+ * | `down a b …` | reports to `b` and the others that `a` is down |
  * | `hold [a] [b] [type]` | holds messages from `a` to `b` back from now on |
  * | `unhold [a] [b] [type]` | ends the hold |
  * | `release [a] [b] [type]` | ends the hold, and puts the held messages in flight |
- * | `stall a`, `resume a` | writes on the disk of `a` stall; they finish again |
- * | `stall a machine`, `stall a reads` | `a` applies nothing; `a` reads no old entries. `resume` as well |
+ * | `stall a`, `resume a` | stalls or resumes disk writes on `a` |
+ * | `stall a machine`, `stall a reads` | stalls the state machine or log reads on `a`; `resume` takes the same arguments |
  * | `write a` | finishes the write in flight on the stalled disk of `a` |
- * | `crash a`, `restart a` | `a` loses what is not on its disk; it restarts from there |
- * | `crash a written` | the same, but the write in flight was durable |
+ * | `crash a`, `restart a` | crashes `a`, discarding volatile state; restarts `a` from disk |
+ * | `crash a written` | crashes `a` after persisting the in-flight write |
  * | `lose a [n]` | data loss on the disk of `a`: the entries from `n` on, or everything |
- * | `past a t 1 1 4 …` | starts `a` in term `t` with a log of entries of these terms, the founding one first |
+ * | `past a t 1 1 4 …` | starts `a` in term `t` with a log of entries of these terms, starting with the bootstrap entry |
  * | `compact a [keep]` | `a` takes a snapshot and compacts its log, except for `keep` entries |
  * | `mail` | prints the messages in flight |
  * | `log a …` | prints terms and indexes of the entries in the logs |
