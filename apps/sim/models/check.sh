@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Has Spin search all states of each model in this folder, and then shows that the search finds a
-# violation if any one rule is left out. Needs `spin` and a C compiler.
+# Exhaustively checks each model in this directory with Spin, then verifies that disabling any
+# single rule causes a violation. Requires `spin` and a C compiler.
 set -euo pipefail
 models=$(cd "$(dirname "$0")" && pwd)
 scratch=$(mktemp -d)

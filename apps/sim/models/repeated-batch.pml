@@ -1,10 +1,10 @@
 /*
- * A follower sends an unanswered batch again, and its write takes effect at most once. The rules are
- * those of raft-core's node/retransmission.ts and node/forwarding.ts. Each `#ifndef` encloses one, and
- * check.sh shows that the write can take effect twice without it.
+ * Verifies that a write is applied at most once when a follower retransmits a batch. Models
+ * node/retransmission.ts and node/forwarding.ts in raft-core. Each `#ifndef` encloses one rule, and
+ * check.sh verifies that disabling it allows a duplicate write.
  *
- * Raft itself is taken for granted: there is one log, of which a new leader keeps at least what is
- * committed. The network loses, delays and reorders messages.
+ * Raft is assumed to be correct: there is a single log, and a new leader retains all committed
+ * entries. The network loses, delays and reorders messages.
  */
 #define TERMS 2
 #define BATCHES 2
@@ -12,19 +12,19 @@
 #define ENTRIES 3
 #define IN_FLIGHT 3
 
-/* The id of the batch that each entry came from, from index 1 on. Entries of others have 0. */
+/* The batch ID of each entry, starting at index 1. Unrelated entries have ID 0. */
 byte origin[ENTRIES + 1]
 byte lastIndex, commitIndex
 
-/* The leader. One that is `old` appends whatever it gets in its term. */
+/* Leader state. An `old` leader does not deduplicate batches. */
 byte term = 1, completeFrom = 1, lastRepeatIndex
 bool leads = true, old
 
-/* The follower. `copies` is 0 while the write is queued. */
+/* Follower state. `copies` is 0 while the write is queued. */
 byte id, copies, sentTerm, after
 bool isPlaced
 
-/* A message with the id 0 is a free place in the network. */
+/* A batch ID of 0 marks an empty network slot. */
 typedef Message { bool isReply, isAccepted, isRepeat; byte batch, inTerm, above }
 Message net[IN_FLIGHT]
 
@@ -36,7 +36,7 @@ inline send(m) {
   copies++; m.batch = id; m.inTerm = sentTerm; m.above = after; m.isRepeat = copies > 1
 }
 
-/* Counts the entries of the write from index `first` on: those of one batch, or with 0 of all. */
+/* Counts the entries from batch `wanted` (0 for any batch), starting at index `first`. */
 inline count(first, wanted) {
   found = 0
   for (at : first .. lastIndex) {
@@ -64,7 +64,7 @@ inline answer(m) {
     :: leads && lastIndex < ENTRIES ->
       lastIndex++; origin[lastIndex] = m.batch; m.isAccepted = true
       lastRepeatIndex = (m.isRepeat -> lastIndex : lastRepeatIndex)
-    :: skip /* A leader may refuse at any time, since its log may be full. */
+    :: skip /* A leader may reject a batch at any time, since its log may be full. */
     fi
   fi
   m.isReply = true; m.isRepeat = false; m.inTerm = 0; m.above = 0; mayBeInLog = false
@@ -85,7 +85,7 @@ inline handleReply(m) {
   clear(m)
 }
 
-/* What can happen at one place of the network. */
+/* Transitions for one network slot. */
 active [IN_FLIGHT] proctype place() {
   byte at, found
   bool mayBeInLog
@@ -117,7 +117,7 @@ end:
   :: atomic { commitIndex < lastIndex -> commitIndex++ }
   /* The leader drops its oldest receipt. */
   :: atomic { completeFrom <= lastIndex -> completeFrom++ }
-  /* It restarts, perhaps as an earlier release, and leads no more in this term. */
+  /* The leader restarts, possibly with an older release, and loses leadership. */
   :: atomic { leads -> leads = false; completeFrom = lastIndex + 1; lastRepeatIndex = 0 }
   :: atomic { term < TERMS ->
        term++; leads = true; lastRepeatIndex = 0
@@ -127,7 +127,7 @@ end:
        :: break
        od
        commitIndex = lastIndex; select (completeFrom : 1 .. lastIndex + 1) }
-  /* The follower has applied an entry of a later term, and has not met its write. */
+  /* The follower applied an entry from a later term without seeing its own write. */
   :: atomic { copies > 0 && sentTerm < term ->
        count(1, 0)
        if :: found == 0 -> copies = 0; isPlaced = false :: else -> found = 0 fi }
