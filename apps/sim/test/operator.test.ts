@@ -1,7 +1,7 @@
 import type { MemberOptions } from '@coracle/cluster'
 import { expect, test } from 'vitest'
-import { Addresses } from '../src/operator/addresses.ts'
-import { found } from '../src/operator/beginnings.ts'
+import { AddressNetwork } from '../src/operator/address-network.ts'
+import { found } from '../src/operator/bootstraps.ts'
 import { Deployment } from '../src/operator/deployment.ts'
 import type { Host } from '../src/operator/host.ts'
 import { restartEach } from '../src/operator/rollouts.ts'
@@ -14,7 +14,7 @@ type Script = (deployment: Deployment, leader: Host, followers: readonly Host[])
 async function runScript(voters: number, script: Script): Promise<void> {
   const world = new World(1, 0)
   Object.assign(world.plan, { meanDelayMs: 1, loss: 0, hasBlackHoles: false })
-  const deployment = new Deployment('a', world, new Addresses(world))
+  const deployment = new Deployment('a', world, new AddressNetwork(world))
   deployment.voters = voters
   const run = async (): Promise<void> => {
     await found(deployment)

@@ -22,7 +22,7 @@ import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
-import { type EmbeddedBackupOptions, prepareRunner } from './backups/continuous.ts'
+import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
 import { MetricsPage, type MetricsSource } from './metrics.ts'
@@ -147,7 +147,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const { maxRequestBytes = Math.min(member.maxCommandBytes ?? Infinity, MAX_REQUEST_BYTES) } =
     limits
   const location = await locateLog(member.location)
-  const startBackup = backup === undefined ? null : await prepareRunner(backup, member)
+  const startBackup = backup === undefined ? null : await prepareBackupAgent(backup, member)
   const log = guardLog(member.log ?? consoleLog)
   const space = loggedDiskSpace(log)
   const keys = openKeys(member.location, space)

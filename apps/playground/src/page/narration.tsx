@@ -4,7 +4,7 @@ import type { Frame, Story } from '../run/story.ts'
 import { Timeline } from '../run/timeline.ts'
 import { chapter, files, isPlaying, place, playTo } from './player.ts'
 
-const OWN_WAY = {
+const CUSTOM_RUN = {
   title: 'Your own run',
   text: 'In each step the messages in flight arrive, and a tick passes on every node. A move in the past replaces all that followed. The address of this page holds the run: copy it to share it.',
 }
@@ -13,19 +13,19 @@ const linkTo = (story: Story, at: number): string =>
   addressOf({ timeline: new Timeline(story), at })
 
 export function Narration() {
-  const { title, text } = chapter.value ?? OWN_WAY
+  const { title, text } = chapter.value ?? CUSTOM_RUN
   return (
     <section class="narration" aria-label="Story">
       <div aria-live="polite">
         <h2>{title}</h2>
         <p>{text}</p>
       </div>
-      {place.value.timeline.story.chapters.length > 1 && <WayOn />}
+      {place.value.timeline.story.chapters.length > 1 && <StoryNavigation />}
     </section>
   )
 }
 
-function WayOn() {
+function StoryNavigation() {
   const {
     timeline: { story, fork, moves },
     at,

@@ -1,8 +1,8 @@
 import type { ClusterOptions, RunningMember } from '@coracle/cluster'
 import { type Membership, RaftError } from '@coracle/raft-core'
-import type { Addresses } from './addresses.ts'
+import type { AddressNetwork } from './address-network.ts'
 import { Host } from './host.ts'
-import { encodeCall } from './tickets.ts'
+import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /** Request deadline, in election timeouts. Exceeding it indicates that the cluster lost quorum. */
@@ -12,7 +12,7 @@ const CALL_TIMEOUTS = 4
 export class Deployment {
   readonly name: string
   readonly world: World
-  readonly addresses: Addresses
+  readonly addresses: AddressNetwork
   hosts: Host[] = []
   /** The initial members. If empty, members join through a DNS name that resolves to all hosts. */
   founders: readonly string[] = []
@@ -26,7 +26,7 @@ export class Deployment {
   #calls = 0
   #hostCount = 0
 
-  constructor(name: string, world: World, addresses: Addresses) {
+  constructor(name: string, world: World, addresses: AddressNetwork) {
     this.name = name
     this.world = world
     this.addresses = addresses

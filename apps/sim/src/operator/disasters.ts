@@ -115,7 +115,7 @@ function checkOneCluster({ world, hosts }: Deployment): void {
 async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
   const others = hosts.filter((host) => host !== chosen)
-  const complaint = chosen.complaints.at(-1) ?? ''
+  const complaint = chosen.warnings.at(-1) ?? ''
   const isNamed = others.some(({ address }) => complaint.includes(address))
   if (chosen.member === null && chosen.refusal !== 'REMOVED' && !isNamed)
     world.violated('a refusal names a machine', `${chosen.address} says: ${complaint}`)

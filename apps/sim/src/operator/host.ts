@@ -2,8 +2,8 @@ import { type ClusterOptions, type RunningMember, startMember } from '@coracle/c
 import type { Environment, Storage } from '@coracle/raft-core'
 import { virtualEnvironment } from '@coracle/simulator/world'
 import { memoryDisk, type MemoryDisk } from '@coracle/storage-memory'
-import type { Addresses } from './addresses.ts'
-import { Tickets } from './tickets.ts'
+import type { AddressNetwork } from './address-network.ts'
+import { SequenceMachine } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /** A simulated host with an address, a data directory and at most one process. */
@@ -15,18 +15,18 @@ export class Host {
   /** The error code from the last process exit. */
   refusal: string | null = null
   /** Warnings and errors reported by the latest process. */
-  complaints: string[] = []
+  warnings: string[] = []
   /** Set if the host is deliberately misconfigured, so that being rejected is not a violation. */
   mayBeRefused = false
   readonly #world: World
-  readonly #addresses: Addresses
+  readonly #addresses: AddressNetwork
   #process: object | null = null
   #disk: MemoryDisk = this.#createDisk()
   #stalledUntilMs = 0
   /** Pending while the disk hangs. */
   #sync: Promise<void> = Promise.resolve()
 
-  constructor(address: string, world: World, addresses: Addresses) {
+  constructor(address: string, world: World, addresses: AddressNetwork) {
     this.address = address
     this.#world = world
     this.#addresses = addresses
@@ -43,12 +43,12 @@ export class Host {
     const { address } = this
     this.#process = process
     this.refusal = null
-    this.complaints = []
+    this.warnings = []
     world.tally.lives += 1
     world.record('operator: start', address)
     const serve = async (): Promise<Error | null> => {
       const member = await startMember({
-        stateMachine: new Tickets(),
+        stateMachine: new SequenceMachine(),
         storage: this.openDisk(),
         address,
         network: this.#addresses.connect(isAlive),
@@ -63,7 +63,7 @@ export class Host {
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {
-          if (level !== 'info') this.complaints.push(message)
+          if (level !== 'info') this.warnings.push(message)
           world.record(`event: ${type}`, `${address}: ${message}`)
         },
         ...options,
@@ -148,7 +148,7 @@ export class Host {
   #stopped(cause: Error | null): void {
     this.kill()
     if (cause === null) return
-    this.complaints.push(cause.message)
+    this.warnings.push(cause.message)
     this.refusal = 'code' in cause ? String(cause.code) : cause.name
     this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
     if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))

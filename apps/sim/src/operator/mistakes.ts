@@ -3,7 +3,7 @@
  * work.
  */
 import { recoverMember } from '@coracle/cluster'
-import { found, restore, runAlone } from './beginnings.ts'
+import { found, restore, runAlone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'

@@ -1,14 +1,14 @@
 import type { Report } from '../report.ts'
-import { Addresses } from './addresses.ts'
-import { BEGINNINGS } from './beginnings.ts'
+import { AddressNetwork } from './address-network.ts'
+import { BOOTSTRAPS } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import { DISASTERS } from './disasters.ts'
-import { MISHAPS } from './mishaps.ts'
+import { OUTAGES } from './outages.ts'
 import { MISTAKES } from './mistakes.ts'
 import { ROLLOUTS } from './rollouts.ts'
 import { World } from './world.ts'
 
-const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISHAPS, ...MISTAKES, ...DISASTERS })
+const OPERATIONS = Object.entries({ ...ROLLOUTS, ...OUTAGES, ...MISTAKES, ...DISASTERS })
 
 /**
  * Runs real members through operational scenarios: rollouts, infrastructure failures, cloned disks
@@ -24,13 +24,13 @@ export function simulateOperator(options: {
 }
 
 async function operate(world: World): Promise<void> {
-  const deployment = new Deployment('a', world, new Addresses(world))
+  const deployment = new Deployment('a', world, new AddressNetwork(world))
   const check = async (name: string): Promise<void> => {
     await deployment.whole()
     await deployment.call({ mustSucceed: false })
     world.record(`scenario: ${name}`, 'is complete')
   }
-  const [beginning, begin] = world.random.pick(Object.entries(BEGINNINGS))
+  const [beginning, begin] = world.random.pick(Object.entries(BOOTSTRAPS))
   await begin(deployment)
   await check(beginning)
   // Keep each run short so that more seeds can be tested.

@@ -2,12 +2,12 @@ import type { Entry } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 import type { VirtualDisk } from '@coracle/simulator/world'
 import { type AnyReplica, Host, type Program } from './host.ts'
-import { Requests } from './requests.ts'
+import { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
 /** Manages all hosts and checks invariants on their persisted memberships. */
 export class Fleet<Running extends AnyReplica> {
-  readonly requests: Requests
+  readonly requests: RequestRouter
   hosts: readonly Host<Running>[]
   /** Minimum allowed voter count. Lowered only when a member leaves or shuts down gracefully. */
   minVoters: number
@@ -18,7 +18,7 @@ export class Fleet<Running extends AnyReplica> {
   constructor(world: World, program: Program<Running>) {
     const { founders, joiners } = world.plan
     this.#world = world
-    this.requests = new Requests(world)
+    this.requests = new RequestRouter(world)
     this.minVoters = founders.length
     const { requests } = this
     const persisted = (host: Host<Running>, entry: Entry): void =>

@@ -3,7 +3,7 @@ import type { Entry, NodeId } from '@coracle/raft-core'
 import { type Machine, type Replica, type ReplicaOptions, startReplica } from '@coracle/replica'
 import { VirtualDisk, virtualEnvironment } from '@coracle/simulator/world'
 import { ELECTION_MS } from './plan.ts'
-import type { Requests } from './requests.ts'
+import type { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
 /** A replica of any state machine. */
@@ -23,7 +23,7 @@ export interface Program<Running extends AnyReplica> {
 
 interface Parts<Running extends AnyReplica> {
   readonly world: World
-  readonly requests: Requests
+  readonly requests: RequestRouter
   readonly program: Program<Running>
   readonly persisted: (host: Host<Running>, membership: Entry) => void
 }

@@ -8,7 +8,7 @@ import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
 import { injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Host, Program } from './host.ts'
-import { Payers } from './payers.ts'
+import { PaymentClients } from './payment-clients.ts'
 import { drawPlanOfMistakes, ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
@@ -19,28 +19,28 @@ export async function simulateMistakes(options: {
   const { seed, traceLines } = options
   const world = new World(seed, traceLines, drawPlanOfMistakes)
   const mistake = world.random.pick(MISTAKES)
-  return await world.run(new Developer(world, mistake).run(), {
+  return await world.run(new BuggyRollout(world, mistake).run(), {
     seed,
     plan: { ...world.plan, mistake },
   })
 }
 
-class Developer implements Program<BankReplica> {
+class BuggyRollout implements Program<BankReplica> {
   readonly #world: World
   readonly #mistake: Mistake
   readonly #fleet: Fleet<BankReplica>
-  readonly #payers: Payers
+  readonly #payers: PaymentClients
   /** Addresses that run the buggy release on their next start. */
   readonly #deployed = new Set<string>()
   /** Addresses that failed to start after the fix was deployed everywhere. */
-  readonly #refusingMended = new Set<string>()
+  readonly #rejectingFix = new Set<string>()
   #wasRefused = false
 
   constructor(world: World, mistake: Mistake) {
     this.#world = world
     this.#mistake = mistake
     this.#fleet = new Fleet(world, this)
-    this.#payers = new Payers(world, this.#fleet, mistake)
+    this.#payers = new PaymentClients(world, this.#fleet, mistake)
   }
 
   async run(): Promise<void> {
@@ -66,7 +66,7 @@ class Developer implements Program<BankReplica> {
   stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {
     const isRefusal = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
     this.#wasRefused ||= isRefusal
-    if (isRefusal && this.#deployed.size === 0) this.#refusingMended.add(address)
+    if (isRefusal && this.#deployed.size === 0) this.#rejectingFix.add(address)
     return isRefusal
   }
 
@@ -92,7 +92,7 @@ class Developer implements Program<BankReplica> {
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
       )
     }
-    if (allRefuse()) await this.#takeWayOut()
+    if (allRefuse()) await this.#followRecoverySteps()
   }
 
   /**
@@ -100,7 +100,7 @@ class Developer implements Program<BankReplica> {
    * down cleanly. This is needed after a crash if the fixed code would replay acknowledged commands
    * to a different state.
    */
-  async #takeWayOut(): Promise<void> {
+  async #followRecoverySteps(): Promise<void> {
     this.#world.record('scenario: the way out of a refusal', 'begins')
     await this.#stopAll({ isCrash: true })
     this.#deployEverywhere()
@@ -121,23 +121,21 @@ class Developer implements Program<BankReplica> {
     // versions, which causes a warning instead of a startup error.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
-    await (mayCrash ? this.#crashIntoMendedCode() : this.#withdrawEverywhere())
+    await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())
   }
 
-  async #crashIntoMendedCode(): Promise<void> {
+  async #crashAndDeployFix(): Promise<void> {
     const { hosts } = this.#fleet
     await this.#stopAll({ isCrash: true })
     this.#deployed.clear()
     for (const host of hosts) host.start()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await this.#world.eventually('all serve, or all refuse', () => serves() || this.#allRefuse)
-    if (this.#allRefuse) await this.#takeWayOut()
+    if (this.#allRefuse) await this.#followRecoverySteps()
   }
 
   get #allRefuse(): boolean {
-    return this.#fleet.hosts.every(
-      (host) => this.#refusingMended.has(host.address) && !host.replica,
-    )
+    return this.#fleet.hosts.every((host) => this.#rejectingFix.has(host.address) && !host.replica)
   }
 
   #deployEverywhere(): void {

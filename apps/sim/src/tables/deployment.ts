@@ -8,7 +8,7 @@ import {
   type Step,
   VirtualCluster,
 } from '@coracle/test-fixtures/tables'
-import { Ledger, PREFIX } from './ledger.ts'
+import { SerializabilityChecker, PREFIX } from './serializability-checker.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'
 
@@ -21,7 +21,7 @@ interface Saved {
 export class Deployment implements Parts {
   readonly world: World
   readonly cluster: VirtualCluster
-  readonly ledger: Ledger
+  readonly checker: SerializabilityChecker
   readonly services: Service[] = []
   readonly #backups: Saved[] = []
   #emptiedAt = 0
@@ -30,7 +30,7 @@ export class Deployment implements Parts {
   constructor(world: World, cluster: VirtualCluster) {
     this.world = world
     this.cluster = cluster
-    this.ledger = new Ledger(world)
+    this.checker = new SerializabilityChecker(world)
   }
 
   /** Writes the initial rows and takes the first backup before creating any indexes. */
@@ -71,23 +71,23 @@ export class Deployment implements Parts {
   async restore(
     { backup, emptiedAt }: Saved = this.world.random.pick(this.#backups),
   ): Promise<void> {
-    const lostAt = this.ledger.mark()
-    this.ledger.check((await this.cluster.stop()).slice(this.#emptiedAt), lostAt)
+    const lostAt = this.checker.mark()
+    this.checker.check((await this.cluster.stop()).slice(this.#emptiedAt), lostAt)
     await this.cluster.restore(backup)
     this.#emptiedAt = emptiedAt
-    this.ledger.beginTimeline(backup.history.slice(emptiedAt))
+    this.checker.beginTimeline(backup.history.slice(emptiedAt))
   }
 
   /** Deletes all data, as a test suite does between test cases. */
   async empty(): Promise<void> {
-    const askedAt = this.ledger.mark()
+    const askedAt = this.checker.mark()
     const { revision } = await this.cluster.admin.client.delete({ prefix: PREFIX })
-    this.ledger.check(
+    this.checker.check(
       (await this.cluster.readHistory()).slice(this.#emptiedAt, revision - 1),
       askedAt,
     )
     this.#emptiedAt = revision - 1
-    this.ledger.beginTimeline([])
+    this.checker.beginTimeline([])
   }
 
   async #keepCalling(service: Service): Promise<void> {

@@ -3,7 +3,7 @@
  */
 import { database, type Job, JobError, queue, table } from '@coracle/tables'
 import { type Revision, VirtualLink } from '@coracle/test-fixtures/tables'
-import { isSame } from './ledger.ts'
+import { isSame } from './serializability-checker.ts'
 import type { Parts } from './service.ts'
 import type { World } from './world.ts'
 

@@ -20,7 +20,13 @@ import {
   type VirtualCluster,
   VirtualLink,
 } from '@coracle/test-fixtures/tables'
-import { DELETED, type Ledger, type Logged, type Operation, PREFIX } from './ledger.ts'
+import {
+  DELETED,
+  type SerializabilityChecker,
+  type Logged,
+  type Operation,
+  PREFIX,
+} from './serializability-checker.ts'
 import { type Held, stealLock } from './lock.ts'
 import type { World } from './world.ts'
 
@@ -52,7 +58,7 @@ const GRACE_MS = 1_002
 export interface Parts {
   readonly world: World
   readonly cluster: VirtualCluster
-  readonly ledger: Ledger
+  readonly checker: SerializabilityChecker
 }
 
 export interface CallOptions {
@@ -71,17 +77,17 @@ export class Service {
   readonly #isStrict: boolean
   readonly #world: World
   readonly #cluster: VirtualCluster
-  readonly #ledger: Ledger
+  readonly #checker: SerializabilityChecker
   readonly #calls = new Set<Operation>()
 
   constructor(
-    { world, cluster, ledger }: Parts,
+    { world, cluster, checker }: Parts,
     delayMs: number,
     { hasIndexes = true }: { readonly hasIndexes?: boolean } = {},
   ) {
     this.#world = world
     this.#cluster = cluster
-    this.#ledger = ledger
+    this.#checker = checker
     this.link = new VirtualLink(world, cluster, delayMs)
     this.link.hasLocalMember = world.random.chance(0.5)
     this.link.onRequest = (fault) => {
@@ -112,7 +118,7 @@ export class Service {
 
   crash(): void {
     this.link.isAlive = false
-    for (const operation of this.#calls) this.#ledger.end(operation, 'unknown')
+    for (const operation of this.#calls) this.#checker.end(operation, 'unknown')
   }
 
   async cutOff(reach: 'refused' | 'silent', ms: number): Promise<void> {
@@ -126,14 +132,14 @@ export class Service {
    * point, so the transaction records its commit by deleting a token instead of writing a log row.
    */
   async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
-    const operation = this.#ledger.begin([{ type: 'delete', key }])
+    const operation = this.#checker.begin([{ type: 'delete', key }])
     const { id } = operation
     await this.#cluster.admin.client.put(`${PREFIX}tokens/${id}`, `${id}`)
     await using _ = await meanwhile()
     const deleted = this.db.transaction(
       ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
     )
-    this.#ledger.end(operation, (await toOutcome(deleted))[0])
+    this.#checker.end(operation, (await toOutcome(deleted))[0])
   }
 
   /**
@@ -149,7 +155,7 @@ export class Service {
       mayWrite(steps) && random.chance(0.15) ? await stealLock(this.link.client) : undefined
     const isQuery = !mayWrite(steps) && random.chance(0.5)
     const consistency = isQuery && random.chance(0.3) ? 'local' : 'linearizable'
-    const operation = this.#ledger.begin(steps, { caller: this, isLocal: consistency === 'local' })
+    const operation = this.#checker.begin(steps, { caller: this, isLocal: consistency === 'local' })
     const idempotencyKey = mayWrite(steps) && random.chance(0.2) ? `${operation.id}` : undefined
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
@@ -175,7 +181,7 @@ export class Service {
     }
     if (!this.link.isAlive) return null
     this.#calls.delete(operation)
-    this.#ledger.end(operation, outcome)
+    this.#checker.end(operation, outcome)
     if (code !== null) this.#world.coverage.add(`error: ${code}`)
     return code
   }

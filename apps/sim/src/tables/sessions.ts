@@ -6,7 +6,7 @@ import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
 import { toOutput } from '@coracle/test-fixtures/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
-import { isSame } from './ledger.ts'
+import { isSame } from './serializability-checker.ts'
 import type { Parts } from './service.ts'
 import type { World } from './world.ts'
 

@@ -3,7 +3,7 @@ import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
 import { EVENTS } from './events.ts'
 import { shareJobs } from './jobs.ts'
-import { isSame, readLog, readPuts } from './ledger.ts'
+import { isSame, readLog, readPuts } from './serializability-checker.ts'
 import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
 import { expireSessions } from './sessions.ts'
@@ -44,21 +44,21 @@ async function serve(world: World): Promise<void> {
  * Stops the faults, then checks that all requests complete and that the history is serializable.
  */
 async function settle(deployment: Deployment): Promise<void> {
-  const { world, ledger, services } = deployment
+  const { world, checker, services } = deployment
   deployment.stopCallers()
   for (const { link } of services) link.faults = 0
-  await world.eventually('every call has ended', () => ledger.open.length === 0)
+  await world.eventually('every call has ended', () => checker.open.length === 0)
   // Wait for delayed requests to arrive.
   await world.clock.sleep(200)
   const code = await world.random.pick(services).call(AUDIT)
   if (code !== null) world.violated('liveness', `the last call has failed with ${code}`)
-  const rows = ledger.check(await deployment.readHistory(), Infinity)
+  const rows = checker.check(await deployment.readHistory(), Infinity)
   if (world.plan.hasFollowers) await awaitFollowers(deployment, rows)
 }
 
 /** Checks that all live queries converge and that every job completes exactly once. */
 async function awaitFollowers(deployment: Deployment, rows: Rows): Promise<void> {
-  const { world, ledger, services } = deployment
+  const { world, checker, services } = deployment
   let history = await deployment.readHistory()
   const red = [...rows]
     .sort(([a], [b]) => a - b)
@@ -71,7 +71,7 @@ async function awaitFollowers(deployment: Deployment, rows: Rows): Promise<void>
     history = await deployment.readHistory()
     return readPuts(history, 'done').length >= jobs.length
   })
-  ledger.check(history, Infinity)
+  checker.check(history, Infinity)
 }
 
 async function close({ world, services, cluster }: Deployment): Promise<void> {

@@ -16,7 +16,7 @@ export interface EmbeddedBackupOptions extends Omit<BackupOptions, 'log'> {
 }
 
 /** Validates the options and loads the encryption key before the member starts. */
-export async function prepareRunner(
+export async function prepareBackupAgent(
   backup: EmbeddedBackupOptions,
   { location, log }: Pick<ClusterOptions, 'log'> & { readonly location: string },
 ): Promise<(server: Server) => Pick<RunningBackup, 'close'>> {

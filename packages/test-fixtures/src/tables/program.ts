@@ -31,7 +31,7 @@ export const ROWS: TableDefinition<{
 
 type Tables = { readonly rows: typeof ROWS }
 
-export interface Surroundings {
+export interface StepContext {
   readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
   /** Awaited by each `pause` step. */
   readonly pause: () => Promise<void>
@@ -44,21 +44,21 @@ export interface Surroundings {
   readonly isExplicit?: boolean
 }
 
-class Thrown extends Error {
+class StepError extends Error {
   output: readonly unknown[] = []
 }
 
 export async function runSteps(
   tx: TransactionTables<Tables>,
   steps: readonly Step[],
-  around: Surroundings,
+  context: StepContext,
 ): Promise<Output> {
   const { rows } = tx
-  const within = around.isExplicit ? tx : undefined
+  const within = context.isExplicit ? tx : undefined
   const output: unknown[] = []
   for (const step of steps) {
-    if (step.type === 'throw') throw Object.assign(new Thrown(), { output })
-    if (step.type === 'pause') await around.pause()
+    if (step.type === 'throw') throw Object.assign(new StepError(), { output })
+    if (step.type === 'pause') await context.pause()
     if (step.type === 'list') {
       const { from, limit, reverse } = step
       output.push(await rows.list({ from, limit, reverse }))
@@ -69,9 +69,9 @@ export async function runSteps(
       output.push(await rows.byItem.count([], { from: step.from }))
     else if (step.type === 'by-color') output.push(await rows.byColor.list(step.color))
     else if (step.type === 'by-badge') output.push((await rows.byBadge.get(step.badge)) ?? null)
-    else if (step.type === 'nested') output.push(await runHelper(step.steps, around, within))
+    else if (step.type === 'nested') output.push(await runNested(step.steps, context, within))
     else if (step.type === 'side-by-side')
-      await Promise.all(step.keys.map((key) => debit(key, around, within)))
+      await Promise.all(step.keys.map((key) => debit(key, context, within)))
     else {
       const read = await Promise.all(keysRead(step).map((key) => rows.get(key)))
       output.push(read.map((row) => row ?? null))
@@ -85,21 +85,21 @@ export async function runSteps(
 
 /** Converts an expected transaction error into an output. Rethrows other errors. */
 export function toOutput(error: unknown): Output {
-  if (error instanceof Thrown) return error.output
+  if (error instanceof StepError) return error.output
   if (error instanceof TablesError && error.code === 'UNIQUE_VIOLATION') return 'duplicate'
   throw error
 }
 
-function runHelper(steps: readonly Step[], around: Surroundings, within?: object): Promise<Output> {
+function runNested(steps: readonly Step[], context: StepContext, within?: object): Promise<Output> {
   const body = (tables: object): Promise<Output> =>
-    runSteps(tables as TransactionTables<Tables>, steps, around)
-  const { db, consistency = 'linearizable' } = around
+    runSteps(tables as TransactionTables<Tables>, steps, context)
+  const { db, consistency = 'linearizable' } = context
   return (
     mayWrite(steps) ? db.transaction(body, { within }) : db.read(body, { within, consistency })
   ).catch(toOutput)
 }
 
-function debit(key: number, { db }: Surroundings, within?: object): Promise<void> {
+function debit(key: number, { db }: StepContext, within?: object): Promise<void> {
   return db.transaction(
     async ({ rows }) => {
       const row = await rows.get(key)

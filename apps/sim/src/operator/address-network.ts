@@ -13,7 +13,7 @@ interface Listener {
  * A network that routes by address, like real sockets. The simulator's default network routes by
  * node ID, so it cannot model cloned members or misrouted connections.
  */
-export class Addresses {
+export class AddressNetwork {
   /** DNS names that resolve to multiple addresses. */
   readonly services: Map<string, () => readonly string[]> = new Map()
   /** Stale DNS records, mapping a name to the wrong address. */

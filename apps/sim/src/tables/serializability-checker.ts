@@ -43,7 +43,7 @@ export interface Logged {
   readonly held?: number | undefined
 }
 
-export class Ledger {
+export class SerializabilityChecker {
   readonly #world: World
   readonly #operations: Operation[] = []
   #moments = 0

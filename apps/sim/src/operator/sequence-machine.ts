@@ -4,7 +4,7 @@ import type { StateMachine } from '@coracle/raft-core'
  * A state machine that issues sequence numbers starting at 1. Retried requests receive the same
  * number.
  */
-export class Tickets implements StateMachine<number> {
+export class SequenceMachine implements StateMachine<number> {
   readonly durableIndex = 0
   #calls: number[] = []
 

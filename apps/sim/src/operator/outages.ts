@@ -4,7 +4,7 @@ import type { Host } from './host.ts'
 import { type Operation, restartEach } from './rollouts.ts'
 import { ELECTION_MS } from './world.ts'
 
-export const MISHAPS: Readonly<Record<string, Operation>> = {
+export const OUTAGES: Readonly<Record<string, Operation>> = {
   /**
    * After new hosts join, the old hosts shut down concurrently or sequentially, possibly after an
    * event loop stall.

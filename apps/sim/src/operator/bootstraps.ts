@@ -3,7 +3,7 @@ import { restoreBackup } from '@coracle/cluster'
 import { Deployment } from './deployment.ts'
 import { createEnvironment, type Host } from './host.ts'
 
-export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
+export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
   found,
 
   async 'found five'(deployment) {

@@ -8,11 +8,11 @@ import type { World } from './world.ts'
  * Bugs that make running replicas diverge. The divergence cannot be prevented, but it must be
  * reported.
  */
-const DIVIDING: readonly Mistake[] = ['edited command', 'random command']
+const DIVERGING: readonly Mistake[] = ['edited command', 'random command']
 const WARNINGS = ['diverged', 'outcome-differs', 'state-unverified', 'code-differs']
 
 /** Sends payments and reads to random replicas and checks the responses for consistency. */
-export class Payers {
+export class PaymentClients {
   readonly #world: World
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
@@ -82,7 +82,8 @@ export class Payers {
           .catch(unlessOperational),
       ),
     )
-    for (const state of states) state?.balances.forEach((...[it, at]) => this.#told([at, it]))
+    for (const state of states)
+      state?.balances.forEach((...[it, at]) => this.#checkBalance([at, it]))
     const isAgreed = new Set(states.map((state) => JSON.stringify(state))).size === 1
     return isAgreed ? (states[0]?.ids ?? null) : null
   }
@@ -94,7 +95,7 @@ export class Payers {
     const command = random.pick(Object.values(commands)) as (id: number) => Promise<Paid>
     try {
       const paid = await command(id)
-      if (Array.isArray(paid)) this.#told(paid)
+      if (Array.isArray(paid)) this.#checkBalance(paid)
     } catch (error) {
       const isTooLarge = error instanceof TypeError && error.message.includes('deposit was applied')
       const code = isTooLarge ? 'result too large' : (error as ReplicaError).code
@@ -114,10 +115,10 @@ export class Payers {
       .read((state) => (writes ? state.balances.reverse().toReversed() : state.balances))
       .catch(unlessOperational)
     this.#world.tally.reads += 1
-    balances?.forEach((balance, position) => this.#told([position, balance]))
+    balances?.forEach((balance, position) => this.#checkBalance([position, balance]))
   }
 
-  #told([position, balance]: Paid): void {
+  #checkBalance([position, balance]: Paid): void {
     const world = this.#world
     const first = this.#balances.get(position) ?? balance
     world.fingerprint.addData(balance)
@@ -125,7 +126,7 @@ export class Payers {
     if (first === balance) return
     const why = `the balance after payment ${position} was ${first}, and is ${balance}`
     this.#change ??= why
-    if (!DIVIDING.includes(this.#mistake)) world.violated('replicas that serve agree', why)
+    if (!DIVERGING.includes(this.#mistake)) world.violated('replicas that serve agree', why)
   }
 }
 

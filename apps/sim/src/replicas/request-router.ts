@@ -4,7 +4,7 @@ import type { World } from './world.ts'
 /**
  * Delivers requests between members, subject to the virtual network's latency, loss and partitions.
  */
-export class Requests {
+export class RequestRouter {
   /** The running members, by address. */
   readonly endpoints: Map<string, Endpoint> = new Map()
   /** Called when a response is sent. Returns an extra delay in milliseconds. */
