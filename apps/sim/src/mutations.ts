@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** Mutation testing: brings known bugs back, one at a time, and checks that the simulation finds each. */
+/**
+ * Mutation testing. Reintroduces known bugs one at a time and checks that the simulation detects
+ * them.
+ */
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
@@ -8,14 +11,14 @@ import { type MutationResult, simulateMutant } from './simulate-mutant.ts'
 import { buildMutant, type Mutation, mutations } from './mutant.ts'
 import { withRows } from './mutation-table.ts'
 
-const USAGE = `Mutation testing: brings known bugs back, one at a time, until the simulation fails.
+const USAGE = `Mutation testing: reintroduces known bugs one at a time and checks that the simulation detects them.
 
-  pnpm mutations                    all mutations
-  pnpm mutations T5.1 T6            those whose names begin with these
+  pnpm mutations                    run all mutations
+  pnpm mutations T5.1 T6            run mutations with these name prefixes
 
-  --seeds 2000                      a mutant survives after so many seeds (default: 2000)
+  --seeds 2000                      maximum seeds per mutant (default: 2000)
   --workers 2                       number of threads (default: one per core)
-  --table FILE                      write the results into the table at the end of this page`
+  --table FILE                      update the results table at the end of FILE`
 
 process.exitCode = await main()
 
@@ -59,7 +62,10 @@ async function main(): Promise<number> {
   return found === chosen.length ? 0 : 1
 }
 
-/** Apart from the loop, in which esbuild's `using` would repeat one failure in every later turn. */
+/**
+ * This is a separate function because, inside a loop, esbuild's `using` transform rethrows an error
+ * in every later iteration.
+ */
 async function tryMutation(
   mutation: Mutation,
   args: ReturnType<typeof parse>,
@@ -68,7 +74,10 @@ async function tryMutation(
   return await simulateMutant(mutation, mutant, args)
 }
 
-/** A copy that cannot run at all would kill every mutant. */
+/**
+ * Checks that the unmodified build passes. Otherwise, every mutant would be falsely reported as
+ * killed.
+ */
 async function passesUnchanged(chosen: readonly Mutation[]): Promise<boolean> {
   await using unchanged = await buildMutant(null)
   for (const mutation of new Map(chosen.map((each) => [each.machine, each])).values()) {

@@ -1,7 +1,7 @@
 import type { MemberOptions } from '@coracle/cluster'
 import { expect, test } from 'vitest'
-import { Addresses } from '../src/operator/addresses.ts'
-import { found } from '../src/operator/beginnings.ts'
+import { AddressNetwork } from '../src/operator/address-network.ts'
+import { found } from '../src/operator/bootstraps.ts'
 import { Deployment } from '../src/operator/deployment.ts'
 import type { Host } from '../src/operator/host.ts'
 import { restartEach } from '../src/operator/rollouts.ts'
@@ -14,7 +14,7 @@ type Script = (deployment: Deployment, leader: Host, followers: readonly Host[])
 async function runScript(voters: number, script: Script): Promise<void> {
   const world = new World(1, 0)
   Object.assign(world.plan, { meanDelayMs: 1, loss: 0, hasBlackHoles: false })
-  const deployment = new Deployment('a', world, new Addresses(world))
+  const deployment = new Deployment('a', world, new AddressNetwork(world))
   deployment.voters = voters
   const run = async (): Promise<void> => {
     await found(deployment)
@@ -33,7 +33,7 @@ function leads({ member }: Host): boolean {
   return member?.node.status().role === 'leader'
 }
 
-test('a leader that closes right after its election leaves a majority behind', () =>
+test('preserves the quorum when a leader shuts down immediately after its election', () =>
   runScript(5, async (deployment, leader, [successor, ...others]) => {
     const { world } = deployment
     await deployment.retire(others.slice(0, 2))
@@ -43,9 +43,9 @@ test('a leader that closes right after its election leaves a majority behind', (
     await deployment.call({ mustSucceed: false })
   }))
 
-test('a voter that has restarted keeps its vote when another one is replaced', () =>
+test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // Without the preference of a founder, a closing voter loses its vote immediately.
+    // A voter that is not listed in `founders` is demoted as soon as it shuts down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
     // A closing voter notifies the leader only if the membership has a learner.
@@ -71,7 +71,7 @@ test('a voter that has restarted keeps its vote when another one is replaced', (
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
-test('a seed replays', async () => {
+test('is deterministic for a given seed', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

@@ -14,7 +14,7 @@ async function firstViolation(
   return null
 }
 
-/** A memory disk with altered storages. */
+/** Creates an in-memory disk with overridden storage methods. */
 function altered(
   { sync }: StorageWorld,
   alter: (storage: Storage, life: number) => Partial<Storage>,
@@ -64,7 +64,7 @@ describe('a custom storage', () => {
     expect(found?.property).toBe('storage contract')
   })
 
-  test('fails if it reads other entries than were written', async () => {
+  test('fails if it returns corrupted entries', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({
         async entries(from, to, options) {

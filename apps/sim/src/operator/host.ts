@@ -2,31 +2,31 @@ import { type ClusterOptions, type RunningMember, startMember } from '@coracle/c
 import type { Environment, Storage } from '@coracle/raft-core'
 import { virtualEnvironment } from '@coracle/simulator/world'
 import { memoryDisk, type MemoryDisk } from '@coracle/storage-memory'
-import type { Addresses } from './addresses.ts'
-import { Tickets } from './tickets.ts'
+import type { AddressNetwork } from './address-network.ts'
+import { SequenceMachine } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
-/** A machine: an address, a directory, and at most one process. */
+/** A simulated host with an address, a data directory and at most one process. */
 export class Host {
   address: string
   zone: string | undefined
-  /** From the end of its start until it begins to close. */
+  /** The running member, or null while it is starting, closing or stopped. */
   member: RunningMember<number> | null = null
-  /** The code of the error with which its last process ended. */
+  /** The error code from the last process exit. */
   refusal: string | null = null
-  /** What its last process has told the operator: its warnings, and its error. */
-  complaints: string[] = []
-  /** The operator has made a mistake here, so a refusal is no violation. */
+  /** Warnings and errors reported by the latest process. */
+  warnings: string[] = []
+  /** Set if the host is deliberately misconfigured, so that being rejected is not a violation. */
   mayBeRefused = false
   readonly #world: World
-  readonly #addresses: Addresses
+  readonly #addresses: AddressNetwork
   #process: object | null = null
   #disk: MemoryDisk = this.#createDisk()
   #stalledUntilMs = 0
   /** Pending while the disk hangs. */
   #sync: Promise<void> = Promise.resolve()
 
-  constructor(address: string, world: World, addresses: Addresses) {
+  constructor(address: string, world: World, addresses: AddressNetwork) {
     this.address = address
     this.#world = world
     this.#addresses = addresses
@@ -43,12 +43,12 @@ export class Host {
     const { address } = this
     this.#process = process
     this.refusal = null
-    this.complaints = []
+    this.warnings = []
     world.tally.lives += 1
     world.record('operator: start', address)
     const serve = async (): Promise<Error | null> => {
       const member = await startMember({
-        stateMachine: new Tickets(),
+        stateMachine: new SequenceMachine(),
         storage: this.openDisk(),
         address,
         network: this.#addresses.connect(isAlive),
@@ -59,11 +59,11 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Longer than any seed: a rollout must not depend on it.
+        // Effectively disabled, because rollouts must not rely on this timeout.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {
-          if (level !== 'info') this.complaints.push(message)
+          if (level !== 'info') this.warnings.push(message)
           world.record(`event: ${type}`, `${address}: ${message}`)
         },
         ...options,
@@ -86,7 +86,10 @@ export class Host {
     this.kill()
   }
 
-  /** Synchronous work of the service. What the caller does next comes before any timer or message. */
+  /**
+   * Simulates a blocked event loop. The caller resumes before any pending timer or message is
+   * processed.
+   */
   async stall(timeouts: number): Promise<void> {
     const world = this.#world
     world.record('operator: stall', this.address)
@@ -95,7 +98,7 @@ export class Host {
     await world.pass(timeouts)
   }
 
-  /** No write ends until the result is called. */
+  /** Blocks all disk writes until the returned function is called. */
   hangDisk(): () => void {
     this.#world.record('operator: disk hangs', this.address)
     let resume = (): void => {}
@@ -116,13 +119,13 @@ export class Host {
     this.#disk = this.#createDisk()
   }
 
-  /** Only while no process runs. */
+  /** Opens the storage. The host must be stopped. */
   openDisk(): Storage {
     this.#disk.crash()
     return this.#disk.open()
   }
 
-  /** An image of the directory, while no process runs. */
+  /** Clones the data directory to another host. This host must be stopped. */
   async copyDiskTo(host: Host): Promise<void> {
     const source = this.openDisk()
     const { compacted, lastIndex, hardState, owner } = await source.load()
@@ -145,7 +148,7 @@ export class Host {
   #stopped(cause: Error | null): void {
     this.kill()
     if (cause === null) return
-    this.complaints.push(cause.message)
+    this.warnings.push(cause.message)
     this.refusal = 'code' in cause ? String(cause.code) : cause.name
     this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
     if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))
@@ -153,7 +156,10 @@ export class Host {
   }
 }
 
-/** Timers keep their interval from the start, as the system's do: some rules rest on timing. */
+/**
+ * Creates an environment whose timers first fire after a full interval, like real timers. Some
+ * cluster logic depends on this timing.
+ */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,
   isAlive: () => boolean,

@@ -1,16 +1,19 @@
 import type { Report } from '../report.ts'
-import { Addresses } from './addresses.ts'
-import { BEGINNINGS } from './beginnings.ts'
+import { AddressNetwork } from './address-network.ts'
+import { BOOTSTRAPS } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import { DISASTERS } from './disasters.ts'
-import { MISHAPS } from './mishaps.ts'
+import { OUTAGES } from './outages.ts'
 import { MISTAKES } from './mistakes.ts'
 import { ROLLOUTS } from './rollouts.ts'
 import { World } from './world.ts'
 
-const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISHAPS, ...MISTAKES, ...DISASTERS })
+const OPERATIONS = Object.entries({ ...ROLLOUTS, ...OUTAGES, ...MISTAKES, ...DISASTERS })
 
-/** Runs real members through what operators do to them: rollouts, mishaps, copies and disasters. */
+/**
+ * Runs real members through operational scenarios: rollouts, infrastructure failures, cloned disks
+ * and disaster recovery.
+ */
 export function simulateOperator(options: {
   readonly seed: number
   readonly traceLines: number
@@ -21,16 +24,16 @@ export function simulateOperator(options: {
 }
 
 async function operate(world: World): Promise<void> {
-  const deployment = new Deployment('a', world, new Addresses(world))
+  const deployment = new Deployment('a', world, new AddressNetwork(world))
   const check = async (name: string): Promise<void> => {
     await deployment.whole()
     await deployment.call({ mustSucceed: false })
     world.record(`scenario: ${name}`, 'is complete')
   }
-  const [beginning, begin] = world.random.pick(Object.entries(BEGINNINGS))
+  const [beginning, begin] = world.random.pick(Object.entries(BOOTSTRAPS))
   await begin(deployment)
   await check(beginning)
-  // Seeds are short, so that there can be many.
+  // Keep each run short so that more seeds can be tested.
   const count = world.random.pick([1, 1, 2])
   for (let done = 0; done < count;) {
     const [name, operation] = world.random.pick(OPERATIONS)

@@ -1,14 +1,14 @@
 /**
- * A developer deploys a mistake while faults strike, and then the mended code. No operator touches
- * the data: a replica that refuses to start is only started again. Only if all of them refuse does the
- * developer do what their message says.
+ * Deploys a buggy release during fault injection, followed by a fix. Data is never repaired
+ * manually: a replica that fails to start is simply restarted. If all replicas fail to start, the
+ * recovery steps in the error message are followed.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
 import { injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Host, Program } from './host.ts'
-import { Payers } from './payers.ts'
+import { PaymentClients } from './payment-clients.ts'
 import { drawPlanOfMistakes, ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
@@ -19,28 +19,28 @@ export async function simulateMistakes(options: {
   const { seed, traceLines } = options
   const world = new World(seed, traceLines, drawPlanOfMistakes)
   const mistake = world.random.pick(MISTAKES)
-  return await world.run(new Developer(world, mistake).run(), {
+  return await world.run(new BuggyRollout(world, mistake).run(), {
     seed,
     plan: { ...world.plan, mistake },
   })
 }
 
-class Developer implements Program<BankReplica> {
+class BuggyRollout implements Program<BankReplica> {
   readonly #world: World
   readonly #mistake: Mistake
   readonly #fleet: Fleet<BankReplica>
-  readonly #payers: Payers
-  /** The addresses whose next start has the mistake. */
+  readonly #payers: PaymentClients
+  /** Addresses that run the buggy release on their next start. */
   readonly #deployed = new Set<string>()
-  /** The addresses that have refused to start after the mistake was withdrawn from all. */
-  readonly #refusingMended = new Set<string>()
+  /** Addresses that failed to start after the fix was deployed everywhere. */
+  readonly #rejectingFix = new Set<string>()
   #wasRefused = false
 
   constructor(world: World, mistake: Mistake) {
     this.#world = world
     this.#mistake = mistake
     this.#fleet = new Fleet(world, this)
-    this.#payers = new Payers(world, this.#fleet, mistake)
+    this.#payers = new PaymentClients(world, this.#fleet, mistake)
   }
 
   async run(): Promise<void> {
@@ -66,11 +66,11 @@ class Developer implements Program<BankReplica> {
   stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {
     const isRefusal = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
     this.#wasRefused ||= isRefusal
-    if (isRefusal && this.#deployed.size === 0) this.#refusingMended.add(address)
+    if (isRefusal && this.#deployed.size === 0) this.#rejectingFix.add(address)
     return isRefusal
   }
 
-  /** Some members get the mistake. The mended code then reaches one after the other. */
+  /** Deploys the bug to some members, then rolls out the fix one member at a time. */
   async #rollOut(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -80,26 +80,27 @@ class Developer implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // If every member had the mistake, none may be left that knows the state without a replay.
+    // If every member ran the buggy release, they may all need a log replay to rebuild the state.
     const wasEverywhere = this.#deployed.size === hosts.length
     const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Members that the mistake keeps from starting may be needed for a majority.
+      // Do not wait if the quorum may depend on members that cannot start until they are fixed.
       await world.eventually(
         `${host.address} serves the mended code`,
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
       )
     }
-    if (allRefuse()) await this.#takeWayOut()
+    if (allRefuse()) await this.#followRecoverySteps()
   }
 
   /**
-   * The mistake has answered calls and crashed, and the mended code would replay them to another state.
-   * The refusal says to start the previous code once more and to close it.
+   * Follows the recovery steps in the error message: start the previous release again and shut it
+   * down cleanly. This is needed after a crash if the fixed code would replay acknowledged commands
+   * to a different state.
    */
-  async #takeWayOut(): Promise<void> {
+  async #followRecoverySteps(): Promise<void> {
     this.#world.record('scenario: the way out of a refusal', 'begins')
     await this.#stopAll({ isCrash: true })
     this.#deployEverywhere()
@@ -107,7 +108,7 @@ class Developer implements Program<BankReplica> {
     await this.#withdrawEverywhere()
   }
 
-  /** All members stop, and start with the mistake. Then it is withdrawn in the same way. */
+  /** Deploys the bug and then the fix, each with a full cluster restart. */
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -116,26 +117,25 @@ class Developer implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
-    // Several members start at different moments, and so count as divided: they warn, and do not refuse.
+    // Only crash a single-member cluster. Staggered starts in a larger cluster count as mixed code
+    // versions, which causes a warning instead of a startup error.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
-    await (mayCrash ? this.#crashIntoMendedCode() : this.#withdrawEverywhere())
+    await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())
   }
 
-  async #crashIntoMendedCode(): Promise<void> {
+  async #crashAndDeployFix(): Promise<void> {
     const { hosts } = this.#fleet
     await this.#stopAll({ isCrash: true })
     this.#deployed.clear()
     for (const host of hosts) host.start()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await this.#world.eventually('all serve, or all refuse', () => serves() || this.#allRefuse)
-    if (this.#allRefuse) await this.#takeWayOut()
+    if (this.#allRefuse) await this.#followRecoverySteps()
   }
 
   get #allRefuse(): boolean {
-    return this.#fleet.hosts.every(
-      (host) => this.#refusingMended.has(host.address) && !host.replica,
-    )
+    return this.#fleet.hosts.every((host) => this.#rejectingFix.has(host.address) && !host.replica)
   }
 
   #deployEverywhere(): void {
@@ -145,7 +145,8 @@ class Developer implements Program<BankReplica> {
   }
 
   async #withdrawEverywhere(): Promise<void> {
-    // What the mistake has answered is history now, which the mended code could not replay.
+    // Shut down cleanly, because the fixed code cannot replay commands acknowledged by the buggy
+    // release.
     await this.#stopAll({ isCrash: false })
     this.#deployed.clear()
     for (const host of this.#fleet.hosts) host.start()

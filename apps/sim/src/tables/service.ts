@@ -1,4 +1,4 @@
-/** One process of a service: its database, its callers, a worker and a live query. */
+/** An application process with a database handle, clients, a queue worker and a live query. */
 import { ClientError } from '@coracle/etcd-client'
 import {
   type OpenDatabase,
@@ -20,7 +20,13 @@ import {
   type VirtualCluster,
   VirtualLink,
 } from '@coracle/test-fixtures/tables'
-import { DELETED, type Ledger, type Logged, type Operation, PREFIX } from './ledger.ts'
+import {
+  DELETED,
+  type SerializabilityChecker,
+  type Logged,
+  type Operation,
+  PREFIX,
+} from './serializability-checker.ts'
 import { type Held, stealLock } from './lock.ts'
 import type { World } from './world.ts'
 
@@ -42,46 +48,46 @@ const TABLES: {
   jobs: queue<number>(),
 }
 
-/** The release before the indexes. */
+/** The previous schema, which has no indexes. */
 const EARLIER_TABLES = { ...TABLES, rows: table() } as unknown as typeof TABLES
 
 const MAX_REQUEST_BYTES = 16_384
-/** A call ends this much after its timeout at the latest. */
+/** Maximum time by which a request may overrun its timeout. */
 const GRACE_MS = 1_002
 
 export interface Parts {
   readonly world: World
   readonly cluster: VirtualCluster
-  readonly ledger: Ledger
+  readonly checker: SerializabilityChecker
 }
 
 export interface CallOptions {
   readonly timeoutMs?: number
-  /** The caller gives up after so long. */
+  /** Aborts the request after this delay. */
   readonly abortMs?: number
-  /** It also writes a row that takes more than half of a commit. */
+  /** Also writes a padding row that uses over half of the request size limit. */
   readonly isLarge?: boolean
 }
 
 export class Service {
   readonly link: VirtualLink
   readonly db: OpenDatabase<typeof TABLES>
-  /** The latest result of its live query. */
+  /** The latest live query result. */
   shown: unknown
   readonly #isStrict: boolean
   readonly #world: World
   readonly #cluster: VirtualCluster
-  readonly #ledger: Ledger
+  readonly #checker: SerializabilityChecker
   readonly #calls = new Set<Operation>()
 
   constructor(
-    { world, cluster, ledger }: Parts,
+    { world, cluster, checker }: Parts,
     delayMs: number,
     { hasIndexes = true }: { readonly hasIndexes?: boolean } = {},
   ) {
     this.#world = world
     this.#cluster = cluster
-    this.#ledger = ledger
+    this.#checker = checker
     this.link = new VirtualLink(world, cluster, delayMs)
     this.link.hasLocalMember = world.random.chance(0.5)
     this.link.onRequest = (fault) => {
@@ -99,7 +105,10 @@ export class Service {
     world.tally.lives++
   }
 
-  /** Resolves when its indexes are ready. From then on it may work, and follow the rows. */
+  /**
+   * Waits for the indexes to be ready, then starts the worker and live query if the plan enables
+   * them.
+   */
   async start(): Promise<void> {
     await this.db.ready()
     if (!this.#world.plan.hasFollowers) return
@@ -109,7 +118,7 @@ export class Service {
 
   crash(): void {
     this.link.isAlive = false
-    for (const operation of this.#calls) this.#ledger.end(operation, 'unknown')
+    for (const operation of this.#calls) this.#checker.end(operation, 'unknown')
   }
 
   async cutOff(reach: 'refused' | 'silent', ms: number): Promise<void> {
@@ -119,21 +128,24 @@ export class Service {
   }
 
   /**
-   * Deletes a row as a full database allows: without a put. `meanwhile` fills the database. In place of a
-   * row in the log, the call deletes one that was put there for it.
+   * Runs a delete-only transaction after `meanwhile` fills the database. Puts are rejected at that
+   * point, so the transaction records its commit by deleting a token instead of writing a log row.
    */
   async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
-    const operation = this.#ledger.begin([{ type: 'delete', key }])
+    const operation = this.#checker.begin([{ type: 'delete', key }])
     const { id } = operation
     await this.#cluster.admin.client.put(`${PREFIX}tokens/${id}`, `${id}`)
     await using _ = await meanwhile()
     const deleted = this.db.transaction(
       ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
     )
-    this.#ledger.end(operation, (await toOutcome(deleted))[0])
+    this.#checker.end(operation, (await toOutcome(deleted))[0])
   }
 
-  /** Makes a call, and repeats it under its idempotency key if it has one. Returns the code of a failure. */
+  /**
+   * Runs a transaction, retrying an unknown outcome if it has an idempotency key. Returns the error
+   * code, or null.
+   */
   async call(
     steps: readonly Step[],
     { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},
@@ -143,7 +155,7 @@ export class Service {
       mayWrite(steps) && random.chance(0.15) ? await stealLock(this.link.client) : undefined
     const isQuery = !mayWrite(steps) && random.chance(0.5)
     const consistency = isQuery && random.chance(0.3) ? 'local' : 'linearizable'
-    const operation = this.#ledger.begin(steps, { caller: this, isLocal: consistency === 'local' })
+    const operation = this.#checker.begin(steps, { caller: this, isLocal: consistency === 'local' })
     const idempotencyKey = mayWrite(steps) && random.chance(0.2) ? `${operation.id}` : undefined
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
@@ -169,7 +181,7 @@ export class Service {
     }
     if (!this.link.isAlive) return null
     this.#calls.delete(operation)
-    this.#ledger.end(operation, outcome)
+    this.#checker.end(operation, outcome)
     if (code !== null) this.#world.coverage.add(`error: ${code}`)
     return code
   }

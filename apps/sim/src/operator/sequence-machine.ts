@@ -1,7 +1,10 @@
 import type { StateMachine } from '@coracle/raft-core'
 
-/** Hands out the numbers from 1, one to each call, however often the call is repeated. */
-export class Tickets implements StateMachine<number> {
+/**
+ * A state machine that issues sequence numbers starting at 1. Retried requests receive the same
+ * number.
+ */
+export class SequenceMachine implements StateMachine<number> {
   readonly durableIndex = 0
   #calls: number[] = []
 
