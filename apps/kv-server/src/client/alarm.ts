@@ -34,7 +34,7 @@ export const alarm: CommandGroup = { commands: { list, disarm } }
 function wordAlarms(alarms: readonly AlarmMember[], { hex }: Style): Wording {
   return {
     simple: alarms.map((each) => {
-      // etcdctl leaves out an ID of 0.
+      // etcdctl omits a member ID of 0.
       const id = toUnsigned(each.memberID)
       return `${id === 0n ? '' : `memberID:${id} `}alarm:${nameType(each)}`
     }),

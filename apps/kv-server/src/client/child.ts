@@ -1,4 +1,4 @@
-/** The program that `lock` or `watch` runs. */
+/** Spawns the child process for `lock` and `watch`. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants as access } from 'node:fs'
@@ -13,7 +13,10 @@ export interface Child {
 
 export interface ChildOptions {
   readonly variables: Readonly<Record<string, string>>
-  /** Whether it leads a process group, in a session without a terminal. Default: false. */
+  /**
+   * Runs the child in a new process group and session, without a controlling terminal. Default:
+   * false.
+   */
   readonly hasOwnGroup?: boolean
 }
 
@@ -31,7 +34,7 @@ export async function startChild(
   try {
     const env = { ...process.env, ...variables }
     const child = spawn(file, args, { stdio: 'inherit', env, detached: hasOwnGroup })
-    // Some failures to start are thrown, and others emitted.
+    // `spawn` throws some errors synchronously and emits the others as events.
     await once(child, 'spawn')
     const exit = once(child, 'exit').then(() => ({
       code: child.exitCode ?? toExitCode(child.signalCode as NodeJS.Signals),
@@ -44,14 +47,15 @@ export async function startChild(
   }
 }
 
-/** As a shell reports a process that the signal ended. */
+/** Converts a signal to an exit code by the shell convention: 128 + signal number. */
 export function toExitCode(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal]
 }
 
 /**
- * Where this command ignores SIGHUP, its program does too; Node cannot pass that on by itself. A program
- * that cannot run is started directly, so that its failure is not taken for an exit code.
+ * Wraps the command in `nohup` if this process ignores SIGHUP, because Node.js children do not
+ * inherit that disposition. A program that is not executable is left unwrapped, so that it fails
+ * with a spawn error instead of an exit code.
  */
 function survivingHangUp(command: readonly string[]): readonly string[] {
   const isWrapped = !IS_ON_TERMINAL && ['nohup', command[0] ?? ''].every(canRun)

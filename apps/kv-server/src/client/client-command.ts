@@ -1,32 +1,32 @@
-/** What a command that talks to a cluster consists of. */
+/** Types for defining client commands. */
 import type { EtcdClient, EtcdClientOptions } from '@coracle/etcd-client'
 import type { Option } from 'commander'
 import type { Format, Style } from './formats.ts'
 
 export interface ClientCommand<Flags = object, Answers = object> {
-  /** In commander's syntax: `<key> [value]`. */
+  /** Positional arguments in commander syntax, such as `<key> [value]`. */
   readonly operands?: string
   readonly description: string
   readonly options?: readonly Option[]
-  /** Those besides `simple`. */
+  /** Supported output formats in addition to `simple`. */
   readonly formats: readonly Format[]
-  /** Asks the user before the password of `--user` is asked for. The answers join the flags. */
+  /** Prompts for input before the `--user` password prompt. The result is merged into the flags. */
   ask?(operands: readonly string[], flags: Flags): Promise<Answers>
-  /** May resolve with an exit code. Default 0. */
+  /** Runs the command and resolves with its exit code (0 if undefined). */
   run(context: Context<Flags & Answers>): Promise<number | void>
 }
 
-/** Commands with the same first word, by their second. */
+/** A group of subcommands, keyed by name. */
 export interface CommandGroup {
   readonly commands: Readonly<Record<string, ClientCommand>>
 }
 
 export interface Context<Flags> {
   readonly etcd: EtcdClient
-  /** Those of `etcd`, for clients of single members. */
+  /** The options used to create `etcd`. Reused to connect to individual members. */
   readonly clientOptions: EtcdClientOptions
   readonly flags: Flags & Style
   readonly operands: readonly string[]
-  /** The last operands, which followed `--`. */
+  /** The operands after `--`. */
   readonly afterDashes: readonly string[]
 }

@@ -1,13 +1,13 @@
 /**
- * The commands that talk to a cluster. The build makes one file of this module and all that it imports,
- * so it shares no class and no state with the rest of the program.
+ * Entry point for the client commands. This module is bundled separately with its dependencies, so
+ * it shares no classes or state with the rest of the program.
  */
 import type { Run } from '../base/arguments/command.ts'
 import { reportUsageError } from '../base/arguments/usage.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { runClientCommand } from './run.ts'
 
-/** Only the modules of the chosen command are evaluated. */
+/** Commands are loaded lazily. */
 const COMMANDS: Readonly<Record<string, () => Promise<ClientCommand | CommandGroup>>> = {
   get: async () => (await import('./get.ts')).get,
   put: async () => (await import('./put.ts')).put,

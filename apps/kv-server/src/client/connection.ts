@@ -1,4 +1,4 @@
-/** The flags and variables of etcdctl that say how to reach a cluster. */
+/** etcdctl-compatible connection flags and environment variables. */
 import {
   type ClientEvent,
   type ClientTls,
@@ -14,7 +14,7 @@ import { blameFlags, readAuthorities, readPair } from '../base/certificates/file
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
-/** Times are in milliseconds. */
+/** Durations are in milliseconds. */
 export interface ConnectionFlags {
   readonly endpoints: readonly string[]
   readonly cacert?: string
@@ -33,7 +33,7 @@ export interface ConnectionFlags {
 }
 
 const LOCAL: readonly string[] = ['127.0.0.1:2379']
-/** As in etcd's client: servers reject more frequent pings. */
+/** Servers reject more frequent pings. etcd's client has the same minimum. */
 const MIN_KEEPALIVE_MS = 10_000
 
 export function addConnectionFlags(command: Command): Command {
@@ -62,7 +62,10 @@ export function addConnectionFlags(command: Command): Command {
   return command
 }
 
-/** Reads the files and asks for the password. Rejects with a UsageError or a CertificateError. */
+/**
+ * Loads the TLS files and prompts for a password if needed. Rejects with a UsageError or a
+ * CertificateError.
+ */
 export async function readClientOptions(
   flags: ConnectionFlags,
   log?: ReloadLog,
@@ -90,13 +93,13 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
 }
 
 function addEndpoints(text: string, before: readonly string[]): readonly string[] {
-  // A list that a script has built in a loop often ends with a comma.
+  // Ignore empty items, because script-generated lists often have a trailing comma.
   const endpoints = text.split(',').filter((endpoint) => endpoint.trim() !== '')
   if (endpoints.length === 0) throw new InvalidArgumentError('It must name a member.')
   return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 
-/** Undefined if no flag enables TLS. */
+/** Returns undefined if no flag enables TLS. */
 async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')

@@ -15,7 +15,7 @@ import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
 import { print } from './output.ts'
 
-/** The largest limit that etcd recommends. */
+/** The maximum request size that etcd recommends. */
 const MAX_REQUEST_BYTES = 10 << 20
 
 export const consoleCommand: ClientCommand<{ readonly port: number }> = {
@@ -26,14 +26,15 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     if (flags.port > 0xffff) throw new UsageError('--port must be at most 65535')
     await using clients = new ClusterClients(clientOptions)
     const etcd = clients.any
-    // A wrong endpoint or certificate is reported here; the page asks for a missing login.
+    // Fail early on a bad endpoint or certificate. Authentication errors are handled by the login
+    // page.
     await etcd.status().catch((error: unknown) => {
       if (!['unauthenticated', 'denied'].includes(toFailure(error).reason)) throw error
     })
     const { consoleRoutes } = await import('../console/routes.ts')
     const routes = consoleRoutes({
       etcd,
-      // The token of the page's user takes the place of the command's login.
+      // A token from the browser overrides the command-line credentials.
       connect: (metadata) =>
         etcdClient({ ...clientOptions, metadata, ...(metadata['token'] && { user: undefined }) }),
       clients,
@@ -53,7 +54,10 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
   },
 }
 
-/** The secret `base` keeps out other users of the machine, and the host name keeps out DNS rebinding. */
+/**
+ * Requires the secret `base` path to exclude other local users, and checks the Host header to
+ * prevent DNS rebinding.
+ */
 function guarded(base: string, routes: Routes): RequestListener {
   return (request, response) => {
     const { url = '', headers } = request

@@ -10,7 +10,7 @@ export const defrag: ClientCommand<ClusterFlag> = {
   options: [CLUSTER],
   async run(context) {
     let hasFailed = false
-    // One after the other, because a member of etcd serves nothing meanwhile.
+    // Defragment sequentially, because etcd blocks all requests to a member while defragmenting it.
     for (const endpoint of await listEndpoints(context)) {
       const { error, tookMs } = await askEndpoint(context, endpoint, (one) => one.defragment())
       const what = `etcd member[${endpoint}]. took ${formatGoDuration(tookMs)}`

@@ -22,7 +22,7 @@ interface Flags extends RangeFlags {
   readonly range?: boolean
 }
 
-/** `del a b` looks as if it deleted two keys. */
+/** Delay before a range delete, because `del a b` is easily mistaken for deleting two keys. */
 const WARNING_SECONDS = 2
 
 export const del: ClientCommand<Flags> = {
@@ -41,7 +41,10 @@ export const del: ClientCommand<Flags> = {
   },
 }
 
-/** Gives the user time to cancel a deletion of more than may be meant. */
+/**
+ * Builds the delete request. Warns and pauses first, so that the user can cancel an unintended
+ * range delete.
+ */
 export async function prepareDeletion(
   operands: readonly Bytes[],
   flags: Flags,

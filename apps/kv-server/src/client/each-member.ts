@@ -1,4 +1,4 @@
-/** For the commands that concern single members, and so ask each endpoint by itself. */
+/** Helpers for commands that query each endpoint individually. */
 import { ClientError, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Option } from 'commander'
 import type { Context } from './client-command.ts'
@@ -17,12 +17,12 @@ export type Answer<Result> = { readonly endpoint: string; readonly tookMs: numbe
 
 export async function listEndpoints(context: Context<ClusterFlag>): Promise<readonly string[]> {
   if (!context.flags.cluster) return [context.clientOptions.endpoints ?? []].flat()
-  // From what one member knows, so that this also works while the cluster has no quorum.
+  // Use a serializable read, which works without a quorum.
   const { members } = await context.etcd.members.list({ serializable: true })
   return members.flatMap(({ clientUrls }) => clientUrls)
 }
 
-/** Runs `ask` with a client that never turns to another endpoint. */
+/** Runs `ask` with a client pinned to one endpoint. */
 export async function askEndpoint<Result>(
   { clientOptions }: Context<object>,
   endpoint: string,
@@ -38,7 +38,7 @@ export async function askEndpoint<Result>(
   }
 }
 
-/** Asks all at once, so that members that are down cost one timeout together. */
+/** Queries all endpoints concurrently, so that timeouts do not add up. */
 export async function askEach<Result>(
   context: Context<ClusterFlag>,
   ask: (member: EtcdClient) => Promise<Result>,

@@ -10,7 +10,7 @@ import { printKey } from './get.ts'
 import { parseQueueName, type QueueName } from './operands.ts'
 import { warn } from './output.ts'
 
-/** That of etcdctl, in seconds. */
+/** Lease TTL in seconds, the same as in etcdctl. */
 const TTL = 60
 
 export const elect: ClientCommand<{ readonly listen?: boolean }> = {
@@ -24,7 +24,8 @@ Exits with 1 if leadership is lost.`,
     const election = parseQueueName('an election', path)
     if ((proposal === undefined) !== (context.flags.listen ?? false))
       throw new UsageError('elect takes either a proposal or --listen')
-    // Both go on through any outage, so a wrong endpoint must show before they begin.
+    // Check connectivity first, because both modes retry indefinitely and would hide a bad
+    // endpoint.
     await coordination(context.etcd, { prefix: election.prefix }).leader(election.name)
     return proposal === undefined
       ? listen(context, election)
@@ -55,7 +56,8 @@ async function campaign(
     hasLed = true
     await printKey(context, grant.key)
     if (!grant.signal.aborted) await once(grant.signal, 'abort')
-    // A script has taken the output for its turn, so this must end, and not campaign again.
+    // Exit instead of campaigning again: the calling script assumes that it is the leader while
+    // this process runs.
     if (!stop.aborted) lost.abort(grant.signal.reason)
   })
   lost.signal.throwIfAborted()

@@ -10,7 +10,7 @@ import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
 import { printError, printIfRead } from './output.ts'
 
-/** With the names, and in the order, of etcdctl's JSON. */
+/** Field names and order match etcdctl's JSON output. */
 interface Health {
   readonly endpoint: string
   readonly health: boolean
@@ -31,14 +31,15 @@ export const health: ClientCommand<ClusterFlag> = {
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)
     if (unhealthy.length === 0) return 0
-    // Scripts search the output for exactly this.
+    // Scripts match this exact string.
     printError('Error: unhealthy cluster')
     return 1
   },
 }
 
 async function fetchAlarms(member: EtcdClient): Promise<readonly string[]> {
-  // Any user may check: a member that denies the read has answered, and the list needs a quorum too.
+  // Ignore permission errors so that any user can run the check. Listing alarms still verifies the
+  // quorum.
   await member.get('health').catch(ignoring(permissionDenied))
   return (await member.alarms.list()).map(({ type }) => type)
 }

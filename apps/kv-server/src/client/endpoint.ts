@@ -1,4 +1,4 @@
-/** `coracle endpoint`: what each member says of itself. */
+/** `coracle endpoint`: per-member health, status and hash. */
 import { toBigInt, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import type { HashKVResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'
@@ -12,12 +12,12 @@ import { whole } from './flags.ts'
 import { fieldLines, formatJson, headerFields, type Style } from './formats.ts'
 import { printError, printIfRead } from './output.ts'
 
-/** How the responses of one method are shown. */
+/** Describes how to format an RPC's responses. */
 interface Report<Response> {
-  /** The method, whose name is also that of the response in JSON. */
+  /** The RPC name, also used as the response key in JSON output. */
   readonly method: 'Status' | 'HashKV'
   readonly subject: string
-  /** By their titles, the cells after that of the endpoint. */
+  /** Formatters for the columns after ENDPOINT, keyed by column title. */
   readonly columns: Readonly<Record<string, (response: Response) => string | bigint | boolean>>
   readonly fields: (response: Response, endpoint: string) => Parameters<typeof fieldLines>[0]
 }

@@ -1,4 +1,4 @@
-/** What the user is told when a command fails: why, whether it took effect, and what to do. */
+/** Formats command errors with the cause, whether the request took effect, and a suggested fix. */
 import { ClientError, Code } from '@coracle/etcd-client'
 import { type EtcdError, noLeader, userEmpty } from '@coracle/etcd-protocol/errors'
 import { invocation } from '../base/terminal/invocation.ts'
@@ -9,12 +9,12 @@ export function describeFailure(error: unknown): string {
   return advice === null ? message : `${message}\n${advice}`
 }
 
-/** By its text: the codes of etcd's errors differ between its versions. */
+/** Matches an etcd error by message, because status codes vary between etcd versions. */
 export function isRefusal(error: unknown, refusal: EtcdError): boolean {
   return error instanceof ClientError && error.message === refusal.message
 }
 
-/** For `catch`: lets all other errors through. */
+/** Returns a `catch` handler that ignores the given error and rethrows all others. */
 export function ignoring(refusal: EtcdError): (error: unknown) => void {
   return (error) => {
     if (!isRefusal(error, refusal)) throw error

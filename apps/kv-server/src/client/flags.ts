@@ -1,14 +1,16 @@
-/** Flags in the syntax of etcdctl, on top of commander. */
+/** etcdctl-style flag parsing, built on commander. */
 import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { toUsageError } from '../base/arguments/usage.ts'
 import { parseDuration } from '../base/text/duration.ts'
 
 const BOOLEAN = ' [boolean]'
 
-/** `--name`, `--name=true` or `--name=false`, and `-x` for a letter `x`. */
+/**
+ * Defines a boolean flag: `--name`, `--name=true` or `--name=false`, with an optional short form.
+ */
 export function toggle(name: string, description: string, letter?: string): Option {
   const option = new Option(`${letter ? `-${letter}, ` : ''}--${name}${BOOLEAN}`, description)
-  // commander would take `--no-password` for the opposite of `--password`.
+  // Prevent commander from treating `--no-password` as the negation of `--password`.
   option.negate = false
   return option.argParser((text) => {
     if (/^(?:1|t|true)$/i.test(text)) return true
@@ -24,7 +26,7 @@ export function whole(name: string, description: string): Option {
   })
 }
 
-/** Its value is in milliseconds. */
+/** Defines a duration flag, parsed to milliseconds. */
 export function duration(name: string, description: string, initial: string): Option {
   return new Option(`--${name} <duration>`, description)
     .default(parseDuration(initial), initial)
@@ -35,7 +37,7 @@ export function duration(name: string, description: string, initial: string): Op
     })
 }
 
-/** Takes a name of `values` in any case, and gives what it stands for. */
+/** Defines an enum flag that accepts the keys of `values`, case-insensitively. */
 export function named(
   name: string,
   description: string,
@@ -58,17 +60,21 @@ export function consistency(): Option {
     .default('l')
 }
 
-/** `--dial-timeout` defaults to `ETCDCTL_DIAL_TIMEOUT`, unless that is empty. */
+/**
+ * Binds a flag to its environment variable, such as `ETCDCTL_DIAL_TIMEOUT`. Empty variables are
+ * ignored.
+ */
 export function withVariable(option: Option): Option {
   const name = `ETCDCTL_${option.name().toUpperCase().replaceAll('-', '_')}`
   return process.env[name] ? option.env(name) : option
 }
 
-/** False if it has printed the help. Throws a UsageError. */
+/** Returns false if help was printed. Throws a UsageError for invalid arguments. */
 export function parseFlags(command: Command, args: readonly string[]): boolean {
   const toggles = command.options.filter(({ flags }) => flags.endsWith(BOOLEAN))
   const end = args.includes('--') ? args.indexOf('--') : args.length
-  // commander would take the word after a toggle for its value, and the `=` of `-w=json` for a part of one.
+  // Normalise the arguments. Otherwise commander consumes the argument after a boolean flag, and
+  // parses `-w=json` as the value `=json`.
   const explicit = (arg: string): string => {
     const given = toggles.find(({ long, short }) => arg === long || arg === short)
     return given ? `${given.long}=true` : arg.replace(/^(-\w)=(?=.)/, '$1')

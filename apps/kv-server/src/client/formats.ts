@@ -1,4 +1,4 @@
-/** Messages in the output formats of etcdctl. */
+/** Formats responses in etcdctl's output formats. */
 import type { Bytes } from '@coracle/etcd-client'
 import {
   enumOf,
@@ -25,12 +25,12 @@ export interface Style {
 const ID_FIELDS = ['cluster_id', 'member_id', 'ID']
 const ZEROS = ['0', 'false', '""', '[]']
 
-/** One line of text and of keys, which need not be UTF-8. */
+/** Concatenates strings and raw bytes, which may not be valid UTF-8. */
 export function joinBytes(parts: readonly Bytes[]): Uint8Array {
   return Buffer.concat(parts.map((part) => Buffer.from(part)))
 }
 
-/** `simple`: a line for the key, and one for the value. */
+/** Formats a key-value pair for `simple` output, with the key and value on separate lines. */
 export function pairLines(
   { key, value }: Pick<KeyValue, 'key' | 'value'>,
   style: Style,
@@ -40,8 +40,9 @@ export function pairLines(
 }
 
 /**
- * `json`, as Go writes its structs: without zero values, bytes in base64, and 64-bit integers as numbers
- * with all their digits, which `JSON.stringify` cannot do. With `hex`, ids are strings.
+ * Serialises a message like Go's JSON encoder: zero values are omitted, bytes are base64, and
+ * 64-bit integers keep full precision (unlike with `JSON.stringify`). With `hex`, IDs are
+ * hexadecimal strings.
  */
 export function formatJson(type: string, message: object, style: Pick<Style, 'hex'> = {}): string {
   const members = fieldsOf(type).flatMap((field) => {
@@ -53,7 +54,7 @@ export function formatJson(type: string, message: object, style: Pick<Style, 'he
     return ZEROS.includes(text) ? [] : [`"${field.name}":${text}`]
   })
   const object = `{${members.join(',')}}`
-  // Go has a field for the oneof itself.
+  // Go wraps a oneof in an extra field.
   return type === 'etcdserverpb.ResponseOp' ? `{"Response":${object}}` : object
 }
 
@@ -70,7 +71,7 @@ function formatJsonValue(
   return isMessage ? formatJson(type, value as object, style) : JSON.stringify(value)
 }
 
-/** `fields`: a line for each. */
+/** Formats `fields` output, one field per line. */
 export function fieldLines(
   fields: Readonly<Record<string, string | bigint | boolean>>,
   prefix = '',

@@ -75,7 +75,7 @@ export function toRangeRequest(operands: readonly Bytes[], flags: Flags): Init<w
   }
 }
 
-/** Prints a key as `get` does. */
+/** Fetches a key and prints it in the same format as `get`. */
 export async function printKey({ etcd, flags }: Context<object>, key: string): Promise<void> {
   const response = await etcd.raw.call('etcdserverpb.KV/Range', toRangeRequest([key], {}))
   await print(formatRange(response, flags))

@@ -96,7 +96,7 @@ async function printRenewal(
 ): Promise<void> {
   const simple = [`lease ${formatId(ID)} keepalived with TTL(${ttl})`]
   if (flags.writeOut === 'simple') return print(simple)
-  // A renewal by the client does not tell the header.
+  // `leases.renew` does not return the response header, so fetch it separately.
   const { header } = await etcd.raw.call('etcdserverpb.Lease/LeaseTimeToLive', { ID })
   const wording = {
     simple,
@@ -133,7 +133,7 @@ function wordTimeToLive(
   }
 }
 
-/** For leases, etcdctl prints types of its client, in which the header's fields stand among the others. */
+/** Inlines the header fields, as etcdctl does in its JSON output for leases. */
 function flatJson(header: ResponseHeader | null, members: string): string {
   const ofHeader = formatJson('etcdserverpb.ResponseHeader', header ?? {}).slice(1, -1)
   return `{${ofHeader}${ofHeader === '' ? '' : ','}${members}}`

@@ -14,7 +14,10 @@ import { warn } from './output.ts'
 import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
 
 const POLL_MS = 20
-/** A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up". */
+/**
+ * Signals forwarded to the child. A terminal already delivers SIGINT to it, and many programs treat
+ * a second SIGINT as a forced quit.
+ */
 const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM', 'SIGHUP']
@@ -52,14 +55,14 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
 }
 
 /**
- * The lock is held until the program has exited, also after a signal. If the program does not end by itself,
- * nothing that it has started may work on beside the next holder.
+ * Holds the lock until the child exits, even after a signal. If the child is terminated, its
+ * descendants are killed too, so that they cannot overlap with the next lock holder.
  */
 async function runUnder(
   { key, token, signal }: Grant,
   program: readonly string[],
 ): Promise<number> {
-  // In a group of its own, a program cannot use the terminal to ask for a password.
+  // Share the process group on a terminal, because a detached child cannot prompt for a password.
   const hasOwnGroup = !IS_ON_TERMINAL && process.platform !== 'win32'
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })

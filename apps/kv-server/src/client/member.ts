@@ -65,7 +65,10 @@ const add: ClientCommand<AddFlags> = {
   },
 }
 
-/** A leader that does not know the method says that it does not lead, and its follower waits for another. */
+/**
+ * Adds a version hint. An older leader rejects the unknown RPC as "not leader", so the forwarding
+ * follower waits for a new leader and the outcome is unknown.
+ */
 function adviseOnPromotion(error: unknown): never {
   const mayBeUnknown =
     error instanceof ClientError &&

@@ -1,4 +1,4 @@
-/** Ranges of keys, ids, numbers and names on the command line. */
+/** Parses positional arguments: key ranges, IDs, numbers and names. */
 import type { Bytes, Keys } from '@coracle/etcd-client'
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
 import { UsageError } from '../base/arguments/usage.ts'
@@ -8,7 +8,10 @@ export interface RangeFlags {
   readonly fromKey?: boolean
 }
 
-/** The name of a lock or an election, cut for `coordination`, whose names have no `/`. */
+/**
+ * A lock or election name split at the last `/`, because `coordination` names cannot contain
+ * slashes.
+ */
 export interface QueueName {
   readonly prefix: string
   readonly name: string
@@ -22,7 +25,7 @@ export function parseKeys(
     throw new UsageError('--prefix, --from-key and a second key exclude each other')
   if (prefix) return { prefix: key }
   if (fromKey) return { from: key }
-  // An unset variable of a script must not select everything up to the second key.
+  // Reject an empty key, so that an unset shell variable cannot select every key before range_end.
   if (key.length === 0) throw new UsageError('the key is empty; "" --prefix selects all keys')
   return end === undefined ? key : { from: key, to: end }
 }
@@ -37,7 +40,9 @@ export function parseWhole(what: string, text = ''): number {
   throw new UsageError(`the ${what} must be a whole number, not "${text}"`)
 }
 
-/** Of a user or a role. etcd refuses an empty one with the error for a missing login, which misleads. */
+/**
+ * Validates a user or role name. etcd reports an empty name with a misleading authentication error.
+ */
 export function parseName(text = ''): string {
   if (text === '') throw new UsageError('the name of a user or role must not be empty')
   return text

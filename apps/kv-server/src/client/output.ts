@@ -1,11 +1,16 @@
-/** Standard output. A pipe gets the bytes as they are; a terminal gets no control characters. */
+/**
+ * Writes command output. Control characters are escaped on a terminal; piped output is unmodified.
+ */
 import type { Bytes } from '@coracle/etcd-client'
 import { printable } from '../base/text/escapes.ts'
 
 const BATCH_BYTES = 64 * 1024
 const NEWLINE = Buffer.from('\n')
 
-/** Resolves when the system has taken all lines: a slow reader holds the command back, and loses nothing at its exit. */
+/**
+ * Resolves once all lines are flushed. This applies backpressure and prevents truncated output on
+ * exit.
+ */
 export async function print(lines: Iterable<Bytes>): Promise<void> {
   let batch: Uint8Array[] = []
   let size = 0
@@ -21,14 +26,14 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
   if (size > 0) await write(batch)
 }
 
-/** Like `print`, for a command that must finish, and give its exit code, also if the reader has left. */
+/** Like `print`, but ignores EPIPE so that the command can finish and return its exit code. */
 export async function printIfRead(lines: Iterable<Bytes>): Promise<void> {
   await print(lines).catch((error: unknown) => {
     if (!hasReaderLeft(error)) throw error
   })
 }
 
-/** As `head` does, once it has all it wants. */
+/** Whether the reader closed the pipe early, as `head` does. */
 export function hasReaderLeft(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EPIPE'
 }
@@ -37,7 +42,9 @@ export function warn(message: string): void {
   printError(`coracle: ${message}`)
 }
 
-/** A line on standard error without the name of the command, where scripts expect that of etcdctl. */
+/**
+ * Writes a line to stderr without the `coracle:` prefix, for scripts that parse etcdctl's output.
+ */
 export function printError(line: string): void {
   process.stderr.write(`${printable(line)}\n`)
 }

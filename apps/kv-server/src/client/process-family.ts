@@ -1,25 +1,30 @@
-/** A process together with those that it has started, such as the running step of a shell script. */
+/** Sends signals to a process and its descendants. */
 import { spawn, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 
 export interface ProcessFamily extends Disposable {
-  /** Returns whether any process was left. Signal 0 only asks. */
+  /** Returns whether any process was still alive. Signal 0 only checks for existence. */
   kill(signal: NodeJS.Signals | 0): boolean
 }
 
-/** From SIGTERM to SIGKILL. */
+/** Grace period between SIGTERM and SIGKILL. */
 export const GRACE_SECONDS = 5
 
-/** Ends the group if its input ends without a line, as it does when this process is killed. */
+/**
+ * Watchdog script. Kills the process group if stdin closes without a newline, which means that this
+ * process died.
+ */
 const GUARD = `read -r _ || { kill -TERM -$0 && sleep ${GRACE_SECONDS} && kill -KILL -$0; }`
 
-/** The process group that `pid` leads. Until disposal, it does not outlive this process. */
+/**
+ * Wraps the process group led by `pid`. The group is killed if this process dies before disposal.
+ */
 export function processGroup(pid: number): ProcessFamily {
   const guard = spawn('/bin/sh', ['-c', GUARD, String(pid)], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })
-  // An image without a shell has no guard.
+  // Continue without the watchdog if the container image has no shell.
   guard.on('error', () => {}).stdin.on('error', () => {})
   return {
     kill: (signal) => kill(-pid, signal),
@@ -29,13 +34,13 @@ export function processGroup(pid: number): ProcessFamily {
   }
 }
 
-/** A process and its descendants. Those that were found once stay known after their parent has exited. */
+/** Tracks a process and its descendants. A descendant remains tracked after its parent exits. */
 export function processTree(pid: number): ProcessFamily {
   const known = new Set([pid])
   return {
     kill(signal) {
       const parents = listParents()
-      // A set is iterated up to the items that are added meanwhile.
+      // Set iteration also visits items added during the loop.
       for (const member of known) {
         for (const [each, parent] of parents) if (parent === member) known.add(each)
         if (!kill(member, signal)) known.delete(member)
@@ -50,12 +55,15 @@ function kill(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, signal)
   } catch {
-    // It is gone, or another user's and so out of reach.
+    // The process has exited or belongs to another user.
     return false
   }
 }
 
-/** The parent of each process. Linux may have no `ps`; Windows has neither source. */
+/**
+ * Maps each PID to its parent PID. Uses /proc on Linux, where `ps` may be missing. Empty on
+ * Windows.
+ */
 function listParents(): ReadonlyMap<number, number> {
   const lines =
     process.platform === 'linux'
@@ -65,7 +73,7 @@ function listParents(): ReadonlyMap<number, number> {
   return new Map(Array.from(pairs, ([, pid, parent]) => [Number(pid), Number(parent)]))
 }
 
-/** `pid ppid`; empty if the name is not that of a process, or no longer. */
+/** Returns `pid ppid` for a /proc entry, or an empty string if it is not a live process. */
 function readIds(name: string): string {
   try {
     return readFileSync(`/proc/${Number(name)}/stat`, 'utf8').replace(/ \(.*\) \S( \d+).*/s, '$1')

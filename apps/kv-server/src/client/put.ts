@@ -52,7 +52,7 @@ export function toPutRequest([key = '', value]: readonly Bytes[], flags: Flags):
 async function readValue(): Promise<Uint8Array> {
   if (process.stdin.isTTY) warn('type the value, then Ctrl-D')
   const value = await buffer(process.stdin)
-  // A program that fails before the pipe must not empty the key.
+  // Reject empty input, so that a failure earlier in the pipeline cannot erase the value.
   if (value.length === 0)
     throw new UsageError('put needs a value, as an argument or on standard input')
   return value

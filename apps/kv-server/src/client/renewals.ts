@@ -2,14 +2,17 @@
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 
-/** As fractions of the TTL: after an unanswered keep-alive, there is time for two other endpoints. */
+/**
+ * Timings as fractions of the TTL. They leave time to try two more endpoints after a keep-alive
+ * times out.
+ */
 const RENEW_AFTER = 1 / 3
 const RETRY_AFTER = 1 / 12
 const ANSWER_WITHIN = 1 / 4
 /** Node's timers overflow after 24 days, and a TTL may be years. */
 const MAX_WAIT_MS = 86_400_000
 
-/** Yields the TTL at each renewal. Throws once the lease has ended, or may have. */
+/** Yields the TTL after each renewal. Throws if the lease is not found or may have expired. */
 export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<number> {
   let ttl = await etcd.leases.renew(id)
   for (;;) {
@@ -24,7 +27,7 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
         etcd.leases.renew(id, { signal, timeoutMs: ttlMs * ANSWER_WITHIN }),
       ),
     )
-    // The first request stays open, because on a slow cluster every retry times out.
+    // Keep the first request in flight, because every retry may time out on a slow cluster.
     const first = renewBefore(deadline, () =>
       etcd.leases.renew(id, { signal, timeoutMs: Infinity }),
     )

@@ -1,4 +1,4 @@
-/** One request, and its response in the format that the user has chosen. */
+/** Sends a request and prints the response in the selected output format. */
 import type { Bytes } from '@coracle/etcd-client'
 import { type Init, METHODS, type RequestOf } from '@coracle/etcd-protocol'
 import type { Methods, ResponseHeader } from '@coracle/etcd-protocol/wire'
@@ -6,16 +6,19 @@ import type { Context } from './client-command.ts'
 import { formatJson, headerFields, type Style } from './formats.ts'
 import { print } from './output.ts'
 
-/** A response as text. */
+/** A response rendered in each output format. */
 export interface Wording {
   readonly simple: Iterable<Bytes>
-  /** The lines after those of the header. Default: none. */
+  /** Lines printed after the header fields. Default: none. */
   readonly fields?: Iterable<Bytes>
-  /** Where etcdctl does not print the message as it is. */
+  /** Overrides the JSON output when etcdctl's differs from the protobuf message. */
   readonly json?: string
 }
 
-/** Sends the request and prints the response, of which `simple` says the given line or wording. */
+/**
+ * Sends the request and prints the response. The last argument is a formatter, or a fixed line for
+ * `simple` output.
+ */
 export async function respond<Path extends keyof Methods>(
   { etcd, flags }: Context<object>,
   path: Path,

@@ -108,7 +108,7 @@ export function printRole(context: Context<object>, name: string): Promise<void>
   }))
 }
 
-/** What the role root may do without any grant. */
+/** The root role's implicit permission. */
 const EVERYTHING = { permType: READWRITE, key: new Uint8Array(), range_end: Uint8Array.of(0) }
 
 function formatRole(name: string, granted: readonly Permission[]): readonly Bytes[] {
@@ -128,7 +128,7 @@ function formatInterval({ key, range_end: end }: Interval): Bytes {
     : joinBytes(['[', key, ', ', end, ')'])
 }
 
-/** Empty unless the range is that of a prefix. */
+/** Returns an empty string unless the range is a prefix range. */
 function formatPrefix({ key, range_end: end }: Interval): Bytes {
   const isPrefix = Buffer.compare(intervalOf({ prefix: key }).range_end, end) === 0
   return isPrefix && key.length > 0 ? joinBytes([' (prefix ', key, ')']) : ''
@@ -136,6 +136,6 @@ function formatPrefix({ key, range_end: end }: Interval): Bytes {
 
 function permissionFields({ permType, key, range_end: end }: Permission): readonly string[] {
   const [type] = [...TYPES].find(([, number]) => number === permType) ?? [permType]
-  // etcdctl has two spaces before the type.
+  // etcdctl prints two spaces before the type.
   return fieldLines({ PermType: ` ${type}`, Key: goQuoted(key), RangeEnd: goQuoted(end) })
 }

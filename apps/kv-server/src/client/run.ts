@@ -1,4 +1,4 @@
-/** Parses and runs the commands that talk to a cluster. */
+/** Parses and runs client commands. */
 import { Command, Option } from 'commander'
 import { expand } from '../base/arguments/abbreviations.ts'
 import { splitCommand } from '../base/arguments/split-command.ts'
@@ -74,7 +74,8 @@ function createParser(
   for (const option of options) parser.addOption(option)
   const writeOut = new Option('-w, --write-out <format>', 'output format').default('simple')
   const hex = toggle('hex', 'print keys, values and IDs in hexadecimal')
-  // A command without formats ignores these, so that a script may pass them to all.
+  // Commands without output formats accept and ignore these flags, so that scripts can always pass
+  // them.
   if (formats.length > 0) writeOut.choices(['simple', ...formats])
   for (const option of [writeOut, hex])
     parser.addOption(withVariable(option).hideHelp(formats.length === 0))

@@ -22,7 +22,7 @@ const save: ClientCommand = {
     if (target.type !== 'file') {
       const output = target.type === 'stream' ? createWriteStream(path) : process.stdout
       await pipeline(withProgress(etcd.snapshot()), output).catch((cause: unknown) => {
-        // Not passed on as it is: here, a reader that leaves early is a failure.
+        // Wrap the error, because the caller would treat a bare EPIPE as success.
         throw new Error(`${path} got no whole snapshot: ${describeFailure(cause)}`, { cause })
       })
     } else {
@@ -34,7 +34,7 @@ const save: ClientCommand = {
         if (error !== signal.reason) throw error
         return toExitCode(error as NodeJS.Signals)
       }
-      // Loaded here, so that the other commands start without the storage.
+      // Imported lazily, so that other commands do not load the storage package.
       const { syncDirectory } = await import('@coracle/storage-file')
       await syncDirectory(dirname(target.path))
     }
@@ -43,11 +43,11 @@ const save: ClientCommand = {
   },
 }
 
-/** The other commands of `snapshot` work on files, and need no client. */
+/** The other `snapshot` subcommands run offline and need no client. */
 export const snapshot: CommandGroup = { commands: { save } }
 
 async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  // Two backups may overlap.
+  // Include the PID, because backups may run concurrently.
   const partial = `${path}.${process.pid}.part`
   try {
     await writeFile(partial, chunks, { mode: 0o600, flush: true })

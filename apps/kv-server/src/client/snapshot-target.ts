@@ -1,12 +1,18 @@
-/** Where `snapshot save` writes. Only a regular file is ever replaced, and never a link to one. */
+/**
+ * Resolves the output path of `snapshot save`. Only regular files are replaced; symlinks are
+ * followed.
+ */
 import { fstatSync, lstatSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, isAbsolute } from 'node:path'
 import { UsageError } from '../base/arguments/usage.ts'
 
 export type SnapshotTarget =
-  /** A regular file, or none yet. The path does not end in a link. */
+  /** A new or existing regular file, with any final symlink resolved. */
   | { readonly type: 'file'; readonly path: string }
-  /** Written by its descriptor: it may be a socket, which cannot be opened by name. */
+  /**
+   * Written through the file descriptor, because stdout may be a socket, which cannot be opened by
+   * path.
+   */
   | { readonly type: 'standard-output' }
   /** A named pipe or a device. */
   | { readonly type: 'stream' }
@@ -27,10 +33,10 @@ function isStandardOutput({ dev, ino }: Stats): boolean {
   return output.dev === dev && output.ino === ino
 }
 
-/** Unlike `realpath`, also to a file that does not exist yet. `stat` has refused a loop. */
+/** Unlike `realpath`, also resolves dangling symlinks. The earlier `stat` call rules out loops. */
 function followLinks(path: string): string {
   if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path
   const next = readlinkSync(path)
-  // Not normalized: `..` after a link is not the folder before it.
+  // Do not normalise the path, because `..` after a symlink cannot be resolved lexically.
   return followLinks(isAbsolute(next) ? next : `${realpathSync.native(dirname(path))}/${next}`)
 }

@@ -1,6 +1,6 @@
 /**
- * The lines of a transaction, in the syntax of etcdctl. Quotes are Go's, and may stand for any bytes, so
- * all text here has one character for each byte (Latin-1).
+ * Parses etcdctl's transaction syntax. Go string literals can contain arbitrary bytes, so all
+ * strings here are Latin-1 (one character per byte).
  */
 import { fromBigInt, type Init, type Int64 } from '@coracle/etcd-protocol'
 import {
@@ -21,7 +21,7 @@ const { EQUAL, NOT_EQUAL, GREATER, LESS } = Compare_CompareResult
 const { VERSION, CREATE, MOD, VALUE, LEASE } = Compare_CompareTarget
 const RESULTS = new Map(Object.entries({ '=': EQUAL, '!=': NOT_EQUAL, '>': GREATER, '<': LESS }))
 
-/** Such as `mod("key") > "0"`. Throws a UsageError. */
+/** Parses a comparison such as `mod("key") > "0"`. Throws a UsageError if it is invalid. */
 export function parseComparison(line: string): Init<Compare> {
   const [, target, key = '', operator = '', operand = ''] = COMPARISON.exec(line) ?? []
   if (target === undefined) throw new UsageError('a comparison looks like mod("key") > "0"')
@@ -30,7 +30,10 @@ export function parseComparison(line: string): Init<Compare> {
   return { key: unquote(key), result, ...parseTarget(target, unquote(operand)) }
 }
 
-/** The words of a request such as `put key "a value"`, without their quotes. Throws a UsageError. */
+/**
+ * Splits a request such as `put key "a value"` into unquoted arguments. Throws a UsageError for
+ * invalid quoting.
+ */
 export function splitWords(line: string): readonly string[] {
   return (line.match(WORD) ?? []).map((word) =>
     /^["']/.test(word) ? unquote(word).toString('latin1') : word,

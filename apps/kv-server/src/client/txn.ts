@@ -19,7 +19,9 @@ import { parseComparison, splitWords } from './txn-syntax.ts'
 
 interface Operation {
   readonly request: Init<RequestOp>
-  /** Some of them, such as `--print-value-only`, say how to print the response. */
+  /**
+   * The request's flags. Some, such as `--print-value-only`, affect how the response is printed.
+   */
   readonly flags: object
 }
 
@@ -64,12 +66,13 @@ Compare value, version, create, mod or lease with =, !=, < or >. Requests are ge
   },
 }
 
-/** The lines up to the next empty one. */
+/** Reads and parses lines up to the next blank line. */
 async function readPart<Item>(parse: (line: string) => Item | Promise<Item>): Promise<Item[]> {
   const items: Item[] = []
   for (;;) {
     const bytes = await readLine()
-    // A program that fails before the pipe must not have half of its transaction applied.
+    // Reject truncated input, so that a failure earlier in the pipeline cannot commit a partial
+    // transaction.
     if (bytes === null)
       throw new UsageError('the transaction is incomplete: an empty line ends each of its 3 parts')
     const line = bytes.toString('latin1').replaceAll(/^[ \t]+|[ \t\r]+$/g, '')

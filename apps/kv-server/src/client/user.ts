@@ -16,7 +16,7 @@ interface Flags {
   readonly noPassword?: boolean
 }
 
-/** What `ask` has found out. A user without a password has an empty one. */
+/** The result of `ask`. The password is empty for a passwordless user. */
 interface Credentials {
   readonly name: string
   readonly newPassword: string
@@ -138,7 +138,7 @@ export const user: CommandGroup = {
 async function readNewPassword(name: string, { interactive = true }: Flags): Promise<string> {
   if (!interactive) {
     const password = (await readLine())?.toString().trim() ?? ''
-    // etcdctl would keep the first word, and so set a shorter password than was meant.
+    // Reject whitespace, because etcdctl would silently truncate the password to its first word.
     if (/\s/.test(password))
       throw new UsageError('with --interactive=false, a password cannot contain spaces')
     return checkPassword(password)
@@ -149,7 +149,7 @@ async function readNewPassword(name: string, { interactive = true }: Flags): Pro
   return password
 }
 
-/** An unset variable of a script must not leave a user with an empty password. */
+/** Rejects an empty password, which usually comes from an unset shell variable. */
 function checkPassword(password: string): string {
   if (password === '') throw new UsageError('empty password')
   return password

@@ -48,7 +48,7 @@ function chooseRange(given: readonly string[]): readonly string[] {
 }
 
 async function runFor({ type, pair }: WatchedEvent, program: readonly string[]): Promise<void> {
-  // With the quotes that scripts for etcdctl expect.
+  // Values are quoted for compatibility with etcdctl.
   const variables = {
     ETCD_WATCH_EVENT_TYPE: goQuoted(type.toUpperCase()),
     ETCD_WATCH_KEY: goQuoted(pair.key),

@@ -1,4 +1,4 @@
-/** `coracle backup`: a continuous backup, and what is done with its archive. */
+/** `coracle backup`: continuous backup, archive inspection and point-in-time recovery. */
 import { BackupError } from '@coracle/backup'
 import { Command, Option } from 'commander'
 import { splitCommand } from '../../base/arguments/split-command.ts'
@@ -44,7 +44,8 @@ export async function runBackupCommand(words: readonly string[]): Promise<number
   if (words[0] !== name) acceptGlobalFlags(parser)
   if (!parseFlags(parser.description(command.description).addHelpText('after', ABOUT_S3), args))
     return OK
-  // The library for S3 is bundled, so its warning about later versions of itself concerns nobody here.
+  // The AWS SDK is bundled, so its warning about Node.js support in future SDK versions is
+  // irrelevant to users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   try {
     using bar = progressBar(process.stderr)

@@ -1,4 +1,4 @@
-/** What the commands of `coracle backup` share. */
+/** Flags and helpers shared by the `coracle backup` subcommands. */
 import type {
   ArchiveOptions,
   BackupState,
@@ -16,7 +16,7 @@ import { formatTime, parseTime } from './time.ts'
 export interface BackupCommand<Flags = object> {
   readonly description: string
   addFlags(command: Command): Command
-  /** May resolve with an exit code. Default 0. */
+  /** Runs the command and resolves with its exit code (0 if undefined). */
   run(flags: Flags, bar: ProgressBar): Promise<number | void>
 }
 
@@ -35,7 +35,7 @@ export interface MomentFlags extends SourceFlags {
   readonly timeline?: string
 }
 
-/** Clocks differ a little. More is a wrong date or zone. */
+/** Allowed clock skew. A time further in the future indicates a wrong date or time zone. */
 const FUTURE_MS = 60_000
 
 export function addArchiveFlags(command: Command, address: 'to' | 'from'): Command {
@@ -68,7 +68,7 @@ export function toSourceOptions(flags: SourceFlags, bar: ProgressBar): SourceOpt
   return { ...toArchiveOptions(flags), from: flags.from, progress }
 }
 
-/** Throws a UsageError. */
+/** Throws a UsageError if `--at` is invalid or in the future. */
 export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOptions {
   const { revision, timeline } = flags
   const at = flags.at === undefined ? undefined : parseTime(flags.at)
@@ -79,7 +79,7 @@ export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOpt
   return { ...toSourceOptions(flags, bar), at, revision, timeline }
 }
 
-/** Says which state was taken, with all doubts about it. */
+/** Prints the selected recovery point and any warnings. */
 export function reportMoment({ moment, warnings }: Pick<BackupState, 'moment' | 'warnings'>): void {
   for (const warning of warnings) printError(`warning: ${warning}`)
   printError(`the state is that of ${formatMoment(moment)}, in timeline ${moment.timeline}`)

@@ -3,7 +3,7 @@ import { parseDuration } from '../../base/text/duration.ts'
 
 const DAY_MS = 86_400_000
 
-/** Like a duration of etcdctl, which may also begin with days. */
+/** Defines a duration flag that extends etcdctl's syntax with days, as in `1d12h`. */
 export function period(name: string, description: string): Option {
   return new Option(`--${name} <duration>`, description).argParser((text) => {
     if (text === 'forever' && name === 'keep') return Infinity

@@ -50,9 +50,9 @@ export const putBack: BackupCommand<Flags> = {
       )
     const options = toMomentOptions(flags, bar)
     await using etcd = openClient(await readClientOptions(flags))
-    // Before the download, which may be long.
+    // Query the cluster first, to fail before a potentially long download.
     const { revision } = await etcd.range({ prefix: flags.prefix }, { limit: 1, keysOnly: true })
-    // Right after an accident, the archive does not reach the requested time yet.
+    // Wait for the agent, because the archive may not cover a very recent time yet.
     const isBackedUp = await waitForAgent(etcd, revision)
     await using state = await openBackup(options)
     const plan = await planPutBack(etcd, state, {

@@ -87,7 +87,7 @@ async function toSnapshot(
   bar[Symbol.dispose]()
   reportMoment(state)
   await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
-  // The restore may have taken minutes, and a rename replaces what it finds.
+  // Check again, because the restore may have taken minutes and rename overwrites its destination.
   checkMissing(path)
   await rename(partial, path)
   await syncDirectory(directory)

@@ -21,7 +21,7 @@ import { period } from './period.ts'
 import { type ProbeAddress, probeOption, serveProbes } from './probes.ts'
 import { formatTime } from './time.ts'
 
-/** Times are in milliseconds. */
+/** Durations are in milliseconds. */
 interface Flags extends ArchiveFlags, ConnectionFlags {
   readonly to: string
   readonly keep?: number
@@ -45,8 +45,8 @@ export const run: BackupCommand<Flags> = {
   async run(flags) {
     await using etcd = openClient(await readClientOptions(flags, log))
     using _ = flags.listenHealth && (await serveProbes(flags.listenHealth, etcd))
-    // The runner tries everything again, so a user without the role root is refused here. A cluster that is
-    // still starting is waited for.
+    // Fail early if the user lacks the root role, because the agent retries every error. Tolerate
+    // an unavailable cluster, which may still be starting.
     await etcd.users.list().catch(nullIf(Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED))
     const stop = stopSignal()
     await using backup = await startBackup(etcd, {

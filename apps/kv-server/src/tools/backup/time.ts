@@ -1,4 +1,4 @@
-/** The times of `--at`, and those that the commands print. */
+/** Parses and formats timestamps for the backup commands. */
 import { UsageError } from '../../base/arguments/usage.ts'
 
 const FORM =
@@ -6,19 +6,21 @@ const FORM =
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
 
-/** Without a zone it is local. Throws a UsageError unless the text names exactly one instant. */
+/**
+ * Parses a timestamp, defaulting to local time. Throws a UsageError if it is invalid or ambiguous.
+ */
 export function parseTime(text: string): Date {
   const [, day, hour = '', minute, second = '00', fraction = '', zone] =
     FORM.exec(text.trim()) ?? []
   const iso = `${day}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`
-  // What the clock on the wall shows, as if it were in UTC.
+  // The wall-clock time, interpreted as UTC.
   const wall = Date.parse(iso)
   if (Number.isNaN(wall) || new Date(wall).toISOString() !== iso)
     throw new UsageError(
       `--at must be a time like '2026-12-24 17:59', '2026-12-24 17:59:30 +01:00' or 2026-12-24T16:59Z, not '${text}'`,
     )
   if (zone !== undefined) return new Date(wall - parseOffsetMs(zone))
-  // Daylight saving skips some times, and repeats others.
+  // Daylight saving transitions make some local times nonexistent or ambiguous.
   const offsets = new Set([wall - DAY_MS, wall + DAY_MS].map(findOffsetMs))
   const [first, other] = [...offsets]
     .map((offset) => wall - offset)
@@ -32,7 +34,7 @@ export function parseTime(text: string): Date {
   )
 }
 
-/** Local, with its offset, and so that {@link parseTime} gives the same instant. */
+/** Formats a date as local time with its UTC offset. Round-trips through {@link parseTime}. */
 export function formatTime(date: Date): string {
   const offset = findOffsetMs(date.getTime())
   const wall = new Date(date.getTime() + offset).toISOString().replace('T', ' ')

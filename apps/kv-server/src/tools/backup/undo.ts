@@ -1,11 +1,11 @@
-/** A put-back can be undone only if the agent saves the revision before it. */
+/** Undo support for `put-back`, which is reversible only if the preceding revision is backed up. */
 import { setTimeout } from 'node:timers/promises'
 import { listBackups, type SourceOptions } from '@coracle/backup'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { describeFailure } from '../../client/failure.ts'
 import { fetchBackup } from '../../console/health/backup.ts'
 
-/** Three default intervals. */
+/** Three times the default backup interval. */
 const WAIT_MS = 15_000
 const POLL_MS = 100
 
@@ -20,7 +20,10 @@ export async function waitForAgent(etcd: EtcdClient, revision: number): Promise<
   return false
 }
 
-/** Offers flags only if the cluster's own timeline in this archive has the revision. */
+/**
+ * Returns undo instructions. Suggests flags only if the revision is archived in the cluster's
+ * current timeline.
+ */
 export async function describeUndo(
   etcd: EtcdClient,
   source: SourceOptions,
@@ -36,7 +39,7 @@ export async function describeUndo(
       return `${unconfirmed}. A backup agent can save it until the cluster compacts it`
     return `To undo it, use --revision ${revision}${timelines.length > 1 ? ` --timeline ${own}` : ''}`
   } catch (error) {
-    // The put-back itself has succeeded.
+    // Do not fail the command, because the restore itself succeeded.
     return `${unconfirmed} (${describeFailure(error)})`
   }
 }

@@ -1,4 +1,4 @@
-/** Runs the members of a local cluster, and restarts those that exit. */
+/** Runs and supervises the members of a local cluster. */
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { join } from 'node:path'
 import {
@@ -16,17 +16,17 @@ export interface ClusterEvents {
   onLine(member: MemberPlan, line: LogLine): void
   /** A member exited unexpectedly. It will be restarted. */
   onDied(member: MemberPlan, why: string): void
-  /** The restart of a member failed. It stays down. */
+  /** A member failed to restart and will not be retried. */
   onLost(member: MemberPlan, why: string): void
 }
 
 export interface ClusterOptions {
   readonly program: string
-  /** An existing directory for the log files of the members. */
+  /** Directory for member log files. Must exist. */
   readonly directory: string
   readonly plan: ClusterPlan
   readonly events: ClusterEvents
-  /** Aborts the start. */
+  /** Aborts startup. */
   readonly signal: AbortSignal
 }
 
@@ -38,7 +38,9 @@ export interface LocalCluster extends AsyncDisposable {
   readonly findPid: (member: MemberPlan) => number | null
 }
 
-/** Starts all members. Rejects with a {@link StartError} that names the first one that cannot start. */
+/**
+ * Starts all members. Rejects with a {@link StartError} for the first member that fails to start.
+ */
 export async function startLocalCluster(options: ClusterOptions): Promise<LocalCluster> {
   const supervisors = options.plan.members.map((member) => new Supervisor(options, member))
   const cluster: LocalCluster = {

@@ -1,4 +1,4 @@
-/** `coracle cluster`: a local cluster of three members, with the ports of etcd's tutorials. */
+/** `coracle cluster`: runs a local three-member cluster on the ports used in etcd's tutorials. */
 import { accessSync, constants, mkdirSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -30,7 +30,7 @@ interface Options {
 
 /**
  * Resolves with the exit code: 0 after a shutdown, 1 if a member cannot start. Rejects with a
- * {@link UsageError} for invalid flags. `program` is the path of the main program, which starts a member.
+ * {@link UsageError} for invalid flags. `program` is the path of the server entry point.
  */
 export async function runLocalCluster(
   args: readonly string[],
@@ -152,11 +152,14 @@ function openDirectory(directory: string): void {
 interface Display {
   readonly screen: Screen
   readonly observe: () => Promise<readonly Row[]>
-  /** Printed once all members answer status requests, which is slightly later than their logs report ready. */
+  /**
+   * Printed once all members respond to status requests, shortly after they log that they are
+   * ready.
+   */
   readonly greeting: string
 }
 
-/** Shows the cluster as it changes, until the signal aborts. */
+/** Refreshes the status table until the signal is aborted. */
 async function showUntil(
   signal: AbortSignal,
   { screen, observe, greeting }: Display,
@@ -166,7 +169,7 @@ async function showUntil(
     const rows = await observe()
     const hasJustBecomeReady: boolean = !isReady && rows.every(isServing)
     isReady ||= hasJustBecomeReady
-    // A pipe gets a single table, that of the cluster when it is ready.
+    // If stdout is not a terminal, print the table only once, when the cluster is ready.
     if (screen.isLive) screen.show(renderTable(rows))
     if (hasJustBecomeReady) screen.say(greeting)
     if (isReady) screen.show(renderTable(rows))

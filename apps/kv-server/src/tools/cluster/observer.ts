@@ -4,11 +4,11 @@ import { addressOf, clientUrlOf, type MemberPlan, statusOf } from '../processes/
 import type { Row } from './table.ts'
 
 export interface Observer extends AsyncDisposable {
-  /** One row for each member, also if it does not respond. */
+  /** Returns one row per member, including unresponsive members. */
   observe(): Promise<readonly Row[]>
 }
 
-/** A healthy member responds within milliseconds on the loopback. */
+/** A healthy member responds within milliseconds over loopback. */
 const TIMEOUT_MS = 1_000
 
 export function observeMembers(

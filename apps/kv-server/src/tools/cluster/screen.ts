@@ -1,11 +1,11 @@
-/** The output of the local cluster: a terminal, on which the table is updated, or a pipe. */
+/** Output for the local cluster. On a terminal, the status table is updated in place. */
 
 export interface Screen {
   /** Whether the table is updated in place. */
   readonly isLive: boolean
   /** Prints a line above the table. */
   say(line: string): void
-  /** Replaces the table. A pipe gets only the first one. */
+  /** Redraws the table. If the output is piped, only the first table is printed. */
   show(table: readonly string[]): void
   /** Stops updating the table. Further lines are printed below it. */
   leave(): void
@@ -28,7 +28,7 @@ function pipe(out: NodeJS.WriteStream): Screen {
   }
 }
 
-/** Keeps the table below all lines: erases it before each line and prints it again. */
+/** Keeps the table at the bottom of the output by redrawing it after each line. */
 function terminal(out: NodeJS.WriteStream): Screen {
   let table: readonly string[] = []
   const clear = (): string => (table.length === 0 ? '' : `\r\x1b[${table.length}A\x1b[0J`)

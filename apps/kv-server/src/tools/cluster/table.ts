@@ -4,7 +4,7 @@ import { colors } from '../../base/terminal/colors.ts'
 export interface Row {
   readonly name: string
   readonly pid: number | null
-  /** `leader`, `follower`, or the reason why it is neither. */
+  /** `leader`, `follower`, `no leader`, `starting` or `down`. */
   readonly role: string
   readonly term: number | null
   readonly revision: number | null

@@ -1,6 +1,6 @@
 /**
- * `coracle migrate`: takes over the data directory of a stopped etcd, or the data of a running cluster, or
- * follows a running cluster until clients move.
+ * `coracle migrate`: converts a stopped etcd's data directory, copies a running cluster, or
+ * replicates a running cluster until switchover.
  */
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
@@ -34,7 +34,8 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
     throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
   }
   const interruption = new AbortController()
-  // From then on the command ends in order, so that it leaves no cluster frozen.
+  // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
+  // frozen.
   const interruptible = (): AbortSignal => {
     for (const name of ENDING_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))
@@ -65,7 +66,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
   else await runStep(step, { from, target, signal: interruptible() })
 }
 
-/** Throws a {@link UsageError} unless the flags name one thing to do. */
+/** Throws a {@link UsageError} unless the flags select exactly one operation. */
 function chooseStep(flags: Flags): Step | 'finish' {
   const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
   const { from, to, dataDir } = flags

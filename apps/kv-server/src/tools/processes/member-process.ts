@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
-/** A line on stderr: of the member's log, or of an uncaught error. */
+/** A line from stderr: either a log record or output from an uncaught error. */
 export interface LogLine {
   readonly level: string
   readonly msg: string
@@ -40,7 +40,7 @@ export interface MemberProcessOptions {
   readonly through?: readonly string[]
   readonly env?: NodeJS.ProcessEnv
   readonly onLine?: (line: LogLine) => void
-  /** Timeout of the graceful shutdown on disposal; then the process is killed. Default 15000. */
+  /** Graceful shutdown timeout on disposal, after which the process is killed. Default: 15000. */
   readonly stopTimeoutMs?: number
 }
 
@@ -85,7 +85,7 @@ class Member implements MemberProcess {
       })
     this.exited = new Promise((resolve) => {
       child.once('error', ({ message }) => resolve({ code: null, signal: null, why: message }))
-      // Not `close`: Node does not emit it after `disconnect()`.
+      // Listen for `exit`, because Node.js does not emit `close` after `disconnect()`.
       child.once('exit', (code, signal) => {
         const finish = (): void => resolve({ code, signal, why: this.#why })
         // The last lines may still be buffered.

@@ -1,4 +1,4 @@
-/** Plans a cluster on this machine: names, ports, data directories and flags of its members. */
+/** Generates member names, ports, data directories and flags for a local cluster. */
 import { join } from 'node:path'
 
 export interface MemberPlan {
@@ -10,7 +10,7 @@ export interface MemberPlan {
 
 export interface ClusterPlan {
   readonly members: readonly MemberPlan[]
-  /** Additional flags of every member. */
+  /** Extra flags passed to every member. */
   readonly flags: readonly string[]
   /** Which connections use TLS. Default: none. */
   readonly secure?: Partial<Secure>
@@ -24,11 +24,11 @@ export interface Secure {
 export interface PlanOptions {
   /** The parent of the data directories. */
   readonly directory: string
-  /** One for each member. */
+  /** One port per member. */
   readonly clientPorts: readonly number[]
   readonly peerPorts: readonly number[]
   readonly flags?: readonly string[]
-  /** Default: none. */
+  /** Which connections use TLS. Default: none. */
   readonly secure?: Partial<Secure>
 }
 

@@ -1,9 +1,9 @@
 /** Queries the status of members. */
 import type { Status } from '@coracle/etcd-client'
 
-/** The status as the deprecated `memberClient` reports it. */
+/** The status format returned by the deprecated `memberClient`. */
 export interface MemberStatus {
-  /** In hexadecimal, as etcd prints ids. */
+  /** The member ID in hexadecimal. */
   readonly id: string
   /** The leader's id, or null. */
   readonly leader: string | null
@@ -12,12 +12,12 @@ export interface MemberStatus {
   readonly appliedIndex: number
 }
 
-/** A client of one member: of `etcdClient`, or of the deprecated `memberClient`. */
+/** A single-member client from `etcdClient` or the deprecated `memberClient`. */
 interface Asked<Answer = Status | MemberStatus> {
   status(options: { readonly timeoutMs: number }): Promise<Answer>
 }
 
-/** Slower members are ignored when the leader is determined. */
+/** Status timeout for leader detection. Members that time out are ignored. */
 const LEADER_TIMEOUT_MS = 500
 
 /** Null if the member does not respond in time. */

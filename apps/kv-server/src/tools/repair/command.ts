@@ -1,4 +1,7 @@
-/** `coracle repair`: takes the flags of the member, for its data directory and its certificates. */
+/**
+ * `coracle repair`. Accepts the server flags to locate the member's data directory and
+ * certificates.
+ */
 import { stat } from 'node:fs/promises'
 import type { CommandContext } from '../../base/arguments/command.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
@@ -69,7 +72,7 @@ export async function runRepairCommand(
   return OK
 }
 
-/** As in etcdctl, a separate password is not looked for in the name. */
+/** As in etcdctl, `name:password` is split only if no separate password is given. */
 function parseCredentials({
   user = '',
   password,
@@ -81,7 +84,7 @@ function parseCredentials({
 async function checkDirectory(dataDir: string): Promise<void> {
   if (!isInitialized(dataDir))
     throw new UsageError(`${dataDir} is not the data directory of a member: see --data-dir`)
-  // The member could not read the files of another user.
+  // Require the same OS user, or the member would be unable to read the repaired files.
   const log = await stat(storageLocation({ dataDir })).catch(() => null)
   if (log !== null && log.uid !== (process.getuid?.() ?? log.uid))
     throw new UsageError(`run repair as the user of the member, with the ID ${log.uid}`)

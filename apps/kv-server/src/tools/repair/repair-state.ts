@@ -1,6 +1,6 @@
 /**
- * Replaces the state of a stopped member by that of another one. The log stays, and with it the votes
- * and acknowledgements of the member: to Raft, this is a snapshot from the leader (Fig. 13).
+ * Replaces a stopped member's state with a copy from a peer. The log is kept, preserving votes and
+ * acknowledged entries, so this is equivalent to InstallSnapshot (Fig. 13).
  */
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -24,15 +24,18 @@ export interface Repair extends Pick<AskOptions, 'tls'> {
 }
 
 const CONNECT_TIMEOUT_MS = 5_000
-/** Inside the directory of the state, which may be a link or a disk of its own. A member ignores it. */
+/**
+ * Staging directory, ignored by the server. It is inside the state directory, which may be a
+ * symlink or a separate mount.
+ */
 const COPY = '.repair'
 
-/** The old state stays until the new one is complete. */
+/** Repairs the state, keeping the old files until the copy is complete. */
 export async function repairState(repair: Repair): Promise<void> {
   const { dataDir } = repair
   await durableDirectory(dataDir)
   const { clusterId, origin } = await readIdentity(dataDir)
-  // The lock of the log keeps the member from running.
+  // Holding the log's lock prevents the member from starting.
   await using storage = await openStorage({ dataDir, storage: 'file', fsync: true })
   const { compacted } = await storage.load()
   await checkSource(repair, origin)
@@ -47,17 +50,20 @@ export async function repairState(repair: Repair): Promise<void> {
   }
 }
 
-/** The cluster ID does not tell members apart that were restored from different snapshots. */
+/** Compares origins, because members restored from different snapshots can share a cluster ID. */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
   const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
-  // The request for the state reports why a member does not respond.
+  // If the peer is unreachable, the subsequent state request reports the error.
   if (view === null || view.origin === origin) return
   throw new Error(
     `${from} ${describeOrigin(view.origin)}, but this member ${describeOrigin(origin)}`,
   )
 }
 
-/** A crash leaves some files of one state, never of both: then the member asks for a repair again. */
+/**
+ * Deletes the old files first, so that a crash never mixes old and new state. After a crash, the
+ * member reports that it needs another repair.
+ */
 async function adoptCopy(state: string): Promise<void> {
   await using old = fileStateFiles({ location: state })
   for (const name of await old.names()) await old.remove(name)

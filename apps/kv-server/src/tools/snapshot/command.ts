@@ -1,4 +1,4 @@
-/** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
+/** `snapshot status` and `snapshot restore`, with etcdutl-compatible flags and output. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
@@ -13,7 +13,7 @@ const OK = 0
 const FAILED = 1
 
 const COMMANDS = ['restore', 'status']
-/** Flags of etcdctl and etcdutl that guides contain and that have no effect here. */
+/** Common etcdctl and etcdutl flags that are accepted and ignored. */
 const UNUSED = [
   'endpoints',
   'cacert',
@@ -75,7 +75,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     process.stderr.write(`coracle: ${explain(error)}\n`)
     return FAILED
   } finally {
-    // The list of lost keys may be longer than a pipe holds, and the process is about to exit.
+    // Flush stderr before exiting, because the list of lost keys may exceed the pipe buffer.
     await new Promise((flushed) => process.stderr.write('', flushed))
   }
 }
@@ -142,10 +142,10 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
   )
 }
 
-/** In the order of etcdutl: hash, revision, keys, size. */
+/** Prints hash, revision, key count and size, in the same order as etcdutl. */
 async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
   const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
-    // First, because it names the place of a damage.
+    // Read the status before checking the digest, because its errors locate the corruption.
     const read = { ...file, status: await file.status() }
     if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
     return read

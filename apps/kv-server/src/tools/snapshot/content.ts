@@ -1,7 +1,7 @@
-/** What a snapshot file or a data directory contains. */
+/** Common interface for reading snapshot files and data directories. */
 import type { KvContents } from '@coracle/kv-state-machine'
 
-/** With the names of etcdutl. */
+/** Field names match etcdutl's. */
 export interface SnapshotStatus {
   readonly hash: number
   readonly revision: number
@@ -13,9 +13,12 @@ export interface SnapshotStatus {
 
 /** An open file or data directory. */
 export interface SnapshotSource extends AsyncDisposable {
-  /** Sentences about what is damaged, and left out of the contents. A damaged file is refused instead. */
+  /**
+   * Descriptions of corrupt data omitted from the contents. Applies only to directories; corrupt
+   * files are rejected.
+   */
   readonly damage: readonly string[]
-  /** A bare database, as of a stopped etcd: nothing shows whether its values are intact. */
+  /** True for a raw database file, such as a stopped etcd's, whose values cannot be verified. */
   readonly lacksDigest: boolean
   /** Rejects with etcd's message unless a file ends with the SHA-256 of the preceding bytes. */
   checkDigest(): Promise<void>

@@ -1,4 +1,7 @@
-/** The data directory of a stopped member as a snapshot. Nothing is written to it: it may be the last copy. */
+/**
+ * Reads a stopped member's data directory as a snapshot. Access is read-only, because it may be the
+ * only remaining copy.
+ */
 import { isUtf8 } from 'node:buffer'
 import { existsSync } from 'node:fs'
 import { access, constants, copyFile, mkdir, symlink } from 'node:fs/promises'
@@ -20,7 +23,10 @@ import type { SnapshotSource, SnapshotStatus } from './content.ts'
 import type { Scratch } from './scratch.ts'
 import { stripAdvice, openStoppedLog } from './stopped-log.ts'
 
-/** `path` may also be that of `state` or `raft`. Rejects if a member runs there, or nothing can be read. */
+/**
+ * Opens a data directory, given its path or its `state` or `raft` subdirectory. Rejects if it is in
+ * use or unreadable.
+ */
 export async function openDirectory(path: string, scratch: Scratch): Promise<SnapshotSource> {
   const dataDir = findDataDir(resolve(path))
   for (const part of listPartDirectories(dataDir))
@@ -70,21 +76,27 @@ function findDataDir(path: string): string {
   )
 }
 
-/** Through links, because opening a directory locks it and removes unfinished files. */
+/**
+ * Opens the state files through symlinks, because opening the original directory would lock it and
+ * delete incomplete files.
+ */
 async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFiles> {
   const [from, location] = [stateLocation({ dataDir }), scratch.makePath('state')]
-  // On Windows, a link needs a privilege.
+  // Creating symlinks requires privileges on Windows.
   const link = process.platform === 'win32' ? copyFile : symlink
   await mkdir(location)
   for (const name of await filesIn(from)) {
-    // A file of another user must not pass for a damaged one.
+    // Check access first, so that a permission error is not reported as corruption.
     await access(join(from, name), constants.R_OK)
     await link(join(from, name), join(location, name))
   }
   return fileStateFiles({ location, fsync: false })
 }
 
-/** The data does not depend on the identity, which a directory lacks before its first start. */
+/**
+ * Reports a corrupt identity file, which does not affect the data. The file is absent until the
+ * first start.
+ */
 async function identityDamage(dataDir: string): Promise<readonly string[]> {
   try {
     await readIdentity(dataDir)

@@ -1,4 +1,4 @@
-/** A backup in a file, with the progress of reading it, and etcd's messages. */
+/** Reads a backup file, with progress reporting and etcd-compatible error messages. */
 import { open } from 'node:fs/promises'
 import type { BoltSource } from '@coracle/bolt-file'
 import { openBackupFile } from '@coracle/embedded'
@@ -31,7 +31,7 @@ export async function openFile(path: string, bar: ProgressBar): Promise<Snapshot
         })
       },
       async status() {
-        // The structure is checked first, then the content is read.
+        // The file is read twice: once for its structure and once for its contents.
         count = bar.begin('reading', 2 * sizeBytes)
         const { totalKeys, sizeBytes: totalSize, ...rest } = await file.status()
         return { ...rest, totalKey: totalKeys, totalSize }

@@ -1,4 +1,4 @@
-/** The flags of a member that is created from the data of another cluster. */
+/** Flags for creating a member from another cluster's data. */
 import { type Command, Option } from 'commander'
 import { resolveDataDir } from '../../member/config/config.ts'
 import { resolveBeginning } from '../../member/config/initial-cluster.ts'
@@ -16,7 +16,7 @@ export interface MemberFlags {
   readonly follow?: boolean
 }
 
-/** With the names and defaults of etcdutl. */
+/** Adds the member flags, using etcdutl's names and defaults. */
 export function addMemberFlags(
   command: Command,
   { canFollow = true }: { readonly canFollow?: boolean } = {},

@@ -1,4 +1,4 @@
-/** Opens whatever `snapshot status` and `snapshot restore` are given. */
+/** Opens the input of `snapshot status` and `snapshot restore`. */
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { encodeSnapshot } from '@coracle/kv-state-machine'
@@ -10,13 +10,13 @@ import { openFile } from './file.ts'
 import { scratchIn } from './scratch.ts'
 import { unpack } from './unpack.ts'
 
-/** Its methods reject with an {@link OperatorError} if it is corrupted. */
+/** An open snapshot. Methods reject with an {@link OperatorError} on corruption. */
 export interface SnapshotFile extends SnapshotSource {
-  /** Encodes its contents as a snapshot of the state machine. */
+  /** Encodes the contents as a state machine snapshot. */
   readonly encode: typeof encodeSnapshot
 }
 
-/** Opens a file or a data directory for as long as `use` runs. A terminal shows the progress. */
+/** Opens a file or data directory for the duration of `use`. Shows progress on a terminal. */
 export async function withSnapshot<Result>(
   path: string,
   use: (file: SnapshotFile) => Promise<Result>,

@@ -1,18 +1,24 @@
-/** Keeps other restores out of a data directory: one that fails removes the log that it finds there. */
+/**
+ * Locks a data directory against concurrent restores, because a failed restore deletes the log
+ * during cleanup.
+ */
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { fileStateFiles, StorageError } from '@coracle/storage-file'
 import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 
-/** Hidden, so that the data directory counts as empty. */
+/** A dotfile, so that the data directory still counts as empty. */
 const LOCK = '.restoring'
 
-/** Creates the directory if it is missing. Disposal removes those that were created and are empty. */
+/**
+ * Locks the directory, creating it if needed. Disposal removes any newly created directories that
+ * are still empty.
+ */
 export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable> {
   const location = resolve(dataDir, LOCK)
   const outermost = (await durableDirectory(resolve(dataDir))) ?? location
-  // State files lock their directory at the first call.
+  // `fileStateFiles` acquires its directory lock on first use.
   const lock = fileStateFiles({ location, fsync: false })
   await lock.names().catch((cause: unknown) => {
     if (!(cause instanceof StorageError && cause.code === 'LOCKED')) throw cause

@@ -1,4 +1,4 @@
-/** Restores a snapshot: creates the data directory of a member of a new cluster. */
+/** Restores a snapshot to a data directory for a new cluster. */
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -31,26 +31,27 @@ import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
 
 export interface RestoreOptions {
   readonly dataDir: string
-  /** The initial members. Null: those of the flags of the first start. */
+  /** The initial members. If null, they are taken from the server flags on first start. */
   readonly beginning: BeginningSettings | null
   /**
-   * Added to the revision of the snapshot; all revisions before the result are marked as compacted. So clients
-   * with a newer revision of the old cluster get an error instead of older data. 0: unchanged.
+   * Amount to add to the snapshot's revision, or 0 for no change. All earlier revisions are marked
+   * as compacted, so clients that saw a newer revision before the restore get an error instead of
+   * stale data.
    */
   readonly bumpRevision: number
   readonly skipHashCheck: boolean
   readonly storage: StorageSettings['storage']
-  /** The phase of a migration in which the cluster begins. Default: none. */
+  /** The initial migration phase. Default: none. */
   readonly migration?: KvContents['migration']
-  /** Receives a sentence about each damage in a data directory that is restored. */
+  /** Called for each corruption found in the source data directory. */
   readonly onDamage?: (damage: string) => void
-  /** Files that may be in the directory, and stay there. Default: none. */
+  /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
 
 type Destination = Pick<RestoreOptions, 'dataDir' | 'beginning' | 'storage' | 'besides'>
 
-/** Writes a snapshot to this path. It is called once the data directory is reserved. */
+/** Downloads a snapshot to `path`. Called after the data directory is locked. */
 type Download = (path: string) => Promise<void>
 
 const MOST_CHECKSUM_BYTES = 32
@@ -59,9 +60,10 @@ const MOST_CHECKSUM_BYTES = 32
 const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
- * Resolves with the revision of the restored state. Every initial member must be restored from the same file,
- * with the same members. An interrupted restore can be repeated. Rejects with an {@link OperatorError} if the
- * file is corrupt or the directory is not empty; then the directory is as before.
+ * Resolves with the restored revision. All initial members must be restored from the same file with
+ * the same member list. An interrupted restore can be retried. Rejects with an
+ * {@link OperatorError}, leaving the directory unchanged, if the file is corrupt or the directory
+ * is not empty.
  */
 export function restoreSnapshot(
   source: string | Download,
@@ -81,14 +83,14 @@ export function restoreSnapshot(
         file.encode,
       )
     }
-    // The directory for temporary files is often in memory, or read-only.
+    // Avoid the system temporary directory, which is often memory-backed or read-only.
     return await withSnapshot(path, restore, { temporaryDir: dataDir })
   })
 }
 
 /**
- * Reserves the data directory for a restore, and gives the files to the directory's owner. If the restore fails, it
- * removes what that has written.
+ * Runs `restore` with the data directory locked, then sets file ownership to match the directory.
+ * Removes partial output on failure.
  */
 export async function inFreeDirectory<Result>(
   options: Destination,
@@ -97,9 +99,9 @@ export async function inFreeDirectory<Result>(
   const { dataDir } = options
   await checkFree(options)
   await using _ = await reserveDirectory(dataDir)
-  // Another restore may have ended meanwhile.
+  // Check again under the lock, because another restore may have just finished.
   await checkFree(options)
-  // Of a restore that was killed.
+  // Remove temporary files left by a killed restore.
   for (const name of await readdir(dataDir))
     if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
   const log = storageLocation(options)
@@ -128,7 +130,7 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
   })
   const isFree = async (name: string): Promise<boolean> => {
     const path = join(dataDir, name)
-    // An empty one is a disk or a link that was prepared for the member.
+    // Allow empty subdirectories, which may be mount points or symlinks prepared for the member.
     if (listPartDirectories(dataDir).includes(path)) return (await readFileNames(path)).length === 0
     return besides.includes(name) || name === toTemporaryPath(RESTORED_FILE)
   }
@@ -139,7 +141,10 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
     throw new OperatorError(`data-dir "${dataDir}" not empty or could not be read`)
 }
 
-/** Writes the first state of a member, within {@link inFreeDirectory}. Resolves with its revision. */
+/**
+ * Writes a member's initial state and resolves with its revision. Must run inside
+ * {@link inFreeDirectory}.
+ */
 export async function restoreInto(
   contents: KvContents,
   options: Destination,
@@ -177,7 +182,7 @@ function toInitialContents(
   return { ...toFirstContents(saved, revision), migration }
 }
 
-/** Passes the chunks on. The last one contains a checksum of all of them. */
+/** Passes the chunks through and extracts the checksum from the final chunk. */
 async function* withChecksum(
   chunks: AsyncIterable<Uint8Array>,
   onChecksum: (text: string) => void,

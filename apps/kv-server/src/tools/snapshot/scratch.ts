@@ -1,4 +1,6 @@
-/** Temporary files of a command. They contain all values, so they go even if it is interrupted. */
+/**
+ * Temporary files. They contain user data, so they are deleted even if the command is interrupted.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
@@ -6,11 +8,11 @@ import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
 export const SCRATCH_PREFIX = '.coracle-scratch-'
 
 export interface Scratch extends Disposable {
-  /** The path for a new file or directory. Only the user of the process can reach it. */
+  /** Returns a path for a new file or directory, accessible only to the current user. */
   makePath(name: string): string
 }
 
-/** Creates nothing in `parent` until a path is needed. */
+/** Creates a temporary directory in `parent` on first use. */
 export function scratchIn(parent: string): Scratch {
   let directory: string | null = null
   const remove = (): void => {

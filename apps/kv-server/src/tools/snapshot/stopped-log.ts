@@ -1,4 +1,4 @@
-/** The log of a stopped member: it has the acknowledged writes after the last checkpoint. */
+/** Reads a stopped member's log to recover writes acknowledged since the last checkpoint. */
 import { chmod, constants, copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SalvagedLog } from '@coracle/kv-state-machine'
@@ -17,7 +17,7 @@ import type { Scratch } from './scratch.ts'
 const BATCH_BYTES = 1 << 20
 
 export interface StoppedLog extends SalvagedLog, AsyncDisposable {
-  /** Why a member could not load it, or null. */
+  /** The error that prevents the log from loading, or null. */
   readonly damage: string | null
 }
 
@@ -57,12 +57,12 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
   }
 }
 
-/** The message without its advice, which is for a member that should run again. */
+/** Strips the advice to replace the member, which does not apply to a restore. */
 export function stripAdvice({ message }: Error): string {
   return message.replace(/; replace this member.*/, '')
 }
 
-/** Also those that are not known to be committed: the stored commit index lags behind acknowledgements. */
+/** Includes entries beyond the stored commit index, which can lag behind acknowledged writes. */
 async function* entriesAfter(
   { index, term }: Position,
   storage: Storage,
@@ -73,7 +73,7 @@ async function* entriesAfter(
     index === compacted.index
       ? [compacted]
       : await storage.entries(index, index + 1, { maxBytes: BATCH_BYTES })
-  // A snapshot from the leader has replaced this log.
+  // A term mismatch means that a snapshot from the leader superseded this log.
   if (own?.term !== term) return
   for (let next = index + 1; next <= lastIndex;) {
     const entries = await storage.entries(next, lastIndex + 1, { maxBytes: BATCH_BYTES })

@@ -1,4 +1,6 @@
-/** Backups as they are kept: in gzip, in zip (k3s, RKE), or behind a pipe. The content tells, not the name. */
+/**
+ * Extracts a snapshot from gzip, zip (k3s, RKE) or a pipe. The format is detected from the content.
+ */
 import { on } from 'node:events'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { rename, stat } from 'node:fs/promises'
@@ -11,10 +13,10 @@ import { SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
 import yauzl from 'yauzl'
 import type { Scratch } from './scratch.ts'
 
-/** Backup jobs compress what is compressed already. An archive may also contain itself. */
+/** Nesting limit. Backups are sometimes compressed twice, but an archive can also be recursive. */
 const MAX_LAYERS = 3
 
-/** The path of a regular file with the snapshot: `path` itself, or a copy in `scratch`. */
+/** Returns the path of the unpacked snapshot: either `path` or a copy in `scratch`. */
 export async function unpack(path: string, scratch: Scratch): Promise<string> {
   let file = path
   if (!(await stat(path)).isFile()) {
@@ -52,9 +54,12 @@ function gunzip({ from, to }: Paths): Promise<void> {
   )
 }
 
-/** RKE and the Finder put other files beside the snapshot. No name in the archive is used as a path. */
+/**
+ * Extracts the snapshot, skipping extra files added by RKE or macOS Finder. Entry names are never
+ * used as paths.
+ */
 async function unzip({ from, to }: Paths): Promise<void> {
-  // Not decoded, or yauzl would refuse an archive with absolute names.
+  // Disable string decoding, because yauzl would otherwise reject absolute paths.
   const options = { lazyEntries: true, autoClose: false, decodeStrings: false }
   const zip = await promisify<string, yauzl.Options, yauzl.ZipFile>(yauzl.open)(from, options)
   const snapshots: string[] = []

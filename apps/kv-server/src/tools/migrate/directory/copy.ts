@@ -1,4 +1,4 @@
-/** Creates the data directory of a member from the data of a running cluster. */
+/** Creates a member's data directory from a running cluster. */
 import { open } from 'node:fs/promises'
 import { etcdClient } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'

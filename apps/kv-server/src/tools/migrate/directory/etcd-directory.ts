@@ -1,4 +1,4 @@
-/** What the files in a data directory of etcd tell about it. */
+/** Inspects an etcd data directory. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
@@ -11,14 +11,16 @@ import { MigrationError } from '../operator/error.ts'
 import { entriesAfter, type Entry, isLogClosed, lastSnapshot } from './etcd-log.ts'
 
 export interface EtcdDirectory {
-  /** The path of the log, and whether it is there. */
+  /** Path of the WAL directory, which may not exist. */
   readonly log: string
   readonly hasLog: boolean
   /** False if etcd may be running in another container. */
   readonly isStopped: boolean
-  /** The number of requests in the log that the database may lack: etcd applies them at its next start. */
+  /**
+   * Number of WAL writes that may be missing from the database. etcd would replay them on restart.
+   */
   readonly missingWrites: number
-  /** The size of the cluster. */
+  /** Number of cluster members. */
   readonly members: number
   readonly hasV2Keys: boolean
 }
@@ -38,10 +40,10 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
   const hasLog = existsSync(log)
   const isClosed = hasLog && (await isLogClosed(log))
   const entries = hasLog ? await entriesAfter(Math.min(applied, snapshot?.index ?? 0), log) : []
-  // Before 3.5, the applied index stays behind requests that change no key.
+  // Before etcd 3.5, requests that modify no keys do not advance the stored applied index.
   const isMissing = ({ index, type }: Entry): boolean =>
     index > applied && (type === 'put' || (type === 'write' && !isClosed))
-  // Before 3.5, a restored database also lists the members of the cluster that it came from.
+  // Before etcd 3.5, a restored database still lists the members of the original cluster.
   const isMember = (id: bigint): boolean =>
     snapshot === null ||
     snapshot.members.includes(id) ||
@@ -57,8 +59,8 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
 }
 
 /**
- * bbolt holds flock(2) on its file, which Node cannot call. The program `flock` can, and Linux lists the locks
- * of the same pid namespace.
+ * Tests bbolt's flock(2) lock. Node.js has no binding for it, so this runs flock(1) and falls back
+ * to /proc/locks, which covers only the current PID namespace.
  */
 async function probeLock(file: FileHandle): Promise<'held' | 'free' | 'unknown'> {
   const { status } = spawnSync('flock', ['-n', '-s', '0'], { stdio: [file.fd, 'ignore', 'ignore'] })

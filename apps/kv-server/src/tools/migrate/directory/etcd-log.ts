@@ -1,11 +1,15 @@
-/** Reads etcd's write-ahead log and Raft snapshots, as far as they tell what its database lacks. */
+/**
+ * Minimal reader for etcd's WAL and Raft snapshots, used to detect data missing from its database.
+ */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fields } from './protobuf.ts'
 
 export type Entry = { readonly index: number } & (
   | {
-      /** `put`: one without conditions. `write`: any other request that may change the database. */
+      /**
+       * `put` is an unconditional put. `write` is any other request that may modify the database.
+       */
       readonly type: 'put' | 'write' | 'v2-write' | 'other'
     }
   | { readonly type: 'membership'; readonly members: readonly bigint[] }
@@ -27,36 +31,39 @@ const SNAP_FILE = { data: 2 }
 const SNAPSHOT = { data: 1, metadata: 2 }
 const METADATA = { confState: 1, index: 2 }
 const CONF_STATE = { voters: 1, learners: 2 }
-/** Of a put: lease, ignore_value and ignore_lease. */
+/** PutRequest field numbers for lease, ignore_value and ignore_lease. */
 const PUT_CONDITIONS = [3, 5, 6]
-/** Of a request: changes of keys, leases, authentication, users and roles. */
+/** Field numbers of the requests that modify keys, leases, authentication, users or roles. */
 const WRITES = [4, 5, 6, 8, 9, 1000, 1011, 1100, 1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204]
-/** The type of a record that contains an entry of Raft's log. */
+/** WAL record type for a Raft log entry. */
 const ENTRY_RECORD = 2
-/** The folder of clients' keys in the v2 store. */
+/** Prefix of user keys in the v2 store. */
 const V2_KEYS = '/1/'
 
 /** The entries with an index above `index`. */
 export async function entriesAfter(index: number, directory: string): Promise<readonly Entry[]> {
   const names = await namesIn(directory, '.wal')
-  // The name ends with the index of the first entry.
+  // A WAL file name ends with the index of its first entry.
   const start = names.findLastIndex((name) => parseInt(name.slice(17, 33), 16) <= index + 1)
   const entries: Entry[] = []
   for (const name of names.slice(Math.max(start, 0)))
     for (const entry of entriesIn(await readFile(join(directory, name)))) {
-      // An entry replaces the earlier one with its index, and all that follow.
+      // A repeated index truncates the log from that index onwards.
       while ((entries.at(-1)?.index ?? -1) >= entry.index) entries.pop()
       if (entry.index > index) entries.push(entry)
     }
   return entries
 }
 
-/** etcd keeps the next file of its log ready while it runs, and deletes it when it stops gracefully. */
+/**
+ * Detects a clean shutdown. etcd preallocates the next WAL file while running and deletes it on a
+ * graceful exit.
+ */
 export async function isLogClosed(directory: string): Promise<boolean> {
   return (await namesIn(directory, '.tmp')).length === 0
 }
 
-/** Null if etcd has written none. */
+/** Returns the latest Raft snapshot, or null if there is none. */
 export async function lastSnapshot(directory: string): Promise<RaftSnapshot | null> {
   const name = (await namesIn(directory, '.snap')).at(-1)
   if (name === undefined) return null
@@ -75,8 +82,8 @@ async function namesIn(directory: string, ending: string): Promise<readonly stri
 }
 
 /**
- * Each record has a length of 8 bytes, whose highest one contains the number of padding bytes. The log is
- * preallocated: a length of 0 ends it.
+ * Each record starts with an 8-byte length whose most significant byte encodes the padding. The
+ * file is preallocated, so a zero length marks the end.
  */
 function* entriesIn(file: Uint8Array): Generator<Entry> {
   const view = new DataView(file.buffer, file.byteOffset, file.length)

@@ -1,4 +1,4 @@
-/** Reads protobuf messages without their schema: etcd's files need only a few fields. */
+/** Schemaless protobuf reader for the few fields needed from etcd's files. */
 import { toUnsigned } from '@coracle/etcd-protocol'
 import protobuf from 'protobufjs/minimal.js'
 
@@ -19,7 +19,7 @@ export class Fields {
         else reader.skipType(wireType)
       }
     } catch {
-      // A crash of etcd may have torn the last record of its log. The fields before the tear count.
+      // The last WAL record may be torn after a crash. Keep the fields decoded so far.
     }
   }
 

@@ -27,7 +27,7 @@ export interface TakeOverFlags extends MemberFlags {
   readonly forceNewCluster: boolean
 }
 
-/** Writes the new data beside the files of etcd, which stay as they are. */
+/** Writes the converted data alongside etcd's files, leaving them unmodified. */
 export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
   const { text, ...member } = resolveNewMember(flags)
   const { dataDir } = member
@@ -73,7 +73,10 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
     )
 }
 
-/** With --initial-cluster, the operator has named the members of a new cluster. */
+/**
+ * Rejects a directory from a multi-member cluster unless --force-new-cluster or --initial-cluster
+ * is set.
+ */
 function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
   if (members <= 1) return
   const problem = `${flags.dataDir} belongs to one of ${members} members, which may lack the last writes of the others, and etcd and Coracle cannot share a cluster`
@@ -83,7 +86,7 @@ function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
   )
 }
 
-/** The files that stay. Rejects if a member could not start beside them. */
+/** Lists the existing files to preserve. Rejects if they would prevent the member from starting. */
 async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
   const names = await readFileNames(dataDir)
   const others = names.filter((name) => !MEMBER_FILES.includes(name))

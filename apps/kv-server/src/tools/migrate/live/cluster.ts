@@ -1,4 +1,4 @@
-/** One of the two clusters of a move. */
+/** A connection to the source or target cluster of a migration. */
 import { ANY_KEY, nullIf } from '@coracle/backup/follow'
 import { Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
@@ -12,7 +12,7 @@ export interface Cluster extends AsyncDisposable {
   readonly urls: readonly string[]
 }
 
-/** Rejects with a ClientError if no member answers. */
+/** Rejects with a ClientError if no member responds. */
 export async function connect(access: Access): Promise<Cluster> {
   const client = etcdClient({ ...access, metadata: { 'coracle-migration': 'true' } })
   try {
@@ -25,7 +25,10 @@ export async function connect(access: Access): Promise<Cluster> {
   }
 }
 
-/** The oldest readable revision between two, by bisection: no cheap call reports the compacted revision. */
+/**
+ * Finds the oldest readable revision in a range by binary search, because no cheap RPC returns the
+ * compaction revision.
+ */
 export async function findOldestRevision(
   { client }: Cluster,
   { from, to }: { readonly from: number; readonly to: number },
@@ -42,7 +45,7 @@ export async function findOldestRevision(
   return low
 }
 
-/** The next possible key. */
+/** Returns the smallest key greater than `key`. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   return Buffer.concat([key, ANY_KEY])
 }

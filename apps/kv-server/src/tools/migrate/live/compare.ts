@@ -1,4 +1,4 @@
-/** Compares two clusters while clients write. */
+/** Compares two clusters without blocking writes. */
 import { inspect } from 'node:util'
 import { ANY_KEY, fetchRevision, fetchUsers } from '@coracle/backup/follow'
 import { ClientError } from '@coracle/etcd-client'
@@ -25,8 +25,8 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
 }
 
 /**
- * Resolves with a revision at which both have the same keys. Rejects with a {@link MigrationError} that names
- * the first key that differs. It asks for no hash: etcd applies no write while it hashes its database.
+ * Resolves with a revision at which both clusters match. Rejects with a {@link MigrationError}
+ * naming the first key that differs. Avoids HashKV, because etcd blocks writes while hashing.
  */
 export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
   let revision = await fetchCommonRevision(sides)
@@ -35,7 +35,8 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
       if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
-      // The keys before this page stay equal, since both clusters apply the same writes.
+      // Resume at a newer revision. Earlier pages still match, because both clusters apply the same
+      // writes.
       const later = await fetchCommonRevision(sides)
       if (later === revision)
         throw new MigrationError(
@@ -62,24 +63,25 @@ const MAX_PAGE_KEYS = 500
 const PAGE_BYTES = 4 << 20
 const PAGE_TIMEOUT_MS = 60_000
 
-/** Resolves with the next page, or null after the last. */
+/** Compares one page. Resolves with the next page, or null at the end. */
 async function comparePage(
   { source, target }: Sides,
   page: Page & { readonly revision: number },
   signal: AbortSignal,
 ): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
-  // The revision decides the result, so no page waits for a read barrier.
+  // Reads are pinned to a revision, so they need no read barrier.
   const request = { ...page, serializable: true }
   const found = await target.client.raw.call(
     'etcdserverpb.KV/Range',
     { ...request, range_end: ANY_KEY },
     options,
   )
-  // Large values may follow small ones. The target has no clients, but the source must not send them all at once.
+  // Value sizes vary, so trim the page to its byte limit before querying the source, which is
+  // serving live traffic.
   const copied = withinPage(found.kvs)
   const more = found.more || copied.length < found.kvs.length
-  // etcd visits every key of a range whatever the limit, so the range ends with the page.
+  // Bound the range to this page, because etcd scans the entire range regardless of the limit.
   const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
   const { kvs: old } = await source.client.raw.call(
     'etcdserverpb.KV/Range',
@@ -99,7 +101,7 @@ async function comparePage(
   return { key: end, limit: Math.min(fitting, 2 * page.limit, MAX_PAGE_KEYS) }
 }
 
-/** The first pair, and those after it that fit into a page. */
+/** Truncates the list to PAGE_BYTES, keeping at least one pair. */
 function withinPage(pairs: readonly KeyValue[]): readonly KeyValue[] {
   let bytes = 0
   const beyond = pairs.findIndex((pair, at) => (bytes += countBytes(pair)) > PAGE_BYTES && at > 0)
@@ -112,7 +114,7 @@ function countBytes({ key, value }: KeyValue): number {
 
 const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const
 
-/** Of the pairs at the same position of two lists that are equal before it. */
+/** Describes how two pairs differ, or returns null. Assumes that all preceding pairs matched. */
 function describeDifference(
   old: KeyValue | undefined,
   copied: KeyValue | undefined,

@@ -6,10 +6,13 @@ import { coracleTarget, fetchMigrationState } from './coracle-target.ts'
 import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'
 
-/** Uses coracle.Migration unless a member lacks it: one of an earlier release would skip its commands. */
+/**
+ * Connects to the target. Uses coracle.Migration only if no member lacks it, because older members
+ * would skip its log entries.
+ */
 export async function connectTarget(access: Access): Promise<Target> {
   const cluster = await connect(access)
-  // Log entries also reach the members that the operator has not named.
+  // Check every member, because log entries are also replicated to members not listed in --to.
   const endpoints = new Set([...access.endpoints, ...(cluster.size > 1 ? cluster.urls : [])])
   const lacking = await Promise.all(
     Array.from(endpoints, (endpoint) => lacksService(access, endpoint, cluster.id)),
@@ -17,7 +20,10 @@ export async function connectTarget(access: Access): Promise<Target> {
   return lacking.includes(true) ? etcdTarget(cluster) : coracleTarget(cluster)
 }
 
-/** False if no member answers there: from this machine, an advertised URL may lead to another cluster. */
+/**
+ * Returns false if the endpoint is unreachable, or if an advertised URL resolves to a different
+ * cluster from this host.
+ */
 async function lacksService(access: Access, endpoint: string, clusterId: bigint): Promise<boolean> {
   await using client = etcdClient({ ...access, endpoints: endpoint, waitForReady: false })
   try {

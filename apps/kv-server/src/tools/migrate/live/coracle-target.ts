@@ -1,4 +1,4 @@
-/** A target with the service coracle.Migration. */
+/** A migration target that implements the coracle.Migration service. */
 import { addAbortListener, once } from 'node:events'
 import { type Batch, countBytes } from '@coracle/backup/follow'
 import { ClientError, Code, type DuplexStream, type EtcdClient } from '@coracle/etcd-client'
@@ -11,10 +11,10 @@ import { splitIntoChunks } from './tasks.ts'
 
 type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
 
-/** Every member accepts a message of this size, whatever its --max-request-bytes. */
+/** Small enough for any --max-request-bytes setting. */
 const FRAGMENT_BYTES = 256 << 10
 const LEASES_PER_FRAGMENT = 8_192
-/** Finishing renews every copied lease. */
+/** The finish step can be slow, because it renews every copied lease. */
 const FINISH_TIMEOUT_MS = 600_000
 
 export function coracleTarget(cluster: Cluster): Target {
@@ -37,14 +37,14 @@ export function coracleTarget(cluster: Cluster): Target {
       }
       signal.throwIfAborted()
       using _ = addAbortListener(signal, close)
-      // After a failure the stream may hold fragments of this batch, or answers to them, so the
-      // next batch needs a new one.
+      // Discard the stream on failure, because it may still hold fragments or responses from this
+      // batch.
       await send(open, batch).catch((error: unknown) => {
         close()
         throw error
       })
     },
-    // The cluster holds them itself.
+    // No-op: the target suspends lease expiry itself.
     async holdLeases(signal) {
       if (!signal.aborted) await once(signal, 'abort')
       throw signal.reason
@@ -76,7 +76,7 @@ function toTargetState({
 
 const FRAGMENTS_IN_FLIGHT = 8
 
-/** The target answers every fragment, and applies the batch when the last one has arrived. */
+/** The target acknowledges each fragment and applies the batch after the final fragment. */
 async function send(stream: ReplayStream, batch: Batch): Promise<void> {
   const fragments = [...splitIntoFragments(batch)]
   for (const window of splitIntoChunks(fragments, FRAGMENTS_IN_FLIGHT)) {

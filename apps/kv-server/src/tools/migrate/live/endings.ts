@@ -1,4 +1,4 @@
-/** The ends of a move: at the new cluster, or back at the old one. */
+/** Completes or rolls back a migration. */
 import { fetchRevision } from '@coracle/backup/follow'
 import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
@@ -14,7 +14,9 @@ export const FINISHED =
 export const HOW_TO_FINISH =
   'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
-/** Lets the copied leases expire. Without `from`, the operator vouches that the source is stopped. */
+/**
+ * Resumes expiry of copied leases. If `from` is null, skips the check that the source is stopped.
+ */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
   if (state.phase === 'none') return say('The cluster has no move to finish.')
@@ -29,7 +31,7 @@ export async function finish(target: Target, from: Access | null): Promise<void>
   say(FINISHED)
 }
 
-/** Makes a target writable whose source is lost. */
+/** Makes the target writable after the source is lost. */
 export async function release(target: Target, to: Access): Promise<void> {
   const state = await target.state()
   if (state.phase === 'following') await checkLost(target, to, state)
@@ -39,12 +41,12 @@ export async function release(target: Target, to: Access): Promise<void> {
   if (state.phase === 'switched') say(HOW_TO_FINISH)
 }
 
-/** Undoes a switch, or the part of one, unless a client has written to the target. */
+/** Rolls back a complete or partial switchover, unless a client has written to the target. */
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
   const { phase, state, freezes } = await fetchMoveStatus(clusters)
-  // As in a switch that fails, the target is fenced before the source is unfrozen: another command
-  // may be about to switch.
+  // Fence the target before unfreezing the source, because a concurrent command may be about to
+  // switch over.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {
     const switchedAt = target.hasPhases ? state.revision : await fetchRevision(source)
@@ -53,7 +55,8 @@ export async function abort(clusters: Clusters): Promise<void> {
       throw new MigrationError(
         `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
       )
-    // The revision is a condition, so this fails if a client has written since the check above.
+    // The transition is conditional on the revision, so it fails if a client wrote after the check
+    // above.
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
@@ -70,7 +73,10 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
     )
 }
 
-/** Null if nothing listens there, or another cluster. Silence may be a partition. */
+/**
+ * Returns why the source may still be running at `url`, or null if nothing is listening or a
+ * different cluster responds. A timeout is inconclusive, because it may be a partition.
+ */
 async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
@@ -78,7 +84,10 @@ async function findDoubt(url: string, from: Access, source: string): Promise<str
   return answer.clusterId.toString(16) === source ? `${url} answers` : null
 }
 
-/** Catches a forgotten --from, as far as the credentials for the target open the source. */
+/**
+ * Detects an accidentally omitted --from. Works only if the source accepts the target's
+ * credentials.
+ */
 async function checkLost(
   target: Target,
   to: Access,

@@ -1,4 +1,4 @@
-/** A target that has only etcd's API. */
+/** A migration target that supports only the etcd API. */
 import { inParallel, nullIf } from '@coracle/backup/follow'
 import { Code, type GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
@@ -14,7 +14,7 @@ export function etcdTarget(cluster: Cluster): Target {
   const writer = new EtcdWriter(client)
   const keepAlives = new KeepAlives(client)
   const grant = async ({ id, ttl }: GrantedLease): Promise<void> => {
-    // It may exist after a request without an answer.
+    // The lease may already exist if an earlier response was lost.
     await client.raw
       .call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(id), TTL: ttl })
       .catch(nullIf(Code.FAILED_PRECONDITION))
@@ -29,7 +29,7 @@ export function etcdTarget(cluster: Cluster): Target {
     hasPhases: false,
     state: () => Promise.resolve(STATELESS),
     async enter(phase) {
-      // Earlier releases of Coracle can reject the writes of clients.
+      // Older Coracle releases support Follow, which blocks client writes.
       await client.raw
         .call('coracle.Migration/Follow', { following: phase === 'following' })
         .catch(nullIf(Code.UNIMPLEMENTED))

@@ -1,4 +1,4 @@
-/** Repeats revisions at etcd, which may apply concurrent requests in any order. */
+/** Replays revisions to etcd in order, although etcd may reorder concurrent requests. */
 import type { Revision } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
@@ -18,14 +18,14 @@ const MAX_WINDOW = 1_024
 
 export class EtcdWriter {
   readonly #client: EtcdClient
-  /** The number of transactions in flight: twice as many as last arrived in order. */
+  /** Maximum in-flight transactions. Set to twice the number applied in order in the last round. */
   #window = 1
 
   constructor(client: EtcdClient) {
     this.#client = client
   }
 
-  /** Rejects with ABORTED if the conditions of the next revision do not hold. */
+  /** Rejects with ABORTED if the next revision's preconditions fail. */
   async write(revisions: readonly Revision[], signal: AbortSignal): Promise<void> {
     for (let at = 0; at < revisions.length;) {
       signal.throwIfAborted()
@@ -38,26 +38,29 @@ export class EtcdWriter {
           code: Code.ABORTED,
           message: `revision ${first.number} does not apply to the new cluster`,
         })
-      // A chain that was cut short for another reason says nothing about how many may be in flight.
+      // Resize the window only if requests were reordered or the window was full.
       if (written < chain.length || written === this.#window)
         this.#window = Math.min(2 * written, MAX_WINDOW)
       at += written
     }
   }
 
-  /** Resolves with the number of revisions written. Ends only when no request is in flight. */
+  /** Resolves with the number of revisions written, after all requests have settled. */
   async #send(chain: readonly Init<TxnRequest>[], first: Revision): Promise<number> {
     const calls = chain.map((request) => this.#client.raw.call('etcdserverpb.KV/Txn', request))
     // A request that is still in flight could change the revision after the caller has read it.
     await Promise.allSettled(calls)
-    // Each transaction succeeds only after its predecessor, so the successful ones are the first.
-    // Their revisions show whether anything else has written in between.
+    // Each transaction is conditional on its predecessor, so the successes form a prefix of the
+    // chain. Check their revisions to detect other writers.
     const written = (await Promise.all(calls)).filter(({ succeeded }) => succeeded)
     for (const [at, { header }] of written.entries()) checkRevision(first.number + at, header)
     return written.length
   }
 
-  /** One operation for each key may exceed etcd's limit of bytes, so this finds a request like the original. */
+  /**
+   * Replays a large revision using range deletes or a lease revocation, because one operation per
+   * key could exceed etcd's request size limit.
+   */
   async #sendLarge(revision: Revision): Promise<number> {
     const { events, number } = revision
     const puts = events.filter((event) => !isDeletion(event)).map(getKey)
@@ -89,7 +92,10 @@ export class EtcdWriter {
     ]
   }
 
-  /** The deletion of a range that makes exactly these events. etcd forbids that it covers a put beside it. */
+  /**
+   * Finds a range delete that produces exactly these events. etcd does not allow it to overlap a
+   * put in the same transaction.
+   */
   async #findRangeDeletion(
     events: readonly Event[],
     puts: readonly Uint8Array[],
@@ -105,7 +111,7 @@ export class EtcdWriter {
     return toSafeInteger(count) === keys.length ? { request_delete_range: range } : null
   }
 
-  /** The lease whose revocation makes exactly these deletions. */
+  /** Finds the lease whose revocation would delete exactly these keys. */
   async #findRevokedLease(events: readonly Event[]): Promise<bigint | null> {
     const id = (await this.#client.get(getKey(events[0] as Event)))?.lease ?? 0n
     const lease = id === 0n ? null : await this.#client.leases.get(id, { keys: true })

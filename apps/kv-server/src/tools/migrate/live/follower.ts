@@ -1,4 +1,4 @@
-/** Keeps the target equal to the source: its revisions, its leases and its compactions. */
+/** Replicates revisions, leases and compactions from the source to the target. */
 import {
   CompactedError,
   fetchLeaseIds,
@@ -14,10 +14,16 @@ import { findOldestRevision } from './cluster.ts'
 import { fetchBothRevisions, fetchFollowingState } from './move-status.ts'
 import type { Clusters } from './target.ts'
 
-/** A conflict may come from a batch whose answer was lost. If it repeats, the data differs. */
+/**
+ * A lost response can cause a spurious conflict. Repeated conflicts mean that the clusters have
+ * diverged.
+ */
 const MAX_CONFLICTS = 3
 const MIN_TIDY_INTERVAL_MS = 500
-/** The lag that is good enough for a switch, and that which has to do if it does not shrink. */
+/**
+ * Replication lag thresholds for switchover: the goal, and the maximum accepted once lag stops
+ * improving.
+ */
 const SHORT_LAG_MS = 100
 const LONGEST_LAG_MS = 1_000
 
@@ -36,7 +42,7 @@ export class TargetFollower extends Follower {
     this.#clusters = clusters
   }
 
-  /** Rejects with a {@link MigrationError} if another run would not help. */
+  /** Rejects with a {@link MigrationError} if the failure is not retryable. */
   override async run(signal: AbortSignal): Promise<never> {
     await fetchFollowingState(this.#clusters.target)
     try {
@@ -61,12 +67,15 @@ export class TargetFollower extends Follower {
     }
   }
 
-  /** Copies what no watch tells: leases without keys, the end of leases, and compactions. */
+  /**
+   * Replicates changes that watches do not report: keyless leases, expired or revoked leases, and
+   * compactions.
+   */
   async tidy(signal: AbortSignal): Promise<void> {
     const { source, target } = this.#clusters
     await fetchFollowingState(target)
     await this.surveyLeases(signal)
-    // The search ends at the target's revision, since the target cannot compact what it lacks.
+    // Cap the search at the target's revision, because it cannot compact a future revision.
     const oldest = await findOldestRevision(source, {
       from: this.#oldestRevision,
       to: this.revision,
@@ -76,15 +85,15 @@ export class TargetFollower extends Follower {
     this.#oldestRevision = oldest
   }
 
-  /** Resolves when a write reaches the target so soon that a switch is short. */
+  /** Resolves once replication lag is low enough for a quick switchover. */
   async caughtUp(signal: AbortSignal): Promise<void> {
     for (let lastLagMs = Infinity; ;) {
       const revision = await fetchRevision(this.#clusters.source, signal)
       const begun = performance.now()
       await this.reached(revision, signal)
       const lagMs = performance.now() - begun
-      // Under a constant load the lag may never get short, so one that has stopped shrinking will
-      // do.
+      // Under sustained load the lag may never reach the goal, so accept it once it stops
+      // improving.
       if (lagMs < SHORT_LAG_MS || (lagMs >= lastLagMs && lagMs < LONGEST_LAG_MS)) return
       lastLagMs = lagMs
     }

@@ -1,17 +1,19 @@
-/** Stops the writes at the source. Under a CORRUPT alarm, etcd rejects every write and serves reads. */
+/** Blocks writes on the source by raising a CORRUPT alarm, which makes etcd read-only. */
 import { type Freeze, freezeId, freezeOf, fromBigInt } from '@coracle/etcd-protocol'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'
 
-/** Each attempt to switch has an alarm of its own, so undoing one never ends the freeze of another. */
+/**
+ * Each switchover attempt uses a distinct alarm, so a rollback cannot clear another attempt's
+ * alarm.
+ */
 export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Freeze {
-  // Both numbers must fit into the member id of the alarm. Attempt 0 is for a target without
-  // epochs.
+  // Both numbers are packed into the alarm's member ID. Targets without epochs use attempt 0.
   return { target: Number(BigInt.asUintN(32, id)), attempt: hasPhases ? 1 + (epoch % 0xff_ff) : 0 }
 }
 
-/** One item for each CORRUPT alarm: null if no move has raised it. */
+/** Returns one item per CORRUPT alarm, with null for alarms not raised by a migration. */
 export async function fetchFreezes({ client }: Cluster): Promise<readonly (Freeze | null)[]> {
   const alarms = await client.alarms.list()
   return alarms.filter(({ type }) => type === 'CORRUPT').map(({ memberId }) => freezeOf(memberId))

@@ -1,4 +1,7 @@
-/** Renews the copied leases at a cluster that would let them expire. Clients renew the originals only. */
+/**
+ * Keeps copied leases alive on a target that cannot suspend expiry. Clients renew them only on the
+ * source.
+ */
 import { sleep } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
@@ -10,7 +13,7 @@ const RENEWALS_IN_FLIGHT = 1_000
 
 export class KeepAlives {
   readonly #client: EtcdClient
-  /** When each lease is renewed next. */
+  /** Next renewal time by lease ID. */
   readonly #due = new Map<bigint, number>()
 
   constructor(client: EtcdClient) {
@@ -32,7 +35,7 @@ export class KeepAlives {
     }
   }
 
-  /** etcd lists the leases in the order of their deadlines. */
+  /** Renews all leases, most urgent first: etcd lists them in expiry order. */
   async renewAll(signal: AbortSignal): Promise<void> {
     await this.#renew(await this.#client.leases.list({ signal }), signal)
   }

@@ -1,11 +1,11 @@
-/** The leases without keys at the end of a move. */
+/** Reconciles keyless leases at the end of a migration. */
 import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/follow'
 import type { Clusters } from './target.ts'
 
 /**
- * After the switch: copies the leases without keys that came or went since the last survey. A missing lease
- * with keys was copied and has ended at the target, so it must not return. The copies are listed unless they are
- * `known`: a long list would delay the first writes of clients.
+ * After switchover, syncs the keyless leases granted or removed since the last poll. A missing
+ * lease with keys was already copied and then removed on the target, so it is not recreated. Pass
+ * `known` to avoid listing the target's leases, which can delay the first client writes.
  */
 export async function settleLeases(
   { source, target }: Clusters,
@@ -17,7 +17,7 @@ export async function settleLeases(
     known ?? fetchLeaseIds(target),
   ])
   const ttls = await fetchTtls(source, without(originals, copies), { keylessOnly: true })
-  // Only a target with phases can tell a copy from a lease of its own clients.
+  // Only a target that tracks phases can distinguish copied leases from newly granted leases.
   const ended = target.hasPhases ? without(copies, originals) : []
   await target.apply({ granted: toGrants(ttls), ended }, signal)
 }

@@ -1,4 +1,7 @@
-/** Where a move stands. The command keeps no state: it reads both clusters before it changes either. */
+/**
+ * Determines the migration status. The command is stateless, so it queries both clusters before
+ * making changes.
+ */
 import { fetchRevision, nullIf } from '@coracle/backup/follow'
 import { Code } from '@coracle/etcd-client'
 import type { Freeze } from '@coracle/etcd-protocol'
@@ -9,21 +12,21 @@ import type { Clusters, Target, TargetState } from './target.ts'
 
 export interface MoveStatus {
   /**
-   * - `apart`: nothing shows that the target is a copy of the source.
+   * - `apart`: the target is not known to be a copy of the source.
    * - `following`: only the source accepts writes.
-   * - `frozen`: neither does.
-   * - `switched`: only the target does.
-   * - `split`: both do, because the alarm was cleared after the switch.
+   * - `frozen`: neither cluster accepts writes.
+   * - `switched`: only the target accepts writes.
+   * - `split`: both accept writes, because the alarm was cleared after switchover.
    */
   readonly phase: 'apart' | 'following' | 'frozen' | 'switched' | 'split'
   readonly state: TargetState
-  /** The alarms of this move at the source. */
+  /** Alarms that this migration raised on the source. */
   readonly freezes: readonly Freeze[]
-  /** Whether the source stops renewing leases for a target that cannot hold them. */
+  /** A Coracle source stops renewing leases if the target cannot suspend their expiry. */
   readonly isSourceCoracle: boolean
 }
 
-/** Rejects with a {@link MigrationError} if the clusters are not those of one move. */
+/** Rejects with a {@link MigrationError} if the clusters are not a valid source and target pair. */
 export async function fetchMoveStatus(clusters: Clusters): Promise<MoveStatus> {
   const { source, target } = clusters
   const ofSource = await fetchMigrationState(source.client).catch(nullIf(Code.UNIMPLEMENTED))
@@ -64,8 +67,8 @@ async function determinePhase(
   if (phase === 'following') return isFrozen ? 'frozen' : 'following'
   if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
   if (!isFrozen || target.hasPhases) return 'apart'
-  // etcd records no phase. A target that has all revisions of a frozen source may have clients
-  // already, so it counts as switched.
+  // etcd does not track phases. If the source is frozen and the target has caught up, assume that
+  // switchover is complete, because clients may already be using the target.
   return (await fetchRevision(target)) < (await fetchRevision(source)) ? 'frozen' : 'switched'
 }
 
@@ -74,8 +77,8 @@ export async function fetchBothRevisions({
   source,
   target,
 }: Clusters): Promise<{ readonly copied: number; readonly last: number }> {
-  // The target is read first. In the opposite order it could pass the revision that was read at the
-  // source merely by following, and would seem to be ahead.
+  // Read the target first. Otherwise, replication between the two reads could make it appear to be
+  // ahead.
   const copied = await fetchRevision(target)
   const last = await fetchRevision(source)
   if (copied <= last) return { copied, last }
@@ -93,7 +96,10 @@ export async function fetchFollowingState(target: Target): Promise<TargetState> 
   )
 }
 
-/** Makes the target follow, in a new epoch: no earlier attempt can switch any more. A `revision` must be its own. */
+/**
+ * Puts the target in the `following` phase with a new epoch, which fences earlier switchover
+ * attempts. A non-zero `revision` must match the target's revision.
+ */
 export function follow(
   { source, target }: Clusters,
   state: TargetState,

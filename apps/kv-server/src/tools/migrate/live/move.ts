@@ -1,4 +1,4 @@
-/** Takes a move from wherever it stands to the switch. */
+/** Drives a migration from its current phase through switchover. */
 import { createInterface } from 'node:readline'
 import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
@@ -17,7 +17,10 @@ import type { Clusters } from './target.ts'
 import { persistent } from './tasks.ts'
 
 export interface MoveOptions {
-  /** Whether the command switches when the operator says so, as soon as it can, or only follows. */
+  /**
+   * When to switch over: on confirmation (`ask`), as soon as possible (`switch`) or never
+   * (`follow`).
+   */
   readonly mode: 'ask' | 'switch' | 'follow'
   readonly signal: AbortSignal
 }
@@ -25,7 +28,7 @@ export interface MoveOptions {
 export async function moveClients(clusters: Clusters, options: MoveOptions): Promise<void> {
   const { target } = clusters
   const status = await fetchMoveStatus(clusters)
-  // Each cluster may have writes that the other lacks, and only the operator can choose.
+  // The clusters may have diverged, so the operator must decide which to keep.
   if (status.phase === 'split')
     throw new MigrationError(
       'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
@@ -35,9 +38,11 @@ export async function moveClients(clusters: Clusters, options: MoveOptions): Pro
   const move = status.phase === 'switched' ? null : new Move(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // A target without phases does not tell whether the earlier command came this far.
+    // Repeat the transition, because a target without phases does not record whether an earlier run
+    // completed it.
     if (!target.hasPhases) await target.enter('switched', status.state)
-    // Clients cannot write until they have moved, so this waits for nothing that grows with the leases.
+    // Print the endpoints before the slow lease sync, because clients cannot write until they are
+    // redirected.
     say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
     await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
     say(`The new cluster has everything up to revision ${await fetchRevision(clusters.source)}. ${pause}
@@ -76,15 +81,15 @@ class Move {
     return this.#follower.leases
   }
 
-  /** Resolves after the switch, with a sentence about the pause. */
+  /** Resolves after switchover with a message describing the write downtime. */
   async run(): Promise<string> {
     const { source, target } = this.#clusters
     using progress = this.#progress
     const hold = this.#persistent((signal) => target.holdLeases(signal))
     const replay = this.#persistent((signal) => this.#follower.run(signal))
     const show = this.#persistent((signal) => progress.showLag(source, this.#follower, signal))
-    // Leases are held from before the comparison until after the switch: a copy that expired would
-    // delete its keys, and take a revision that belongs to the source.
+    // Keep leases alive throughout the comparison and switchover. An expiry on the target would
+    // delete keys and put its revisions out of sync with the source.
     return await alongside([hold], this.#options.signal, async (held) => {
       await this.#begin(held)
       return alongside([replay, show], held, (signal) =>
@@ -95,14 +100,20 @@ class Move {
     })
   }
 
-  /** Whether the latest attempt to switch has compared the clusters, and frozen the source. */
+  /**
+   * Whether the last switchover attempt was interrupted after comparing the clusters and freezing
+   * the source.
+   */
   get #isInterrupted(): boolean {
     const { phase, state, freezes } = this.#status
     const { attempt } = freezeFor(this.#clusters.target, state)
     return phase === 'frozen' && freezes.some((each) => each.attempt === attempt)
   }
 
-  /** A cluster that was not made to follow may serve clients, so it must prove to be a copy first. */
+  /**
+   * Starts following. A target not created with --follow may be in use, so its keys are verified
+   * first.
+   */
   async #begin(signal: AbortSignal): Promise<void> {
     const { phase, state } = this.#status
     const { copied } = await fetchBothRevisions(this.#clusters)
@@ -123,8 +134,8 @@ class Move {
     if (this.#options.mode === 'follow') return keepTidy(signal)
     if (this.#options.mode === 'ask')
       await alongside([keepTidy], signal, (ended) => this.#ask(ended))
-    // All that takes long comes before the freeze, while clients can still write. The lag that it
-    // causes is made up again at the end, so the pause has only the last few batches to wait for.
+    // To minimise downtime, run all slow steps before the freeze, then catch up again so that only
+    // a few batches remain.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
     await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
@@ -137,7 +148,8 @@ class Move {
   }
 
   /**
-   * Skips the comparison: the interrupted attempt has made it, and no client can write meanwhile.
+   * Resumes an interrupted switchover. Skips the comparison, because it already passed and writes
+   * are still blocked.
    */
   async #resume(signal: AbortSignal): Promise<string> {
     this.#progress.say('completing an interrupted switch: no cluster accepts writes')

@@ -1,10 +1,11 @@
 /**
- * What the freeze does to etcd before 3.6. There, each alarm that is raised or cleared replaces the whole chain of
- * appliers: the one that checks permissions, and the one of another alarm. A restart builds the chain correctly.
+ * Warns about side effects of freezing etcd before 3.6. Raising or clearing an alarm replaces the
+ * entire applier chain, dropping the appliers that enforce permissions and other alarms. A restart
+ * rebuilds the chain correctly.
  */
 import type { Cluster } from './cluster.ts'
 
-/** What the operator must know before and after the switch; null for a source that is not affected. */
+/** Returns a warning for the operator, or null if the source version is unaffected. */
 export async function fetchFreezeWarning({ client }: Cluster): Promise<string | null> {
   const { version } = await client.status()
   if (!/^3\.[0-5]\./.test(version)) return null

@@ -1,4 +1,4 @@
-/** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
+/** Reports replication lag, as a status line on a terminal or as periodic log lines otherwise. */
 import { fetchRevision, sleep } from '@coracle/backup/follow'
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'

@@ -1,4 +1,4 @@
-/** The steps of a live move that need both clusters. */
+/** Live migration steps that connect to both clusters. */
 import { fetchRevision } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import type { Access } from '../operator/access.ts'

@@ -1,11 +1,11 @@
-/** Concurrency for a move. */
+/** Retry and batching helpers for migrations. */
 import { hasCode, sleep, type Task } from '@coracle/backup/follow'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 
 const RETRY_MS = 500
 
-/** Starts the task again after each failure of a cluster that may pass, and reports that failure. */
+/** Wraps a task to report and retry transient cluster errors. */
 export function persistent<Result>(
   task: Task<Result>,
   report: (problem: string) => void,

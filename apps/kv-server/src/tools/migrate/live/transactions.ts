@@ -1,4 +1,4 @@
-/** A revision as a transaction of etcd, whose conditions prove that it is the next one. */
+/** Converts revisions to etcd transactions with comparisons that enforce their order. */
 import type { Revision } from '@coracle/backup/follow'
 import type { Init } from '@coracle/etcd-protocol'
 import {
@@ -12,14 +12,15 @@ import {
 } from '@coracle/etcd-protocol/wire'
 import { splitIntoChunks } from './tasks.ts'
 
-/** etcd's default limit of operations. It counts those on the path to each nested transaction. */
+/** etcd's default --max-txn-ops. Nested transactions count cumulatively along each nesting path. */
 export const MAX_OPERATIONS = 128
 const OPERATIONS_PER_LEVEL = 16
 
 /**
- * Transactions for as many of the first revisions as may be in flight together, when all earlier ones are
- * applied. In whatever order they arrive, each succeeds only after its predecessor. A revision with more than
- * {@link MAX_OPERATIONS} events ends the chain.
+ * Builds transactions for the longest prefix of `revisions` that can be pipelined, assuming that
+ * all earlier revisions are applied. Each transaction succeeds only after its predecessor,
+ * regardless of arrival order. The chain stops at a revision with more than {@link MAX_OPERATIONS}
+ * events.
  */
 export function buildChain(revisions: readonly Revision[]): readonly Init<TxnRequest>[] {
   const chain: Init<TxnRequest>[] = []
@@ -37,7 +38,7 @@ export function buildChain(revisions: readonly Revision[]): readonly Init<TxnReq
   return chain
 }
 
-/** The transaction for a revision that is alone in flight, with any number of operations. */
+/** Builds a transaction of any size by nesting operations. It must not be pipelined. */
 export function buildTransaction(
   revision: Revision,
   operations: readonly Init<RequestOp>[],
@@ -66,8 +67,9 @@ export function getKey({ kv }: Event): Uint8Array {
 }
 
 /**
- * Null if no condition proves it. A key that the chain has touched is also absent before its put has arrived,
- * so its absence says nothing of its deletion.
+ * Returns a comparison that holds only after the revision is applied, or null if none exists. The
+ * absence of a key written earlier in the chain does not prove its deletion, because the put may
+ * still be in flight.
  */
 function proveApplied(
   { number, events }: Revision,
@@ -79,7 +81,7 @@ function proveApplied(
   return [compareModRevision(witness, Result.EQUAL, put === undefined ? 0 : number)]
 }
 
-/** Guards against a request of an earlier connection that is still under way. */
+/** Guards against a duplicate request still in flight from an earlier connection. */
 function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[] {
   const first = events[0] as Event
   const isOlder = compareModRevision(first, Result.LESS, number)

@@ -1,4 +1,4 @@
-/** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
+/** Connection flags for the source and target, named as in `etcdctl make-mirror`. */
 import { etcdClient, type NetworkOptions, type User } from '@coracle/etcd-client'
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
@@ -19,7 +19,7 @@ export interface AccessFlags {
 }
 
 export interface Access {
-  /** At least one. */
+  /** Never empty. */
   readonly endpoints: readonly string[]
   readonly tls: NetworkOptions['tls']
   readonly user: User | undefined
@@ -27,7 +27,10 @@ export interface Access {
 
 type Side = 'from' | 'to'
 
-/** Null for a side without endpoints. Rejects with a UsageError or a CertificateError. */
+/**
+ * Loads each cluster's connection options, or null if it has no endpoints. Rejects with a
+ * UsageError or a CertificateError.
+ */
 export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Access | null>> {
   const loadSide = async (side: Side): Promise<Access | null> => {
     const endpoints = flags[side]?.split(',').map((url) => url.trim())

@@ -1,9 +1,9 @@
 import { OperatorError } from '../../../base/operator-error.ts'
 
-/** A migration cannot continue. The message tells what to do. */
+/** A fatal migration error. The message includes recovery steps. */
 export class MigrationError extends OperatorError {
   override readonly name = 'MigrationError'
 }
 
-/** The way out if the new cluster cannot become equal to the old one. */
+/** Recovery advice for a target that can no longer be synchronised with the source. */
 export const START_AGAIN = 'restore the new one from a new snapshot'
