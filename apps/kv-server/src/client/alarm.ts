@@ -11,14 +11,15 @@ const { GET, DEACTIVATE } = AlarmRequest_AlarmAction
 const ALARM = 'etcdserverpb.Maintenance/Alarm'
 
 const list: ClientCommand = {
-  description: 'Prints the alarms: NOSPACE for a full database, CORRUPT for members that differ.',
+  description:
+    'Lists active alarms: NOSPACE (storage quota exceeded) or CORRUPT (members have diverged).',
   formats: ['json', 'fields'],
   run: (context) =>
     respond(context, ALARM, { action: GET }, ({ alarms }) => wordAlarms(alarms, context.flags)),
 }
 
 const disarm: ClientCommand = {
-  description: 'Clears all alarms, and prints them. An alarm whose cause remains comes back.',
+  description: 'Clears all alarms and prints them. An alarm is raised again if its cause persists.',
   formats: ['json', 'fields'],
   async run({ etcd, flags }) {
     const alarms: AlarmMember[] = []

@@ -8,7 +8,7 @@ import { print } from './output.ts'
 import { respond } from './respond.ts'
 
 const enable: ClientCommand = {
-  description: 'Requires a user for every request. Add the user root first; it gets the role root.',
+  description: 'Enables authentication. Create the root user first; it is granted the root role.',
   formats: [],
   async run({ etcd }) {
     try {
@@ -23,7 +23,7 @@ const enable: ClientCommand = {
 }
 
 const disable: ClientCommand = {
-  description: 'Lets every client do everything. Users and roles are kept.',
+  description: 'Disables authentication. Users and roles are kept.',
   formats: [],
   async run({ etcd }) {
     await etcd.auth.disable()
@@ -32,7 +32,7 @@ const disable: ClientCommand = {
 }
 
 const status: ClientCommand = {
-  description: 'Says whether authentication is enabled.',
+  description: 'Shows whether authentication is enabled.',
   formats: ['json'],
   run: (context) =>
     respond(context, 'etcdserverpb.Auth/AuthStatus', {}, ({ enabled, authRevision }) => ({

@@ -6,7 +6,7 @@ import { print } from './output.ts'
 
 export const compaction: ClientCommand<{ readonly physical?: boolean }> = {
   operands: '<revision>',
-  description: 'Discards the history before the revision, for good. The current keys stay.',
+  description: 'Permanently discards the history before a revision. Current values are kept.',
   formats: [],
   options: [toggle('physical', 'wait until the member has removed the history from its database')],
   async run({ etcd, flags: { physical }, operands }) {

@@ -38,26 +38,28 @@ const MIN_KEEPALIVE_MS = 10_000
 
 export function addConnectionFlags(command: Command): Command {
   const options = [
-    new Option('--endpoints <a,b,c>', 'members to try, in this order')
+    new Option('--endpoints <a,b,c>', 'member endpoints, tried in order')
       .default(LOCAL, LOCAL.join())
       .argParser(addEndpoints),
-    new Option('--cacert <file>', 'CA certificates that verify the members'),
+    new Option('--cacert <file>', 'CA bundle for verifying server certificates'),
     new Option('--cert <file>', 'client certificate'),
-    new Option('--key <file>', 'key of the client certificate'),
-    toggle('insecure-transport', 'if =false, endpoints without a scheme use TLS'),
-    toggle('insecure-skip-tls-verify', 'accept any server certificate'),
-    new Option('--user <name[:password]>', 'asks for the password if none is given'),
+    new Option('--key <file>', 'client private key'),
+    toggle('insecure-transport', 'set to false to use TLS for endpoints without a scheme'),
+    toggle('insecure-skip-tls-verify', 'skip server certificate verification'),
+    new Option('--user <name[:password]>', 'user name; prompts for the password if omitted'),
     new Option('--password <password>', 'password of --user'),
-    new Option('--auth-jwt-token <token>', 'a token instead of --user'),
-    duration('dial-timeout', 'time to connect to one endpoint', '2s'),
-    duration('command-timeout', 'time for a request, with all attempts', '5s'),
-    duration('keepalive-time', 'silence before a ping, at least 10s', '10s'),
-    duration('keepalive-timeout', 'time for the answer to a ping', '6s'),
+    new Option('--auth-jwt-token <token>', 'authenticate with a token instead of --user'),
+    duration('dial-timeout', 'connection timeout per endpoint', '2s'),
+    duration('command-timeout', 'request timeout, including retries', '5s'),
+    duration('keepalive-time', 'idle time before a keepalive ping, at least 10s', '10s'),
+    duration('keepalive-timeout', 'keepalive ping timeout', '6s'),
     toggle('debug', 'print every failed attempt'),
   ]
   for (const option of options)
     command.addOption(
-      withVariable(option).helpGroup('Connection (also as variables, such as ETCDCTL_ENDPOINTS):'),
+      withVariable(option).helpGroup(
+        'Connection (also read from the environment, such as ETCDCTL_ENDPOINTS):',
+      ),
     )
   return command
 }

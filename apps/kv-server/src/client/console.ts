@@ -19,9 +19,9 @@ import { print } from './output.ts'
 const MAX_REQUEST_BYTES = 10 << 20
 
 export const consoleCommand: ClientCommand<{ readonly port: number }> = {
-  description: 'Serves the web console on this machine, for any cluster of Coracle or etcd.',
+  description: 'Serves the web console locally for any Coracle or etcd cluster.',
   formats: [],
-  options: [whole('port', 'port on 127.0.0.1').default(0, 'any free one')],
+  options: [whole('port', 'port on 127.0.0.1').default(0, 'any free port')],
   async run({ clientOptions, flags }) {
     if (flags.port > 0xffff) throw new UsageError('--port must be at most 65535')
     await using clients = new ClusterClients(clientOptions)

@@ -5,7 +5,7 @@ import { askEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-me
 import { printError, printIfRead } from './output.ts'
 
 export const defrag: ClientCommand<ClusterFlag> = {
-  description: 'Returns the space that compaction has freed to the file system, at each endpoint.',
+  description: 'Defragments each endpoint, releasing the disk space freed by compaction.',
   formats: [],
   options: [CLUSTER],
   async run(context) {

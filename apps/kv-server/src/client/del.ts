@@ -27,12 +27,13 @@ const WARNING_SECONDS = 2
 
 export const del: ClientCommand<Flags> = {
   operands: '<key> [range_end]',
-  description: 'Deletes a key, or all from key up to, but without, range_end. Prints their number.',
+  description:
+    'Deletes a key or the range [key, range_end), and prints the number of keys deleted.',
   formats: ['json', 'fields'],
   options: [
-    toggle('prefix', 'all keys that begin with the key'),
-    toggle('from-key', 'the key and all after it'),
-    toggle('prev-kv', 'print what was deleted'),
+    toggle('prefix', 'delete all keys with this prefix'),
+    toggle('from-key', 'delete all keys greater than or equal to the key'),
+    toggle('prev-kv', 'print the deleted key-value pairs'),
     toggle('range', 'delete up to range_end without a warning'),
   ],
   async run({ etcd, flags, operands }) {

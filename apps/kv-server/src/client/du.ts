@@ -13,11 +13,11 @@ const MAX_LIMIT = 1_000
 export const du: ClientCommand<{ readonly limit: number; readonly readValues?: boolean }> = {
   operands: '[prefix]',
   description:
-    'Shows what fills the database: bytes and keys below a prefix, up to the next /, the largest first.',
+    'Shows storage usage under a prefix, grouped by the next path segment and sorted by size.',
   formats: ['json'],
   options: [
-    whole('limit', 'prefixes and keys to list').default(20),
-    toggle('read-values', 'for etcd, which tells no sizes: count them by reading every value'),
+    whole('limit', 'maximum number of entries to list').default(20),
+    toggle('read-values', 'compute sizes by reading every value (required for etcd)'),
   ],
   async run({ etcd, flags: { limit, readValues = false, writeOut }, operands: [prefix = ''] }) {
     if (limit < 1 || limit > MAX_LIMIT)

@@ -8,7 +8,10 @@ export interface ClusterFlag {
   readonly cluster?: boolean
 }
 
-export const CLUSTER: Option = toggle('cluster', 'all members, and not only those of --endpoints')
+export const CLUSTER: Option = toggle(
+  'cluster',
+  'use all cluster members instead of only --endpoints',
+)
 
 export type Answer<Result> = { readonly endpoint: string; readonly tookMs: number } & (
   | { readonly result: Result; readonly error: null }

@@ -18,7 +18,7 @@ export const elect: ClientCommand<{ readonly listen?: boolean }> = {
   description: `Waits to become the leader, prints its key and the proposal, and leads until Ctrl-C.
 Exits with 1 if leadership is lost.`,
   formats: ['json', 'fields'],
-  options: [toggle('listen', 'do not campaign, but print every leader', 'l')],
+  options: [toggle('listen', 'observe leader changes without campaigning', 'l')],
   async run(context) {
     const [path, proposal] = context.operands
     const election = parseQueueName('an election', path)

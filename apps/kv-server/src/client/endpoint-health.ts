@@ -20,7 +20,7 @@ interface Health {
 
 export const health: ClientCommand<ClusterFlag> = {
   description:
-    'Checks that each endpoint reaches a quorum and knows no alarm. Exits with 1 if one does not.',
+    'Checks that each endpoint has a quorum and no active alarms. Exits with 1 otherwise.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {

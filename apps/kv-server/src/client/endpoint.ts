@@ -76,7 +76,7 @@ const HASH: Report<HashKVResponse> = {
 }
 
 const status: ClientCommand<ClusterFlag> = {
-  description: 'Prints the version, the size and the Raft state of each endpoint.',
+  description: 'Prints the version, database size and Raft state of each endpoint.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {
@@ -86,9 +86,9 @@ const status: ClientCommand<ClusterFlag> = {
 }
 
 const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
-  description: 'Prints a hash of the keys and their history at each endpoint, to compare members.',
+  description: 'Prints the key-value history hash of each endpoint, for comparing members.',
   formats: ['json', 'fields', 'table'],
-  options: [CLUSTER, whole('rev', 'hash up to this revision, and not up to the latest')],
+  options: [CLUSTER, whole('rev', 'maximum revision to hash (default: latest)')],
   async run(context) {
     const answers = await askEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/HashKV', { revision: context.flags.rev ?? 0 }),

@@ -54,7 +54,7 @@ export function named(
 export function consistency(): Option {
   return new Option(
     '--consistency <level>',
-    'linearizable, or serializable: needs no quorum, may be stale',
+    'linearizable (l), or serializable (s), which needs no quorum but may be stale',
   )
     .choices(['l', 's'])
     .default('l')

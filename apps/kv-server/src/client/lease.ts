@@ -15,7 +15,7 @@ import { formatResponse, respond, type Wording } from './respond.ts'
 
 const grant: ClientCommand = {
   operands: '<ttl>',
-  description: 'Grants a lease that ends after so many seconds, unless it is kept alive.',
+  description: 'Grants a lease with the given TTL in seconds.',
   formats: ['json', 'fields'],
   run(context) {
     const request = { TTL: parseWhole('TTL', context.operands[0]) }
@@ -29,7 +29,7 @@ const grant: ClientCommand = {
 
 const revoke: ClientCommand = {
   operands: '<id>',
-  description: 'Ends a lease, and deletes its keys.',
+  description: 'Revokes a lease and deletes its keys.',
   formats: ['json', 'fields'],
   run(context) {
     const ID = parseId('lease', context.operands[0])
@@ -40,9 +40,9 @@ const revoke: ClientCommand = {
 
 const timetolive: ClientCommand<{ readonly keys?: boolean }> = {
   operands: '<id>',
-  description: 'Prints the seconds that a lease has left.',
+  description: 'Prints the remaining TTL of a lease in seconds.',
   formats: ['json', 'fields'],
-  options: [toggle('keys', 'also print its keys')],
+  options: [toggle('keys', 'list the attached keys')],
   run(context) {
     const request = { ID: parseId('lease', context.operands[0]), keys: context.flags.keys ?? false }
     return respond(context, 'etcdserverpb.Lease/LeaseTimeToLive', request, (response) =>
@@ -67,9 +67,9 @@ const list: ClientCommand = {
 
 const keepAlive: ClientCommand<{ readonly once?: boolean }> = {
   operands: '<id>',
-  description: 'Renews a lease after each third of its TTL, until Ctrl-C or until it has ended.',
+  description: 'Renews a lease every TTL/3 until Ctrl-C, or until the lease expires or is revoked.',
   formats: ['json', 'fields'],
-  options: [toggle('once', 'renew it once')],
+  options: [toggle('once', 'renew the lease once and exit')],
   async run(context) {
     const { etcd, flags, operands } = context
     const ID = parseId('lease', operands[0])

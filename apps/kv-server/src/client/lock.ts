@@ -27,7 +27,12 @@ export const lock: ClientCommand<{ readonly ttl: number }> = {
   description: `Waits for the lock, and holds it until Ctrl-C or while the program runs. Put -- before a program with flags.
 It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is lost.`,
   formats: ['json', 'fields'],
-  options: [whole('ttl', 'seconds until the lock of a dead holder is free').default(10)],
+  options: [
+    whole(
+      'ttl',
+      "lease TTL in seconds; a crashed holder's lock is released after this time",
+    ).default(10),
+  ],
   async run(context) {
     const { etcd, flags } = context
     const [path, ...program] = context.operands

@@ -17,12 +17,11 @@ const TITLES = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNE
 
 const PEER_URLS = new Option(
   '--peer-urls <urls>',
-  'where the other members reach it',
+  'comma-separated peer URLs of the member',
 ).makeOptionMandatory()
 
 const list: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
-  description:
-    'Prints ID, status, name, peer URLs and client URLs of each member, and whether it is a learner.',
+  description: "Lists each member's ID, status, name, peer URLs, client URLs and learner flag.",
   formats: ['json', 'fields', 'table'],
   options: [consistency()],
   async run({ etcd, flags }) {
@@ -39,12 +38,12 @@ interface AddFlags {
 
 const add: ClientCommand<AddFlags> = {
   operands: '<name>',
-  description: 'Adds a member, and prints the variables to start it with.',
+  description: 'Adds a member and prints the environment variables needed to start it.',
   formats: ['json'],
   options: [
     PEER_URLS,
-    toggle('learner', 'it does not count for the quorum until it is promoted'),
-    toggle('auto-promote', 'as a learner that the cluster promotes when it has caught up'),
+    toggle('learner', 'add as a non-voting learner'),
+    toggle('auto-promote', 'add as a learner and promote automatically once caught up'),
   ],
   async run({ etcd, flags, operands: [name = ''] }) {
     const isLearner = flags.learner === true || flags.autoPromote === true
@@ -81,12 +80,12 @@ function adviseOnPromotion(error: unknown): never {
 }
 
 const promote: ClientCommand = {
-  description: 'Makes a learner that has caught up a voting member.',
+  description: 'Promotes a caught-up learner to a voting member.',
   ...change('MemberPromote', 'promoted in'),
 }
 
 const remove: ClientCommand = {
-  description: 'Removes a member for good.',
+  description: 'Permanently removes a member from the cluster.',
   ...change('MemberRemove', 'removed from'),
 }
 

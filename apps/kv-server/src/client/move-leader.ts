@@ -8,7 +8,8 @@ import { respond } from './respond.ts'
 
 export const moveLeader: ClientCommand = {
   operands: '<id>',
-  description: 'Makes another member the leader. The present one must be among --endpoints.',
+  description:
+    'Transfers leadership to another member. --endpoints must include the current leader.',
   formats: ['json'],
   async run(context) {
     const targetID = parseId('member', context.operands[0])

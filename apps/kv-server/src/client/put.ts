@@ -21,13 +21,13 @@ interface Flags {
 export const put: ClientCommand<Flags> = {
   operands: '<key> [value]',
   description:
-    'Stores the value, or standard input. If key or value begin with a dash, put -- before them.',
+    'Sets a key. Reads the value from standard input if omitted. Use -- before a key or value that starts with a dash.',
   formats: ['json', 'fields'],
   options: [
-    new Option('--lease <id>', 'delete the key when this lease ends; hexadecimal'),
-    toggle('prev-kv', 'print what was stored before'),
-    toggle('ignore-value', 'keep the value of the key'),
-    toggle('ignore-lease', 'keep the lease of the key'),
+    new Option('--lease <id>', 'hexadecimal ID of the lease to attach'),
+    toggle('prev-kv', 'print the previous key-value pair'),
+    toggle('ignore-value', 'keep the current value'),
+    toggle('ignore-lease', 'keep the current lease'),
   ],
   async run({ etcd, flags, operands }) {
     const needsInput = operands.length === 1 && !flags.ignoreValue

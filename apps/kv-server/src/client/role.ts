@@ -13,8 +13,8 @@ const { READ, WRITE, READWRITE } = Permission_Type
 const TYPES = new Map(Object.entries({ READ, WRITE, READWRITE }))
 
 const RANGE_OPTIONS = [
-  toggle('prefix', 'all keys that begin with the key'),
-  toggle('from-key', 'the key and all after it'),
+  toggle('prefix', 'apply to all keys with this prefix'),
+  toggle('from-key', 'apply to all keys greater than or equal to the key'),
 ]
 
 const add: ClientCommand = {
@@ -29,7 +29,7 @@ const add: ClientCommand = {
 
 const remove: ClientCommand = {
   operands: '<name>',
-  description: 'Deletes a role, and takes it from its users.',
+  description: 'Deletes a role and revokes it from all users.',
   formats: ['json', 'fields'],
   run(context) {
     const role = parseName(context.operands[0])
@@ -39,7 +39,7 @@ const remove: ClientCommand = {
 
 const get: ClientCommand = {
   operands: '<name>',
-  description: 'Prints the keys that a role may read and write.',
+  description: 'Prints the permissions of a role.',
   formats: ['json', 'fields'],
   run: (context) => printRole(context, parseName(context.operands[0])),
 }
@@ -56,7 +56,7 @@ const list: ClientCommand = {
 
 const grantPermission: ClientCommand<RangeFlags> = {
   operands: '<name> <read|write|readwrite> <key> [range_end]',
-  description: 'Lets a role use a key, or all from key up to, but without, range_end.',
+  description: 'Grants a role access to a key or the range [key, range_end).',
   formats: ['json', 'fields'],
   options: RANGE_OPTIONS,
   run(context) {
@@ -73,7 +73,7 @@ const grantPermission: ClientCommand<RangeFlags> = {
 
 const revokePermission: ClientCommand<RangeFlags> = {
   operands: '<name> <key> [range_end]',
-  description: 'Takes a permission from a role. Name the keys as they were granted.',
+  description: 'Revokes a permission from a role. The key range must match the grant.',
   formats: ['json', 'fields'],
   options: RANGE_OPTIONS,
   run(context) {

@@ -15,7 +15,7 @@ import { resolveTarget } from './snapshot-target.ts'
 const save: ClientCommand = {
   operands: '<file>',
   description:
-    'Saves a backup of the first member that answers. A file is replaced only by a whole, verified one; a pipe gets it as it comes.',
+    'Saves a snapshot from the first reachable member. Files are replaced atomically after verification; pipes are streamed.',
   formats: [],
   async run({ etcd, operands: [path = ''] }) {
     const target = resolveTarget(path)

@@ -26,7 +26,7 @@ const TITLES = [
 
 export const status: ClientCommand = {
   description:
-    'Asks every member, and says what is wrong and what to do. Exits with 1 if a finding is critical.',
+    'Checks all members, reports problems and suggests fixes. Exits with 1 if a problem is critical.',
   formats: ['json', 'table'],
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)

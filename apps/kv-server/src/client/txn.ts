@@ -40,7 +40,7 @@ empty line: comparisons, the requests if all of them hold, and the requests othe
 
 Compare value, version, create, mod or lease with =, !=, < or >. Requests are get, put and del, with their flags.`,
   formats: ['json', 'fields'],
-  options: [toggle('interactive', 'ask for each part', 'i')],
+  options: [toggle('interactive', 'prompt for each section', 'i')],
   async run(context) {
     const { flags } = context
     const read = async <Item>(prompt: string, parse: (line: string) => Item | Promise<Item>) => {

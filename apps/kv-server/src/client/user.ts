@@ -22,16 +22,22 @@ interface Credentials {
   readonly newPassword: string
 }
 
-const INTERACTIVE = toggle('interactive', 'if =false, read the password once from standard input')
+const INTERACTIVE = toggle(
+  'interactive',
+  'set to false to read the password from standard input without confirmation',
+)
 
 const add: ClientCommand<Flags, Credentials> = {
   operands: '<name[:password]>',
-  description: 'Adds a user. Asks for the password if none is given.',
+  description: 'Adds a user. Prompts for the password if omitted.',
   formats: ['json', 'fields'],
   options: [
     INTERACTIVE,
-    new Option('--new-user-password <password>', 'the password; the name may then have a colon'),
-    toggle('no-password', 'only a client certificate identifies the user'),
+    new Option(
+      '--new-user-password <password>',
+      'password for the new user; allows a colon in the name',
+    ),
+    toggle('no-password', 'allow only client certificate authentication'),
   ],
   async ask([operand = ''], flags) {
     if (flags.noPassword) return { name: parseName(operand), newPassword: '' }
@@ -51,7 +57,7 @@ const add: ClientCommand<Flags, Credentials> = {
 
 const passwd: ClientCommand<Flags, Credentials> = {
   operands: '<name>',
-  description: 'Asks for a new password of the user.',
+  description: "Changes a user's password.",
   formats: ['json', 'fields'],
   options: [INTERACTIVE],
   async ask([operand], flags) {
@@ -103,7 +109,7 @@ const list: ClientCommand = {
 
 const grantRole: ClientCommand = {
   operands: '<user> <role>',
-  description: 'Gives a user the permissions of a role.',
+  description: 'Grants a role to a user.',
   formats: ['json', 'fields'],
   run(context) {
     const [user, role] = context.operands.map(parseName)
@@ -114,7 +120,7 @@ const grantRole: ClientCommand = {
 
 const revokeRole: ClientCommand = {
   operands: '<user> <role>',
-  description: 'Takes a role from a user.',
+  description: 'Revokes a role from a user.',
   formats: ['json', 'fields'],
   run(context) {
     const [name, role] = context.operands.map(parseName)

@@ -23,10 +23,13 @@ export const watch: ClientCommand<Flags> = {
 ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION.`,
   formats: ['json'],
   options: [
-    toggle('prefix', 'all keys that begin with the key'),
-    whole('rev', 'begin at this revision'),
-    toggle('prev-kv', 'also print what was stored before'),
-    toggle('progress-notify', 'print the revision at the start, and when other keys have changed'),
+    toggle('prefix', 'watch all keys with this prefix'),
+    whole('rev', 'start revision'),
+    toggle('prev-kv', 'also print the previous key-value pair'),
+    toggle(
+      'progress-notify',
+      'print the current revision at startup and when unwatched keys change',
+    ),
   ],
   async run({ etcd, flags, operands, afterDashes: program }) {
     const keys = parseKeys(chooseRange(operands.slice(0, operands.length - program.length)), flags)

@@ -43,20 +43,21 @@ export function addArchiveFlags(command: Command, address: 'to' | 'from'): Comma
     .requiredOption(`--${address} <archive>`, 'a directory, or s3://BUCKET/PREFIX')
     .option(
       '--encryption-key-file <file>',
-      'the key of the archive, as from `openssl rand -hex 32`',
+      'archive encryption key; generate with `openssl rand -hex 32`',
     )
-    .option('--scratch-dir <path>', 'where a full backup is kept for a moment (default: TMPDIR)')
+    .option('--scratch-dir <path>', 'temporary directory for full backups (default: TMPDIR)')
 }
 
 export function addMomentFlags(command: Command): Command {
   return addArchiveFlags(command, 'from')
     .addOption(
-      new Option('--at <time>', "such as '2026-12-24 17:59'; local unless it has a zone").conflicts(
-        'revision',
-      ),
+      new Option(
+        '--at <time>',
+        "time to restore to, such as '2026-12-24 17:59'; local time by default",
+      ).conflicts('revision'),
     )
-    .addOption(whole('revision', 'a revision instead of a time'))
-    .option('--timeline <name>', 'if several have that moment')
+    .addOption(whole('revision', 'revision to restore to, instead of --at'))
+    .option('--timeline <name>', 'timeline to use if several contain the recovery point')
 }
 
 export function toArchiveOptions(flags: ArchiveFlags): ArchiveOptions {

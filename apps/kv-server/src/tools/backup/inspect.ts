@@ -22,7 +22,7 @@ interface Flags extends SourceFlags {
 }
 
 export const list: BackupCommand<Flags> = {
-  description: 'Shows the times and revisions that can be restored, by the names of the files.',
+  description: 'Lists the restorable times and revisions, based on file names only.',
   addFlags,
   async run(flags, bar) {
     await printReport(await listBackups(toSourceOptions(flags, bar)), flags)
@@ -30,7 +30,7 @@ export const list: BackupCommand<Flags> = {
 }
 
 export const verify: BackupCommand<Flags & { readonly maxAge?: number }> = {
-  description: 'Reads and restores every file. Exits with 1 if the archive has a problem.',
+  description: 'Verifies the archive by test-restoring every file. Exits with 1 on any problem.',
   addFlags: (command) =>
     addFlags(command).addOption(
       period('max-age', 'also fail if the backup is older than this, such as 10m'),

@@ -12,14 +12,15 @@ export interface ProbeAddress {
 }
 
 export function probeOption(): Option {
-  return new Option('--listen-health <host:port>', 'serves /livez and /readyz over HTTP').argParser(
-    (text): ProbeAddress => {
-      const [, ipv6, name, digits] = /^(?:\[(.+)\]|([^:/]+))?:(\d+)$/.exec(text) ?? []
-      const port = Number(digits)
-      if (port > 0 && port < 65_536) return { host: ipv6 ?? name, port }
-      throw new InvalidArgumentError('It must be like 127.0.0.1:2381, or :2381 for all interfaces.')
-    },
-  )
+  return new Option(
+    '--listen-health <host:port>',
+    'serve /livez and /readyz over HTTP on this address',
+  ).argParser((text): ProbeAddress => {
+    const [, ipv6, name, digits] = /^(?:\[(.+)\]|([^:/]+))?:(\d+)$/.exec(text) ?? []
+    const port = Number(digits)
+    if (port > 0 && port < 65_536) return { host: ipv6 ?? name, port }
+    throw new InvalidArgumentError('It must be like 127.0.0.1:2381, or :2381 for all interfaces.')
+  })
 }
 
 /** Liveness ignores the cluster and the archive: a restart fixes neither, and discards buffered changes. */

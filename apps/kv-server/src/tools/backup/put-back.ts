@@ -33,15 +33,14 @@ interface Flags extends MomentFlags, ConnectionFlags {
 const TYPES = ['create', 'change', 'delete'] as const
 
 export const putBack: BackupCommand<Flags> = {
-  description:
-    'Makes the keys under a prefix of the running cluster as they were. Shows the changes first.',
+  description: 'Restores a key prefix in place on a running cluster. Previews the changes first.',
   addFlags: (command) =>
     addConnectionFlags(
       addMomentFlags(command)
-        .requiredOption('--prefix <prefix>', "the keys to put back; '' for all")
-        .addOption(whole('limit', 'keys to show of each kind of change').default(20))
+        .requiredOption('--prefix <prefix>', "key prefix to restore; '' for all keys")
+        .addOption(whole('limit', 'maximum keys to preview per change type').default(20))
         .addOption(toggle('allow-stale', 'use an older state if the archive does not cover --at'))
-        .addOption(toggle('yes', 'make the changes without a question')),
+        .addOption(toggle('yes', 'skip the confirmation prompt')),
     ),
   async run(flags, bar) {
     if ((flags.at ?? flags.revision) === undefined)

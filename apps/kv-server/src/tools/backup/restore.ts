@@ -29,21 +29,27 @@ interface Flags extends MomentFlags, MemberFlags, BumpOptions {
 
 export const restore: BackupCommand<Flags> = {
   description:
-    'Makes a data directory or a snapshot of the state at a time, at a revision, or the latest.',
+    'Restores to a data directory or snapshot file, at a given time or revision (default: latest).',
   addFlags(command) {
     addMemberFlags(addMomentFlags(command), { canFollow: false })
     return command
       .addOption(
         new Option(
           '--embedded-dir <path>',
-          'instead of --data-dir: the location of an embedded member',
+          "restore to an embedded member's directory instead of --data-dir",
         ),
       )
       .addOption(
-        new Option('--snapshot <file>', 'instead of --data-dir: a file that etcdutl also restores'),
+        new Option(
+          '--snapshot <file>',
+          'write an etcdutl-compatible snapshot file instead of --data-dir',
+        ),
       )
       .addOption(
-        whole('bump-revision', 'added to the revision (default: to a billion above the archive)'),
+        whole(
+          'bump-revision',
+          "amount to add to the revision (default: jump to one billion above the archive's latest)",
+        ),
       )
   },
   async run(flags, bar) {

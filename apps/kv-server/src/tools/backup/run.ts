@@ -31,14 +31,15 @@ interface Flags extends ArchiveFlags, ConnectionFlags {
 }
 
 export const run: BackupCommand<Flags> = {
-  description: 'Saves every write until it is stopped. Of several runners, one works at a time.',
+  description:
+    'Runs a continuous backup agent. If several agents run, only one is active at a time.',
   addFlags: (command) =>
     addConnectionFlags(
       addArchiveFlags(command, 'to')
-        .addOption(period('keep', 'how far back a restore can go, or `forever` (default: 14d)'))
-        .addOption(period('interval', 'time between two files of changes (default: 5s)'))
+        .addOption(period('keep', 'retention period, or `forever` (default: 14d)'))
+        .addOption(period('interval', 'interval between incremental backups (default: 5s)'))
         .addOption(
-          period('full-interval', 'time between two full backups (default: 1d, or half of --keep)'),
+          period('full-interval', 'interval between full backups (default: 1d, or half of --keep)'),
         )
         .addOption(probeOption()),
     ),

@@ -63,21 +63,17 @@ export async function runLocalCluster(
 
 function commandLine(): Command {
   return new Command('coracle cluster')
-    .description('Runs a local cluster of three members, for development. Ctrl-C stops it.')
+    .description('Runs a local three-member cluster for development. Press Ctrl-C to stop it.')
     .usage('[flags]')
     .option('--data-dir <path>', 'directory for data and logs', '.coracle')
     .option('--client-ports <a,b,c>', 'client ports', ports, [2379, 22379, 32379])
     .option('--peer-ports <a,b,c>', 'peer ports', ports, [2380, 22380, 32380])
-    .option('--peer-transport <tcp|grpc>', 'protocol between members', 'tcp')
-    .addOption(
-      new Option('--cors <origins>', 'origins of web pages that may send requests').env(
-        'ETCD_CORS',
-      ),
-    )
+    .option('--peer-transport <tcp|grpc>', 'peer transport protocol', 'tcp')
+    .addOption(new Option('--cors <origins>', 'allowed CORS origins').env('ETCD_CORS'))
     .addOption(
       new Option(
         '--browser-hosts <names>',
-        'host names that browsers may use, besides localhost',
+        'host names allowed in browser requests, in addition to localhost',
       ).env('ETCD_BROWSER_HOSTS'),
     )
     .allowExcessArguments()

@@ -96,25 +96,29 @@ function commandLine(): Command {
 The last form asks before it switches; with --follow it never switches. It can be stopped and repeated at any time.`,
     )
     .usage('[flags]')
-    .option('--from <urls>', 'endpoints of the old cluster')
-    .option('--to <urls>', 'endpoints of the new cluster')
-    .option('--cacert <file>', 'CA certificates of the old cluster')
-    .option('--cert <file>', 'client certificate for the old cluster')
-    .option('--key <file>', 'key of the client certificate')
+    .option('--from <urls>', 'source cluster endpoints')
+    .option('--to <urls>', 'target cluster endpoints')
+    .option('--cacert <file>', 'CA bundle for the source cluster')
+    .option('--cert <file>', 'client certificate for the source cluster')
+    .option('--key <file>', 'client private key for the source cluster')
     .option(
       '--user <name[:password]>',
-      'user with the role root, at both clusters; also ETCDCTL_USER and ETCDCTL_PASSWORD, or a prompt',
+      'user with the root role on both clusters (env: ETCDCTL_USER, ETCDCTL_PASSWORD); prompts for a missing password',
     )
-    .option('--dest-cacert <file>', 'CA certificates of the new cluster')
-    .option('--dest-cert <file>', 'client certificate for the new cluster')
-    .option('--dest-key <file>', 'key of the client certificate')
-    .option('--switch', 'move clients as soon as the new cluster has caught up', false)
-    .option('--compare', 'compare keys, users and roles, and change nothing')
-    .option('--abort', 'undo a switch, unless clients have written to the new cluster')
-    .option('--finish', 'confirm that the old cluster is stopped: copied leases expire again')
-    .option('--wal-dir <path>', 'the log of a stopped etcd, if it ran with this flag')
-    .option('--force-new-cluster', 'take the directory of one member of several', false)
-    .option('--skip-log-check', 'take a database that may lack the last writes', false)
+    .option('--dest-cacert <file>', 'CA bundle for the target cluster')
+    .option('--dest-cert <file>', 'client certificate for the target cluster')
+    .option('--dest-key <file>', 'client private key for the target cluster')
+    .option('--switch', 'switch over as soon as the target has caught up', false)
+    .option('--compare', 'compare keys, users and roles without making changes')
+    .option('--abort', 'roll back a switchover, unless clients have written to the target')
+    .option('--finish', 'confirm that the source is stopped, and resume expiry of copied leases')
+    .option('--wal-dir <path>', 'WAL directory of the stopped etcd, if it ran with --wal-dir')
+    .option(
+      '--force-new-cluster',
+      'create a new cluster from one member of a multi-member cluster',
+      false,
+    )
+    .option('--skip-log-check', 'accept a database that may be missing recent writes', false)
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {} })
     .exitOverride()

@@ -31,7 +31,7 @@ interface StatusFlags {
 }
 
 const ABOUT_FILE =
-  '\n<file> is a snapshot or the backup of an embedded server, also in gzip or zip,\nor the data directory of a stopped member.'
+  '\n<file> is a snapshot or embedded server backup (optionally in gzip or zip format),\nor the data directory of a stopped member.'
 
 interface RestoreFlags extends MemberFlags {
   readonly bumpRevision: number
@@ -100,9 +100,9 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .configureOutput(quiet)
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addMemberFlags(snapshot.command('restore <file>'))
-    .description('create the data directory of a member of a new cluster')
+    .description('restore a snapshot to a data directory for a new cluster')
     .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
-    .option('--mark-compacted', 'mark revisions before the new one as compacted', false)
+    .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
     .option(
       '--skip-hash-check',
       'accept a file without a valid hash, such as the database of a stopped etcd',

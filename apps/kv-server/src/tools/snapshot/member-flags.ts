@@ -26,21 +26,21 @@ export function addMemberFlags(
     .option('--name <name>', 'name of the member', 'default')
     .option(
       '--initial-cluster <name=url,...>',
-      'initial members (default: the flags of the first start)',
+      'initial cluster members (default: taken from the server flags on first start)',
     )
     .option(
       '--initial-cluster-token <token>',
-      'makes cluster and member IDs unique',
+      'token used to generate unique cluster and member IDs',
       CLUSTER_FLAGS['initial-cluster-token'].default,
     )
     .option('--initial-advertise-peer-urls <urls>', 'peer URLs of the member')
   if (canFollow)
     command.option(
       '--follow',
-      'for a live move: reject writes and keep leases until `coracle migrate` switches',
+      'for live migration: reject writes and suspend lease expiry until `coracle migrate` switches over',
     )
   return command.addOption(
-    new Option('--storage <kind>', 'storage of the data directory: log files, or LevelDB')
+    new Option('--storage <kind>', 'storage backend: log files or LevelDB')
       .choices(['file', 'level'])
       .default('file'),
   )
