@@ -1,4 +1,4 @@
-/** A gRPC client for the operator's requests, which also runs on machines without etcdctl. */
+/** A gRPC client for admin requests, so that tests do not depend on etcdctl. */
 import {
   codecOf,
   codecsOf,
@@ -15,7 +15,7 @@ import {
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js'
 
 export interface Member {
-  /** In hexadecimal. */
+  /** The member ID in hexadecimal. */
   readonly id: string
   readonly name: string
   readonly peerURLs: readonly string[]
@@ -28,7 +28,7 @@ export interface Alarm {
   readonly alarm: number
 }
 
-/** All methods reject with gRPC's errors, whose message ends with etcd's text. */
+/** Methods reject with gRPC errors whose message ends with the etcd error string. */
 export interface Admin extends Disposable {
   members(): Promise<readonly Member[]>
   add(
@@ -43,10 +43,10 @@ export interface Admin extends Disposable {
   alarms(): Promise<readonly Alarm[]>
   raise(id: string, alarm: number): Promise<void>
   disarm(alarm: Alarm): Promise<void>
-  /** Deletes all keys that start with this text, which ends in a slash. */
+  /** Deletes all keys with the prefix, which must end in a slash. */
   deletePrefix(prefix: `${string}/`): Promise<void>
   compact(revision: number): Promise<void>
-  /** All data of a snapshot, the digest included. */
+  /** Downloads a snapshot, including its digest. */
   snapshot(): Promise<Uint8Array>
   lock(name: string): Promise<string>
   unlock(key: string): Promise<void>
@@ -114,7 +114,7 @@ export function adminOf(address: string): Admin {
       await alarm({ action: Action.DEACTIVATE, memberID: wireId(id), alarm: type })
     },
     async deletePrefix(prefix) {
-      // A zero follows a slash.
+      // `0` is the ASCII character after `/`.
       const range = { key: Buffer.from(prefix), range_end: Buffer.from(`${prefix.slice(0, -1)}0`) }
       await call('etcdserverpb.KV/DeleteRange', range)
     },

@@ -1,4 +1,4 @@
-/** Port 0 selects a free port, which is also the advertised one. */
+/** Port 0 selects a free port and advertises it. */
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'

@@ -1,4 +1,7 @@
-/** The archives with Node, run in a root directory with nothing but a shell and shared libraries. */
+/**
+ * Runs the release archives, which bundle Node.js, in a root directory containing only a shell and
+ * shared libraries.
+ */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -22,13 +25,13 @@ import { WITH_REGISTRY } from './registry.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')
 const PACKING_MS = 600_000
-/** The field `e_machine` of an ELF header (elf(5)). */
+/** `e_machine` values in the ELF header; see elf(5). */
 const MACHINES: Readonly<Record<string, number>> = { x64: 62, arm64: 183 }
 
 const folder = mkdtempSync(join(tmpdir(), 'coracle-archives-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Verifies and unpacks the archive of an architecture. */
+/** Verifies and unpacks the archive for an architecture. */
 function unpacked(arch: string, into: string): string {
   const archive = readdirSync(folder).find((name) => name.endsWith(`-${arch}.tar.gz`)) ?? ''
   execFileSync('sha256sum', ['--check', `${archive}.sha256`], { cwd: folder })
@@ -37,13 +40,13 @@ function unpacked(arch: string, into: string): string {
   return into
 }
 
-/** Node and the native modules: LevelDB and koffi. */
+/** Lists the Node.js binary and native modules (LevelDB and koffi). */
 function programsIn(root: string): readonly string[] {
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
   return files.filter((path) => path === 'lib/node' || path.endsWith('.node'))
 }
 
-/** A root directory with a shell, and the shared libraries that these programs need. */
+/** Creates a root directory with a shell and the programs' shared libraries. */
 function emptyRoot(programs: readonly string[]): string {
   const root = join(folder, 'root')
   for (const program of programs) {
@@ -56,7 +59,7 @@ function emptyRoot(programs: readonly string[]): string {
   return root
 }
 
-/** The environment that a unit sets, with %S expanded. */
+/** Returns a systemd unit's environment, with %S expanded. */
 function environmentOf(unit: string): NodeJS.ProcessEnv {
   const lines = readFileSync(unit, 'utf8').matchAll(/^Environment=(\w+)=(.*)$/gm)
   return Object.fromEntries(
@@ -90,7 +93,7 @@ describe.runIf(process.platform === 'linux')('archives for Linux', () => {
 
   test('the unit runs it without further files, and the main process itself reports readiness', async () => {
     const installed = unpacked(process.arch, join(folder, 'here'))
-    // LevelDB also comes for musl.
+    // Skip the musl build of LevelDB.
     const programs = programsIn(installed).filter((path) => !path.includes('musl'))
     const root = emptyRoot([
       '/bin/sh',

@@ -1,4 +1,4 @@
-/** The audit log's queue and its file. */
+/** Tests audit log buffering and file handling. */
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, open, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ afterAll(() => rm(directory, { recursive: true }))
 const call = (method: string): CallRecord => ({ method, remote: 'in-process', outcome: 'ok' })
 const drained = (audit: AuditLines) => until('all is written', () => audit.pendingBytes === 0)
 
-/** The method of each line, or the number of those that were lost. */
+/** Maps each log line to its method name or dropped-line count. */
 function summarize(text: string): unknown[] {
   const lines = text.trimEnd().split('\n')
   return lines.map((line) => JSON.parse(line)).map(({ method, lost }) => lost ?? method)
@@ -27,7 +27,7 @@ function logInto(messages: string[]) {
   return { error: note, info: note } as never
 }
 
-/** A log on a disk with `room` bytes left, whose pauses take no time. */
+/** Creates a log on a fake disk with `room` bytes free and no retry delay. */
 function onDisk(room: number) {
   const disk = { room, text: '', messages: [] as string[] }
   const destination = {

@@ -1,4 +1,4 @@
-/** A certificate authority for tests: keys and certificates in files, gone when the test ends. */
+/** A test CA that writes keys and certificates to temporary files. */
 import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,9 +29,9 @@ export interface Wanted {
   readonly commonName?: string
   /** Default: the loopback addresses. */
   readonly hosts?: readonly string[]
-  /** The name of the files. Default: the common name. */
+  /** Base file name. Default: the common name. */
   readonly as?: string
-  /** Default: in a year. */
+  /** Expiry date. Default: one year from now. */
   readonly notAfter?: Date
 }
 
@@ -63,7 +63,7 @@ export class Authority implements Disposable {
     }
   }
 
-  /** A list of those that were revoked. Default: good for a year. */
+  /** Writes a certificate revocation list, valid for one year by default. */
   revoke(
     name: string,
     files: readonly Files[],

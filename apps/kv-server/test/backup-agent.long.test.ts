@@ -1,4 +1,7 @@
-/** The bundled `coracle backup` as it is deployed: global flags, probes, certificates and IAM roles. */
+/**
+ * Deployment tests for the bundled `coracle backup`: global flags, probes, certificates and IAM
+ * roles.
+ */
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { createServer } from 'node:http'

@@ -1,4 +1,7 @@
-/** `snapshot status` and `restore` of packed and damaged files, and of the directories of stopped members. */
+/**
+ * Tests `snapshot status` and `restore` with compressed files, corrupt files and stopped members'
+ * data directories.
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -23,7 +26,7 @@ import { listTexts } from './direct-client.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
 const GZIP = readFileSync(new URL('etcd-3.4-snapshot.db.gz', import.meta.url))
-/** The same snapshot in a folder, and another file with an absolute name. */
+/** Contains the same snapshot in a subdirectory, plus an entry with an absolute path. */
 const ZIP = readFileSync(new URL('etcd-3.4-snapshot.zip', import.meta.url))
 const PLAIN = gunzipSync(GZIP)
 
@@ -90,7 +93,10 @@ describe('a file', () => {
 })
 
 describe('a restore in progress', () => {
-  /** Waits for its file, which the result sends. That resolves with the exit code. */
+  /**
+   * Starts a restore that blocks on its input. The returned function sends the file and resolves
+   * with the exit code.
+   */
   async function begin(dataDir: string): Promise<(file: Uint8Array) => Promise<unknown>> {
     await writeFile(join(directory, 'backup'), PLAIN)
     const args = ['snapshot', 'restore', '/dev/stdin', `--data-dir=${dataDir}`]

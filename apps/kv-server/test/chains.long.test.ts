@@ -1,4 +1,7 @@
-/** The server, its peers and the client accept the chains that Go or a release accepts, and no others. */
+/**
+ * Servers, peers and clients must accept exactly the certificate chains that Go or an earlier
+ * release accepts.
+ */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -29,7 +32,7 @@ const CHAINS = [
   ...Object.entries(REFUSED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
 ]
 
-/** Of a member that shows the chain and trusts its CA file. */
+/** Loads certificates for a member that presents the chain and trusts its CA file. */
 function openChain({ ca, cert, key }: Chain): Promise<Certificates> {
   const flags = Object.entries({ 'trusted-ca': ca, cert, key }).map(
     ([name, pem]) => `--peer-${name}-file=${folder.write(name, pem)}`,
@@ -41,7 +44,7 @@ function openChain({ ca, cert, key }: Chain): Promise<Certificates> {
   return openCertificates(resolvePeerTls(line.settings, around)!, { log })
 }
 
-/** Whether the client gets an answer. */
+/** Whether a client request succeeds. */
 async function isServed(address: string, tls: ClientTls): Promise<boolean> {
   const patience = { timeoutMs: 30_000, connectTimeoutMs: 30_000 }
   await using client = etcdClient({ endpoints: address, tls, waitForReady: false, ...patience })
@@ -51,14 +54,14 @@ async function isServed(address: string, tls: ClientTls): Promise<boolean> {
   )
 }
 
-/** Whether a caller completes its handshake with a server that shows the chain. */
+/** Whether the handshake succeeds with a server that presents the chain. */
 async function isTrusted(
   { cert, key }: Chain,
   call: (port: number) => Promise<unknown>,
 ): Promise<boolean> {
   const server = createServer({ cert, key, ALPNProtocols: ['h2'] })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  // A caller that trusts the server speaks first.
+  // The client sends data only if it trusts the server.
   const verdict = new Promise<boolean>((resolve) => {
     server.on('tlsClientError', () => resolve(false))
     server.on('secureConnection', (socket) => {

@@ -1,4 +1,4 @@
-/** Chains of certificates, and whether Go accepts each: for a server `localhost`, and for a client. */
+/** Certificate chains for a `localhost` server and a client, grouped by whether Go accepts them. */
 import {
   BasicConstraints,
   ExtendedKeyUsage,
@@ -42,7 +42,10 @@ const MAY_SIGN = extension(
   new KeyUsage(KeyUsageFlags.keyCertSign | KeyUsageFlags.digitalSignature),
 )
 const NO_CA = extension(id_ce_basicConstraints, new BasicConstraints({ cA: false }))
-/** Netscape's certificate type is a string of bits as well, and its `sslCA` the same bit. */
+/**
+ * Reuses KeyUsage to encode the Netscape certificate type, because `sslCA` has the same bit
+ * position as `keyCertSign`.
+ */
 const NETSCAPE_CA = extension('2.16.840.1.113730.1.1', new KeyUsage(KeyUsageFlags.keyCertSign))
 const FOR_CODE = extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_codeSigning]))
 const FOR_OTHER_NAMES = extension(
@@ -109,13 +112,15 @@ export const REFUSED: Readonly<Record<string, Chain>> = {
   'a signer that only Netscape takes for a CA': below(issue(root, [NETSCAPE_CA])),
 }
 
-/** Go refuses these, but version 0.2.0 accepted them. */
+/** Chains that Go rejects but version 0.2.0 accepted. */
 export const TOLERATED: Readonly<Record<string, Chain>> = {
   'a root without basic constraints': below(issue(null, [MAY_SIGN])),
   'a root, for a host in the common name': chainForNames([]),
 }
 
-/** A certificate with the common name `localhost` and these alternative names, and trust in its issuer. */
+/**
+ * Issues a certificate with the common name `localhost` and the given SANs from a trusted issuer.
+ */
 export function chainForNames(hosts: readonly string[], by: 'root' | 'middle' = 'root'): Chain {
   const issuer = { root, middle }[by]
   const [notBefore, notAfter] = [new Date(Date.now() - DAY_MS), new Date(Date.now() + DAY_MS)]

@@ -45,7 +45,7 @@ function statefulSetIn(manifests: string): StatefulSet['spec'] {
   return found.spec
 }
 
-/** With the variables of its ConfigMap. */
+/** Returns the container spec with its ConfigMap variables merged in. */
 function containerIn(manifests: string): Container {
   const [container] = statefulSetIn(manifests).template.spec.containers
   const [{ configMapRef }] = container.envFrom
@@ -63,7 +63,7 @@ function render(settings: readonly string[] = [], release: string = 'coracle'): 
   return execFileSync('helm', args, { encoding: 'utf8', stdio: 'pipe' })
 }
 
-/** Detects an outdated rendering without helm. */
+/** Detects stale rendered manifests without running Helm. */
 function checksumOfChart(): string {
   const hash = createHash('sha256')
   const files = readdirSync(CHART, { recursive: true, encoding: 'utf8' }).filter((path) =>
@@ -83,12 +83,12 @@ test('the chart has the version of the server', () => {
   expect(chart).toMatchObject({ version, appVersion: version })
 })
 
-/** `vitest --update` renders the manifests again. */
+/** Run `vitest --update` to regenerate the manifests. */
 async function renderAndCompare(): Promise<void> {
   await expect(HEADER + render()).toMatchFileSnapshot(MANIFESTS)
   const larger = render(['replicas=4', 'initialClusterState=existing'])
   expect(variablesOf(containerIn(larger), 3)).toEqual(joining(containerIn(render())))
-  // Another template would restart all pods.
+  // Changing the pod template would restart all pods.
   expect(statefulSetIn(larger).template).toEqual(statefulSetIn(render()).template)
   expect(() => render(['replica=5'])).toThrow('replica')
   const longest = ['a', 'b'].map((last) =>
@@ -169,7 +169,7 @@ test('the manifests have the checksum of the chart', compareChecksum)
 /** The environment of a pod. */
 function variablesOf({ env }: Container, place: number): Variables {
   const name = `coracle-${place}`
-  // Only the name has no `value`: it is read from the pod.
+  // The only variable without a `value` is the pod name.
   return Object.fromEntries(
     env.map((each) => [each.name, each.value?.replace('$(ETCD_NAME)', name) ?? name]),
   )
@@ -187,7 +187,7 @@ function joining(container: Container): Variables {
   }
 }
 
-/** Runs pods as processes: ports and DNS names are mapped to free ports of the loopback address. */
+/** Runs pods as processes, mapping their DNS names and ports to free loopback ports. */
 class Pods implements AsyncDisposable {
   readonly #ports: readonly number[]
   readonly #volumes: string
@@ -198,7 +198,7 @@ class Pods implements AsyncDisposable {
     this.#volumes = volumes
   }
 
-  /** The local address that replaces a container port of a pod. */
+  /** Maps a pod's container port to its local address. */
   address(place: number, port: string): string {
     return `127.0.0.1:${this.#ports[place * 3 + Number(port) - 2379]}`
   }
@@ -236,7 +236,7 @@ test('the pods form a cluster and pass their probes, and a fourth member joins',
     (await fetch(`http://${pods.address(place, '2381')}${path}`)).status
 
   const first = pods.start(0, variablesOf(container, 0))
-  // Otherwise Kubernetes would restart it until there is a quorum.
+  // Liveness must not require a quorum, or Kubernetes would keep restarting the pod.
   await until('a member without a quorum is alive', async () =>
     (await probe(0, container.livenessProbe.httpGet).catch(() => null)) === 200 ? true : null,
   )

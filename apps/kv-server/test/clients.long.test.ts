@@ -1,4 +1,4 @@
-/** etcd's own clients, unmodified, at every member: at followers as well as at the leader. */
+/** Runs unmodified etcd clients against the leader and followers. */
 import { isInstalled } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** Errors for mistyped command lines, and the help. */
+/** Tests usage errors and help output. */
 import { describe, expect, test } from 'vitest'
 import { COMMAND_WORDS } from '../src/commands.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'

@@ -1,4 +1,4 @@
-/** Commands of etcdctl and the npm client etcd3, at followers. */
+/** Runs etcdctl and the etcd3 npm client against followers. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ async function followers(): Promise<readonly [TestMember, TestMember]> {
   return cluster.members.filter((each) => each !== leader) as [TestMember, TestMember]
 }
 
-/** Commands of etcdctl that send no request to a server, or that this server does not support, with the reason. */
+/** etcdctl commands that are not tested here, with the reason for each. */
 const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'check datascale': 'fills a server with hundreds of megabytes and reads how much memory it takes',
   'check perf': 'writes for a minute; the benchmarks do so with more care',
@@ -38,7 +38,10 @@ const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'snapshot status': 'reads files of etcd; coracle snapshot status reads ours',
 }
 
-/** Older versions list all commands at once, after a tab; newer ones only the next word, after two spaces. */
+/**
+ * Older etcdctl versions list all subcommands, indented by a tab. Newer versions list one level,
+ * indented by two spaces.
+ */
 async function listCommands(group: readonly string[] = []): Promise<readonly string[]> {
   const help = await etcdctl('', [...group, '--help'])
   const all = /COMMANDS:\n([\s\S]*?)\n\n/.exec(help)?.[1]
@@ -180,7 +183,7 @@ describe('the npm client etcd3 at followers', () => {
     using writer = clientOf(`http://${(await cluster.leader()).address}`)
     for (const victim of victims) {
       const others = cluster.members.filter((each) => each !== victim)
-      // The client connects to the first host first.
+      // The client tries the hosts in order.
       using client = clientOf(...[victim, ...others].map(({ address }) => `http://${address}`))
       const seen: string[] = []
       const watcher: Watcher = await client.etcd.watch().prefix('resume/').create()
@@ -205,11 +208,11 @@ function clientOf(...hosts: string[]): Disposable & { readonly etcd: Etcd3 } {
 
 interface Running extends AsyncDisposable {
   readonly output: string
-  /** Resolves when it has printed this. */
+  /** Resolves once the output contains `text`. */
   printed(text: string): Promise<unknown>
 }
 
-/** A command that runs until it is stopped. */
+/** Starts a long-running etcdctl command. */
 function running({ address }: TestMember, args: readonly string[]): Running {
   const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: address }
   const child: ChildProcess = spawn('etcdctl', args, { env })

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { builtProgram } from './members.ts'
 
 test('the program saves its compiled code for later starts, if Node can', () => {
-  // An installation of its own, since the members of other tests write to the cache of the workspace.
+  // Use a separate installation, because other tests write to the workspace cache.
   const installation = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(installation, { recursive: true }))
   writeFileSync(join(installation, 'package.json'), '{ "type": "module" }')

@@ -1,4 +1,4 @@
-/** Corruption checks between processes, and the way out when a majority is lost. */
+/** Tests corruption checks across processes, and recovery from quorum loss. */
 import { expect, test } from 'vitest'
 import { adminOf } from './admin.ts'
 import { expectAllHold, startCluster, type TestMember } from './members.ts'

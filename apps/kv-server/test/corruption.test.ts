@@ -1,4 +1,4 @@
-/** The members that a data corruption check reports. */
+/** Tests which members a corruption check reports. */
 import { describe, expect, test } from 'vitest'
 import { differing } from '../src/member/peers/corruption.ts'
 

@@ -56,7 +56,7 @@ describe('members that are killed with SIGKILL', () => {
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)
     await Promise.all(followers.map((member) => member.kill()))
-    // The client's time is up, or the member's.
+    // Either the client or the server may time out first.
     const tooLate = /deadline exceeded|request timed out/
     await expect(leader.client.put('lonely', '1', { timeoutMs: 2_500 })).rejects.toThrow(tooLate)
     await expect(listTexts(leader.client, 'lonely', { timeoutMs: 500 })).rejects.toThrow(tooLate)
@@ -80,7 +80,7 @@ describe('a leader that is told to stop', () => {
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))
     const elections = since.filter(({ msg }) => msg === 'starting an election')
-    // An election after a timeout starts with a pre-vote; one after a leadership transfer does not.
+    // Only elections triggered by a leadership transfer skip the pre-vote.
     expect(elections.map(({ fields }) => fields['pre-vote'])).toEqual([false])
     await leader.restart()
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))

@@ -1,4 +1,4 @@
-/** Data directories with foreign files or with access for other users. */
+/** Tests data directories with unrelated files or loose permissions. */
 import { chmod, lstat, mkdir, readdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
@@ -13,7 +13,7 @@ import { adminOf } from './admin.ts'
 import { listTexts } from './direct-client.ts'
 import { createCluster, startCluster, type TestCluster, TestMember } from './members.ts'
 
-/** A cluster of one, which has not started with these flags yet. */
+/** Creates a single-member cluster for the test to start with its own flags. */
 async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }> {
   const cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
@@ -21,7 +21,7 @@ async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }>
   return { cluster, member }
 }
 
-/** The paths that other users can read or enter, below a directory that they can enter. */
+/** Recursively lists the paths that other users can access. */
 async function openTo(path: string): Promise<readonly string[]> {
   const open: string[] = []
   for (const name of await readdir(path)) {
@@ -42,7 +42,7 @@ test('other users cannot read the log in a data directory that is accessible to 
   expect(await openTo(dataDir)).toEqual([])
   await member.logged(({ msg }) => msg === 'the data directory is accessible to other users')
   await member.kill()
-  // As earlier versions left it.
+  // Simulate the permissions set by earlier versions.
   await chmod(join(dataDir, 'raft'), 0o755)
   await member.restart({ flags })
   expect(await openTo(dataDir)).toEqual([])
@@ -86,7 +86,7 @@ test('an added member that was killed before it received the membership joins af
   const both = { members: [founder.plan, plan], flags: ['--initial-cluster-state=existing'] }
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
-  // All that it does before it takes part.
+  // Run only the startup steps that precede Raft participation.
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   const { signal } = new AbortController()
   await mkdir(plan.dataDir)

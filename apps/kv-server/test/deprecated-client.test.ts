@@ -1,4 +1,4 @@
-/** `@coracle/server/client` works for the programs that were written against it. */
+/** Backward compatibility tests for `@coracle/server/client`. */
 import { startServer } from '@coracle/etcd-api'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

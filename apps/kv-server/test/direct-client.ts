@@ -1,4 +1,4 @@
-/** A client that shows what one member does: it neither retries nor turns to another. */
+/** A client pinned to one member, with no retries or failover. */
 import {
   type ClientTls,
   type EtcdClient,
@@ -7,16 +7,18 @@ import {
 } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 
-/** `address` is `host:port` or the URL of a socket. A call fails at once if nothing listens there. */
+/**
+ * `address` is `host:port` or a Unix socket URL. Requests fail immediately if nothing is listening.
+ */
 export function directClient(address: string, tls?: ClientTls): EtcdClient {
   return etcdClient({
     endpoints: address,
     tls,
-    // Only ends a hang. A test that waits for a timeout sets its own.
+    // A safeguard against hangs. Tests that expect a timeout override it.
     timeoutMs: 30_000,
     retry: false,
     waitForReady: false,
-    // Without a leader, the member lets a request wait for one instead of refusing it.
+    // Make requests wait for a leader instead of failing.
     metadata: { hasleader: 'false' },
   })
 }
@@ -41,7 +43,7 @@ export async function fetchHash(
   return { hash: answer.hash, compactRevision: toSafeInteger(answer.compact_revision) }
 }
 
-/** In hexadecimal, as etcd prints ids. */
+/** Returns the member ID in hexadecimal. */
 export async function fetchMemberId(client: EtcdClient): Promise<string> {
   return (await client.status()).memberId.toString(16)
 }

@@ -1,4 +1,4 @@
-/** Founders meet at another cluster, as those of etcd do: its v3 discovery service. */
+/** Tests cluster bootstrap with the etcd v3 discovery protocol. */
 import { Writable } from 'node:stream'
 import { type EtcdServer, startServer as startEtcd } from '@coracle/etcd-api'
 import { memoryStorage } from '@coracle/storage-memory'
@@ -29,7 +29,7 @@ function configOf(args: readonly string[], isInitialized = false): ServerConfig 
   return resolveConfig(line.settings, { isInitialized })
 }
 
-/** The cluster at which founders meet; gone when the test ends. */
+/** Starts a discovery service for the duration of the test. */
 async function startRegistry(size?: string): Promise<EtcdServer> {
   const server = await startEtcd({ listen: ['127.0.0.1:0'] })
   onTestFinished(() => server[Symbol.asyncDispose]())
@@ -51,7 +51,7 @@ interface Line {
   readonly [field: string]: unknown
 }
 
-/** A member during discovery, and its log. */
+/** Runs discovery for one member and captures its log. */
 class Founder {
   readonly lines: Line[] = []
   readonly settled: Promise<ServerConfig>
@@ -84,7 +84,7 @@ class Founder {
     return this.lines.map(({ msg }) => msg)
   }
 
-  /** Rejects if the member is through with it before. */
+  /** Waits for a log message. Rejects if discovery finishes first. */
   async logged(message: string): Promise<Line> {
     const found = new Promise<Line>((resolve) => {
       const look = (): void => {
@@ -126,7 +126,7 @@ describe('a discovery service', () => {
       'found 2 of 3 members',
       'found 3 of 3 members',
     ])
-    // The very cluster that etcd founds: its token is that of the discovery.
+    // As in etcd, the discovery token is used as the cluster token.
     const same = configOf([
       '--name=a',
       `--initial-cluster-token=${TOKEN}`,
@@ -178,7 +178,7 @@ describe('a discovery service', () => {
   test('accepts members in order of registration, not of their IDs', async () => {
     const registry = await startRegistry('2')
     const [place = ''] = registry.addresses
-    // In the order of keys, this one comes last.
+    // This key is registered first but sorts last.
     await registry.client.put(`${DIRECTORY}/members/zzz`, 'first=http://10.0.0.1:2380')
     const second = founder('second', 2380, place)
     const { initialMembers } = await second.settled

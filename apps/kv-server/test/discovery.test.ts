@@ -1,4 +1,4 @@
-/** Founders are found by the SRV records of a domain, as etcd finds them. */
+/** Tests etcd-compatible DNS SRV discovery. */
 import { Resolver } from 'node:dns/promises'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -80,7 +80,7 @@ describe('--discovery-srv', () => {
     expect(found.clusterId).toBe(named.clusterId)
     expect(found.member).toEqual(named.member)
     expect(urlsIn(found)).toEqual(THREE.map((place) => `http://${place}`))
-    // Servers answer in any order.
+    // DNS servers return records in arbitrary order.
     const shuffled = { services: { [PLAIN]: THREE.toReversed() } }
     const other = await settle(
       ['--name=0', '--initial-advertise-peer-urls=http://i1.example.com:2380'],

@@ -1,12 +1,12 @@
-/** A name server on the loopback that knows SRV records only (RFC 1035, RFC 2782). */
+/** A loopback DNS server that serves only SRV records (RFC 1035, RFC 2782). */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Service } from '../src/member/discovery/dns.ts'
 
 export interface DnsServer extends AsyncDisposable {
-  /** As `Resolver.setServers` takes it. */
+  /** The address in `Resolver.setServers` format. */
   readonly address: string
-  /** The names of all queries. */
+  /** The names queried so far. */
   readonly asked: readonly string[]
 }
 
@@ -70,7 +70,8 @@ function recordOf({ host, port }: Service): Buffer {
     ...labels.flatMap((label) => [Buffer.from([label.length]), Buffer.from(label)]),
     Buffer.from([0]),
   ])
-  // The name of the question; type, class, time to live; and of the service priority and weight.
+  // Record header: a pointer to the question name, type, class and TTL, followed by the SRV
+  // priority and weight.
   const head = Buffer.from([0xc0, HEADER_BYTES, 0, SRV, 0, 1, 0, 0, 0, 60, 0, 0, 0, 0, 0, 0, 0, 0])
   head.writeUInt16BE(6 + target.length, 10)
   head.writeUInt16BE(port, 16)

@@ -1,13 +1,16 @@
 /**
- * Translates a Dockerfile into a shell script that needs no container engine. The base of every stage is
- * this machine's file system, under an overlay in memory. Run it as root in a mount namespace (unshare(1)).
+ * Translates a Dockerfile into a shell script that needs no container engine. Each stage is an
+ * in-memory overlay on the host file system. Run the script as root in a mount namespace; see
+ * unshare(1).
  */
 import { type Copy, DockerfileParser, type Env, type From, type Instruction } from 'dockerfile-ast'
 
 export interface Image {
-  /** Builds the image from `$context` without the patterns in the file `$ignored`, in the directory `$scratch`. */
+  /**
+   * Builds the image in `$scratch` from `$context`, excluding the patterns in the file `$ignored`.
+   */
   readonly script: string
-  /** Prefix of a command that runs in the image, with its user and environment. */
+  /** Command prefix for running inside the image with its user and environment. */
   readonly run: string
   readonly entryPoint: readonly string[]
   readonly command: readonly string[]
@@ -15,7 +18,7 @@ export interface Image {
   readonly stopSignal: NodeJS.Signals
 }
 
-/** Users of the base images that this machine may lack. */
+/** Base image users that may not exist on the host. */
 const USERS = ['node']
 
 export function imageOf(dockerfile: string): Image {
@@ -72,7 +75,7 @@ export function imageOf(dockerfile: string): Image {
     CMD: (_, text) => (image.command = JSON.parse(text) as string[]),
     HEALTHCHECK: (_, text) =>
       (image.healthCheck = JSON.parse(text.replace(/^CMD /, '')) as string[]),
-    // Only an engine can mount volumes and publish ports.
+    // No-ops: volumes and published ports require a container engine.
     VOLUME() {},
     EXPOSE() {},
   }

@@ -1,4 +1,4 @@
-/** The entry point of the image, with a `coracle` that prints its arguments. */
+/** Tests the container entry point with a `coracle` stub that prints its arguments. */
 import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** The data directory of a stopped etcd is taken over. */
+/** Tests migration from a stopped etcd's data directory. */
 import { spawnSync } from 'node:child_process'
 import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -24,7 +24,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** Written by etcd 3.4.23: puts at the indexes 5 to 9 and 12, among other entries. */
+/** The fixture was written by etcd 3.4.23 and has puts at indexes 5 to 9 and 12. */
 test("writes in etcd's log after an index are found", async () => {
   const log = gunzipSync(await readFile(new URL('etcd-3.4-log.wal.gz', import.meta.url)))
   await writeFile(join(directory, '0000000000000000-0000000000000000.wal'), log)
@@ -127,7 +127,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await etcdctl(again.url, ['put', 'key', 'last'])
     await etcdctl(again.url, ['lease', 'grant', '60'])
     await again.kill()
-    // As if it had been killed within the 100 ms until etcd writes its database.
+    // Simulate a crash within etcd's 100 ms backend commit interval.
     await cp(join(older, 'db'), join(member.dataDir, 'member/snap/db'))
     expect(migrate(member.dataDir)).toMatchObject({
       status: 1,

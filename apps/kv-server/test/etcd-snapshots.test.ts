@@ -1,6 +1,6 @@
 /**
- * A snapshot of etcd 3.4.23, with a compaction, a transaction, deleted keys, leases, users and roles.
- * The expected numbers are those that etcd and etcdctl printed for it.
+ * Uses an etcd 3.4.23 snapshot with a compaction, a transaction, deleted keys, leases, users and
+ * roles. Expected values come from etcd and etcdctl output.
  */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

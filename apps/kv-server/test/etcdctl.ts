@@ -5,7 +5,7 @@ import type { TestCluster } from './members.ts'
 
 type Cluster = () => TestCluster
 
-/** Its own limits are a few seconds. A test that waits for them sets shorter ones, which win. */
+/** Raises etcdctl's short default timeouts. Tests that expect a timeout override these flags. */
 const PATIENT = ['--dial-timeout=30s', '--command-timeout=30s']
 
 /** Resolves with stdout. Rejects with stderr. */
@@ -21,7 +21,7 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
       if (code === 0) resolve(printed)
       else reject(new Error(complained))
     })
-    // Commands that read nothing may be gone by then.
+    // Commands that do not read stdin may already have exited.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })
@@ -73,7 +73,7 @@ function atEveryMember(
     expect(keys(await get('--consistency=s'))).toEqual(['1', '2', '3'])
     const limited = JSON.parse(await get('--limit=1', '-w', 'json')) as object
     expect(limited).toMatchObject({ count: 3, more: true })
-    // Versions from 3.5 on have an option for the count alone.
+    // --count-only requires etcdctl 3.5 or later.
     if ((await run('get', '--help')).includes('--count-only'))
       expect(await get('--count-only', '--write-out=fields')).toContain('"Count" : 3')
     const above = await run('get', `${prefix}/get/2`, `${prefix}/get/9`)

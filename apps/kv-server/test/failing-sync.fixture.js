@@ -1,4 +1,4 @@
-// Preloaded into a member: the first fsync of each file of segments fails.
+// Preload script that makes the first fsync of each segment file fail.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 

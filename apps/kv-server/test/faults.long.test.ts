@@ -1,4 +1,4 @@
-/** Members with a failing disk, and invalid protocols on their ports. */
+/** Tests disk failures and connections that use the wrong protocol. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { concurrently } from '@coracle/tooling-test-support'
@@ -7,7 +7,7 @@ import { listTexts } from './direct-client.ts'
 import { createCluster, expectAllHold, startCluster, type TestMember } from './members.ts'
 
 test('a member whose writes fail stops with the reason and loses no acknowledged write', async () => {
-  // No file of this process may grow beyond 2 MiB.
+  // Limit the file size to 2 MiB.
   const through = ['/bin/sh', '-c', 'ulimit -f 4096; exec "$@"', 'sh']
   await using cluster = await startCluster({ size: 1, options: () => ({ through }) })
   const [member] = cluster.members as [TestMember]
@@ -39,7 +39,7 @@ test('an invalid protocol on the peer port is rejected without affecting others'
   const before = await member.client.status()
   for (const greeting of ['GET / HTTP/1.1\r\nHost: x\r\n\r\n', '\0'.repeat(4_096)]) {
     const socket = connect(member.plan.peerPort, '127.0.0.1')
-    // Without reading, the socket does not notice that it was closed.
+    // A paused socket does not detect that the peer closed it.
     socket.on('error', () => {}).resume()
     socket.write(greeting)
     await once(socket, 'close')

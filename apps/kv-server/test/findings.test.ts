@@ -1,4 +1,4 @@
-/** What a comparison of hashes tells the operator. */
+/** Tests the report produced by a hash comparison. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,7 +7,7 @@ import type { Peer } from '@coracle/raft-core'
 import { expect, onTestFinished, test } from 'vitest'
 import { compareWith, formatFindings } from '../src/member/peers/corruption.ts'
 
-/** Null: it closes the connection. */
+/** Starts a fake peer. If `answer` is null, it closes the connection without responding. */
 async function startPeer(id: string, answer: object | null): Promise<Peer> {
   const server = createServer((request, response) =>
     answer === null ? request.destroy() : response.end(JSON.stringify(answer)),

@@ -1,4 +1,4 @@
-/** Command lines and environment variables of etcd start a member unchanged. */
+/** etcd command lines and environment variables must work unchanged. */
 import { describe, expect, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
@@ -17,7 +17,7 @@ function configOf(args: readonly string[], env: Variables = {}): ServerConfig {
   return resolveConfig(line.settings)
 }
 
-/** Every flag of etcd 3.6 and 3.7, with a value that is not empty where possible. */
+/** All etcd 3.6 and 3.7 flags, with non-empty values where possible. */
 const FLAGS_OF_ETCD: Readonly<Record<string, string>> = {
   name: 'm',
   'data-dir': '/data',

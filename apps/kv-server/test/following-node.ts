@@ -1,4 +1,4 @@
-/** A process with a follower: `following-node.ts <id> <directory> <ids of all>`. */
+/** Runs a follower process: `following-node.ts <id> <directory> <member IDs>`. */
 import { join } from 'node:path'
 import { bootstrapMembership, startNode } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
@@ -20,7 +20,7 @@ const node = await startNode({
     async *snapshot() {},
     async restore() {},
   },
-  // Only the node of the test is to become leader.
+  // Ensure that the node under test wins the election.
   electionTicks: 10_000,
 })
 await node.stopped

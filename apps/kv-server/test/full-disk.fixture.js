@@ -1,4 +1,4 @@
-// Preloaded into a member: while the file $DISK_IS_FULL exists, no file of the state can grow.
+// Preload script that prevents state files from growing while the file $DISK_IS_FULL exists.
 import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 

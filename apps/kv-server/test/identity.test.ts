@@ -1,4 +1,4 @@
-/** What a start finds in a data directory: it is verified, and made durable. */
+/** Tests that startup verifies and syncs the member identity file. */
 import { open } from 'node:fs'
 import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,7 @@
-/** Builds and runs the image: with Docker if its engine runs, otherwise by executing the Dockerfile's steps. */
+/**
+ * Builds and runs the container image, using Docker if available and emulating the Dockerfile
+ * otherwise.
+ */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,7 +14,7 @@ const REPOSITORY = join(import.meta.dirname, '../../..')
 const DOCKERFILE = 'apps/kv-server/deploy/Dockerfile'
 const BUILDING_MS = 900_000
 const hasEngine = spawnSync('docker', ['info']).status === 0
-/** The steps need mount namespaces and root. */
+/** Emulation requires root and mount namespaces. */
 const hasNamespaces = process.platform === 'linux' && process.getuid?.() === 0
 
 /** Runs inside the container: starts the server, waits for the health check, writes, reads, stops it. */
@@ -61,7 +64,7 @@ function runByDocker(image: Image): string {
   return execFileSync('docker', ['run', '--rm', id, ...visit(image)], options)
 }
 
-/** In mount, PID and network namespaces, which end with the script. */
+/** Runs in temporary mount, PID and network namespaces. */
 function runBySteps(image: Image): string {
   const scratch = mkdtempSync(join(tmpdir(), 'coracle-image-'))
   const script = `{ ${image.script}\n } >&2

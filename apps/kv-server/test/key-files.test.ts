@@ -1,4 +1,6 @@
-/** Certificates, keys and revocation lists in the formats of other programs, and the errors for invalid files. */
+/**
+ * Tests loading certificates, keys and CRLs in various formats, and the errors for invalid files.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -14,7 +16,7 @@ beforeAll(() => {
 })
 afterAll(() => authority[Symbol.dispose]())
 
-/** The bytes behind a text in PEM. */
+/** Decodes PEM to DER. */
 function derOf(pem: string): Buffer {
   return Buffer.from(pem.replaceAll(/-----.*-----/g, ''), 'base64')
 }

@@ -13,12 +13,13 @@ import {
 
 let cluster: TestCluster
 beforeAll(async () => {
-  // Elections are many here, and nothing depends on how long they take.
+  // Use short timeouts, because these tests trigger many elections and do not depend on their
+  // duration.
   cluster = await startCluster({ flags: ['--heartbeat-interval=50', '--election-timeout=500'] })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
-/** Acknowledged before the kill, and after it. */
+/** Number of acknowledged operations to wait for before and after the kill. */
 const ENOUGH = 5
 
 describe('when a member is killed with SIGKILL', () => {
@@ -70,13 +71,13 @@ async function find(victim: 'leader' | 'follower'): Promise<TestMember> {
 
 interface Load {
   readonly count: number
-  /** Resolves when so many more were acknowledged. */
+  /** Resolves after `more` additional operations are acknowledged. */
   acknowledged(more: number): Promise<void>
   /** Resolves with the writes of the background client. */
   stop(): Promise<ReadonlyMap<string, string>>
 }
 
-/** Runs the operations one after the other, while another client writes all the time. */
+/** Runs the operations sequentially while a background client writes continuously. */
 function startLoad(work: Work, name: string): Load {
   const written = new Map<string, string>()
   const over = new AbortController()

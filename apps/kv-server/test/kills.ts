@@ -1,4 +1,4 @@
-/** Operations of clients and operators that are interrupted by kills, with checks of their results. */
+/** Client and admin workloads for the crash tests, with checks for their results. */
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { adminOf } from './admin.ts'
@@ -16,7 +16,7 @@ export interface Work {
 
 type Kind = (cluster: TestCluster) => Work | Promise<Work>
 
-/** Sends a JSON request to a member. Rejects with the status code and the message of an error. */
+/** Sends a JSON request to a member. On failure, rejects with the status code and error message. */
 async function ask(member: TestMember, path: string, body: object = {}): Promise<Answer> {
   const response = await fetch(`http://${member.address}/v3/${path}`, {
     method: 'POST',
@@ -74,7 +74,7 @@ const transactions: Kind = (cluster) => {
         key: b64('txn/'),
         range_end: b64('txn0'),
       })
-      // Also transactions with an unknown outcome: either both keys or none.
+      // Transactions must be atomic even if their outcome is unknown.
       if ((kvs as object[]).length % 2 !== 0) throw new Error('half a transaction')
     },
   }
@@ -152,7 +152,7 @@ const revocations: Kind = (cluster) => {
   }
 }
 
-/** A lease of a few seconds with regular keepalives does not expire during leader changes. */
+/** Checks that keepalives preserve a short lease across leader changes. */
 const renewals: Kind = async (cluster) => {
   const ID = 7_000
   await ask(await cluster.leader(), 'lease/grant', { ID, TTL: 6 })
@@ -245,7 +245,7 @@ const moves: Kind = (cluster) => ({
   check: async () => {},
 })
 
-/** A learner that is added and removed again. */
+/** Repeatedly adds and removes a learner. */
 const memberChanges: Kind = (cluster) => {
   let present: string | null = null
   let isKnown = true
@@ -286,7 +286,7 @@ const memberChanges: Kind = (cluster) => {
   }
 }
 
-/** A learner that runs becomes a voter. */
+/** Promotes a running learner to a voter. */
 const promotions: Kind = async (cluster) => {
   const [clientPort = 0, peerPort = 0] = await freePorts(2)
   using admin = adminOf((await cluster.leader()).address)
@@ -323,7 +323,7 @@ const promotions: Kind = async (cluster) => {
   }
 }
 
-/** The operation during which a member is killed, and which member. */
+/** Each workload and the role of the member to kill. */
 export const KINDS: Readonly<Record<string, readonly ['leader' | 'follower', Kind]>> = {
   put: ['leader', puts],
   transaction: ['follower', transactions],

@@ -1,4 +1,4 @@
-/** `pnpm start`, on ports of its own. */
+/** Tests `pnpm start` on dedicated ports. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
@@ -88,7 +88,7 @@ test('it reports a crashed member and the new leader, and restarts the member', 
   await launcher.printed(/infra3 +(leader|follower)/)
   const rows = [...launcher.output.matchAll(TABLE_ROW)]
   const [, name, , , pid] = rows.find(([, , role]) => role === 'leader') ?? []
-  // A busy launcher may report the new leader before the crash, so the order is left open.
+  // Accept either order, because a busy launcher may report the new leader before the crash.
   launcher.output = ''
   process.kill(Number(pid), 'SIGKILL')
   await launcher.printed(new RegExp(`${name} is down: it was killed by SIGKILL`))

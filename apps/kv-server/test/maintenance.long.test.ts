@@ -1,4 +1,4 @@
-/** Snapshots and their restore, alarms, and leadership transfers, with members as processes. */
+/** Tests snapshot save and restore, alarms and leadership transfer against member processes. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -42,7 +42,10 @@ function member(place: number): TestMember {
   return cluster.members[place] as TestMember
 }
 
-/** A snapshot and a member list show what one member has, which may lag without this read. */
+/**
+ * Forces a member to catch up with a read, because snapshots and member lists use local state that
+ * may be stale.
+ */
 async function catchUp(place: number): Promise<void> {
   await member(place).client.get('any')
 }
@@ -78,7 +81,7 @@ describe('a snapshot', () => {
       const answer = run('restore', file, ...flags, '--bump-revision=1000000', '--mark-compacted')
       expect(answer).toMatchObject({ status: 0 })
       expect(answer.stderr).toContain('restored snapshot')
-      // A directory that holds something is left alone.
+      // A non-empty directory must not be overwritten.
       expect(run('restore', file, ...flags).stderr).toContain('not empty')
     }
     const members = plan.members.map((each) => new TestMember(plan, each))
@@ -89,7 +92,7 @@ describe('a snapshot', () => {
       expect((await first.client.put('kept/new', 'x')).revision).toBeGreaterThan(
         revision + 1_000_000,
       )
-      // Clients with a revision of the old cluster get an error instead of older data.
+      // Reading at a revision from the old cluster must fail instead of returning stale data.
       using admin = adminOf(first.address)
       await expect(admin.compact(revision + 1)).rejects.toThrow('has been compacted')
       expect((await admin.members()).map(({ name }) => name).sort()).toEqual(
@@ -111,7 +114,7 @@ describe('a snapshot', () => {
       return stderr
     }
     const damaged = Buffer.from(good)
-    // The number of the first page after the two that describe the file.
+    // Corrupt the ID of the first page after the two meta pages.
     damaged[2 * 4_096] = 9
     const found = createHash('sha256').update(damaged.subarray(0, -32)).digest('hex')
     expect(await refusalOf(damaged)).toContain(`got [${found}]`)
@@ -145,10 +148,10 @@ test('a member above its quota raises NOSPACE for all, until space is freed and 
   expect(alarm?.alarm).toBe(1)
   await expect(member(1).client.put('small', 'x')).rejects.toThrow('database space exceeded')
   await admin.deletePrefix('fill/')
-  // Only the member that has answered is sure to have applied the deletion.
+  // Only the member that handled the delete is guaranteed to have applied it.
   const { revision } = await member(0).client.status()
   await admin.compact(revision)
-  // Each member frees the space at its own pace, and would raise the alarm again until then.
+  // Wait for every member to free the space, or the alarm would be raised again.
   for (const { address } of cluster.members) {
     await using etcd = etcdClient({ endpoints: address })
     await until('the space is free', async () => {
@@ -233,7 +236,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     await catchUp(0)
     expect(await at(0, 'member', 'list')).toContain('http://127.0.0.1:10')
     await expect(at(1, 'member', 'promote', id)).rejects.toThrow('in sync with leader')
-    // It prints an id that begins with a zero, as one of sixteen does, without it and as wide.
+    // etcdctl pads IDs with spaces instead of leading zeros.
     const wide = id.padStart(16)
     expect(await at(1, 'member', 'remove', id)).toContain(`Member ${wide} removed from cluster`)
     await expect(at(1, 'member', 'remove', id)).rejects.toThrow('etcdserver: member not found')

@@ -1,4 +1,4 @@
-/** The routes of the console and of the peer port refuse malformed bodies, for little work. */
+/** Console and peer routes must reject malformed request bodies cheaply. */
 import { request } from 'node:http'
 import { Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -19,7 +19,10 @@ import { startServer } from '../src/member/start/server.ts'
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
-/** Carrying a body takes up to ten times its length. Parsing one of many values would add twenty. */
+/**
+ * Transferring a body allocates up to 10 times its size. Parsing a body with many values would add
+ * another 20 times.
+ */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 
 const COSTLY = new Map([
@@ -32,7 +35,7 @@ let ports: { readonly clients: number; readonly peers: number }
 let clusterId: string
 let token: string
 
-/** The member runs in this process, whose allocations are counted. */
+/** Run the member in-process, so that its allocations can be measured. */
 beforeAll(async () => {
   const [clients = 0, peers = 0] = await freePorts(2)
   ports = { clients, peers }
@@ -78,7 +81,7 @@ interface Answer {
   readonly body: string
 }
 
-/** Without a `body`, the request announces one and never sends it. */
+/** If `body` is omitted, the headers declare a body that is never sent. */
 function post(
   port: number,
   path: string,
@@ -150,7 +153,10 @@ describe('the console', () => {
   }))
   const kindOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
 
-  /** A field, or the whole request, with the wrong kind of value or a costly one, which is given by its name. */
+  /**
+   * Generates requests in which a field or the entire body has the wrong type or is expensive to
+   * parse. Expensive values are referenced by name.
+   */
   function malformed(valid: object) {
     const places: [string | null, unknown][] = [[null, valid], ...Object.entries(valid)]
     return fc.constantFrom(...places).chain(([field, right]) => {
@@ -218,7 +224,7 @@ describe('the peer port', () => {
   const askPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
     post(ports.peers, path, { headers: { [CLUSTER_HEADER]: cluster }, body })
 
-  /** The first byte starts a field of no wire type, or the bytes are many empty fields. */
+  /** Bodies either start with an invalid wire type or contain many empty fields. */
   const bodies = fc.oneof(
     fc.uint8Array({ maxLength: 40 }).map((bytes) => Uint8Array.of(0x0f, ...bytes)),
     fc.constantFrom(

@@ -1,4 +1,4 @@
-/** What a member says and does while its state is not that of the cluster. */
+/** Tests the behaviour of a member whose state is out of date. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ import { directClient } from './direct-client.ts'
 
 const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
 
-/** Three members, whose forwarded proposals are lost while `losesProposals` returns true. */
+/** Starts three members that drop forwarded proposals while `losesProposals` returns true. */
 async function startMembers(losesProposals: () => boolean) {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-state-'))
   onTestFinished(() => rm(directory, { recursive: true }))

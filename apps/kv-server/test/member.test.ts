@@ -1,4 +1,4 @@
-/** A member as a process: configuration, log and signals. */
+/** Tests the member process: configuration, logging and signals. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -19,7 +19,7 @@ beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   const [client, peer] = await freePorts(2)
   address = `127.0.0.1:${client}`
-  // The environment of a container of etcd.
+  // A typical etcd container environment.
   env = {
     ...process.env,
     ETCD_NAME: 'solo',
@@ -60,7 +60,7 @@ test('a member runs with environment variables only, logs JSON, and stops on SIG
 })
 
 test('a blocked log output does not block the member', async () => {
-  // Each unknown variable causes a warning: half a megabyte in total, more than the buffers of a pipe.
+  // Each unknown variable logs a warning. The total of half a megabyte exceeds the pipe buffer.
   for (let i = 0; i < 1_500; i++) env[`ETCD_${'X'.repeat(300)}${i}`] = '1'
   const stdio = ['ignore', 'ignore', 'pipe'] as const
   const member = spawn(process.execPath, [builtProgram('main')], { env, stdio: [...stdio] })

@@ -1,4 +1,4 @@
-/** Clusters of the built server for tests: each member has a client. */
+/** Starts test clusters from the built server, with a client for each member. */
 import type { ClientTls, EtcdClient } from '@coracle/etcd-client'
 import * as processes from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
@@ -14,11 +14,11 @@ export const SHORT_TIMEOUTS: readonly string[] = [
 ]
 
 export interface StartOptions extends processes.StartOptions {
-  /** How the test itself connects. Default: without TLS. */
+  /** TLS options for the test client. Default: plaintext. */
   readonly tls?: ClientTls
 }
 
-/** A member of the built server with a client. Its first process starts at once. */
+/** A server process with a client. The process starts on construction. */
 export class TestMember extends processes.Member {
   readonly client: EtcdClient
 
@@ -54,7 +54,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   return cluster
 }
 
-/** Starts a cluster whose members need not become ready. */
+/** Starts a cluster without waiting for readiness. */
 export async function createCluster({
   options,
   ...shared
@@ -67,7 +67,7 @@ export async function createCluster({
   return { ...cluster, leader: () => until(what, () => agreedLeader(cluster.members)) }
 }
 
-/** Puts through one member after the other until one acknowledges it. */
+/** Tries the put on each member in turn until it is acknowledged. */
 export async function putSomewhere(
   members: readonly TestMember[],
   key: string,
@@ -80,7 +80,7 @@ export async function putSomewhere(
   })
 }
 
-/** All members hold the same, and all of this. */
+/** Asserts that all members are consistent and contain the expected keys. */
 export async function expectAllHold(
   members: readonly TestMember[],
   prefix: string,

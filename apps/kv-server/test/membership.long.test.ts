@@ -19,7 +19,7 @@ function peerUrlOf({ plan }: TestMember): string {
   return `http://127.0.0.1:${plan.peerPort}`
 }
 
-/** A cluster with changing members. */
+/** A test cluster that supports adding and removing members. */
 class Growing implements AsyncDisposable {
   readonly members: TestMember[]
   readonly #founded: TestCluster
@@ -97,7 +97,7 @@ interface Load {
   stop(): Promise<ReadonlyMap<string, string>>
 }
 
-/** Clients that write all the time, through the present members. */
+/** Starts clients that write continuously to the current members. */
 function startLoad(members: readonly TestMember[]): Load {
   const acknowledged = new Map<string, string>()
   const over = new AbortController()
@@ -152,7 +152,7 @@ describe('members come and go while clients write', () => {
     const load = startLoad(members)
     const [dead] = members as [TestMember]
     await dead.kill()
-    // With another member that has not started, there would be no quorum.
+    // Adding an unstarted member now would break the quorum.
     await expect(cluster.grow()).rejects.toThrow('etcdserver: unhealthy cluster')
     await cluster.shrink(dead)
     await cluster.grow()
@@ -192,7 +192,7 @@ describe('members come and go while clients write', () => {
     await moved.logged(({ msg }) => msg === 'updated the peer URLs in the membership')
     const urls = (await membersOf(others[0])).map((member) => [member.name, member.peerURLs])
     expect(urls).toContainEqual([moved.plan.name, [url]])
-    // It makes the majority with the other.
+    // Kill one peer, so that the quorum depends on the relocated member.
     await others[0].kill()
     await putSomewhere([moved, others[1]], 'key', 'by two of three')
     await expectAllHold([moved, others[1]], 'key', new Map([['key', 'by two of three']]))
@@ -281,7 +281,7 @@ describe('errors are those of etcd, at followers and at the leader', () => {
       )
     }
     using admin = adminOf(follower.address)
-    // The fourth and fifth do not start: a sixth that does not start either would cost the majority.
+    // Members four and five never start, so adding a sixth would break the quorum.
     const { id } = await admin.add('http://127.0.0.1:9')
     await admin.add('http://127.0.0.1:10')
     await expect(admin.add('http://127.0.0.1:11')).rejects.toThrow(

@@ -1,4 +1,4 @@
-/** The commands of the guide "Moving from etcd and back", with a real etcd if it is installed. */
+/** Runs the commands in the etcd migration guide, using a real etcd if installed. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
     const ports = await freePorts(8)
     const portOf = (side: string, place: number, peer: boolean): number =>
       ports[(side === 'old' ? 0 : place) * 2 + Number(peer)] as number
-    /** The machines of the guide are ports of this one. */
+    /** Map the hosts in the guide to local ports. */
     const here = (text: string): string =>
       text
         .replaceAll(

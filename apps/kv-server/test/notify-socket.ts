@@ -1,4 +1,4 @@
-/** The socket of a service manager: receives datagrams with the credentials of their sender. */
+/** A fake systemd notification socket that receives datagrams with sender credentials. */
 import koffi from 'koffi'
 
 export interface Notice {
@@ -31,7 +31,7 @@ const PID_AT = 16
 export class NotifySocket implements Disposable {
   readonly #fd: number
 
-  /** An address that begins with `@` is abstract. */
+  /** A leading `@` selects the abstract socket namespace. */
   constructor(address: string) {
     this.#fd = socket(AF_UNIX, SOCK_DGRAM, 0) as number
     const name = Buffer.from(address.replace(/^@/, '\0'))
@@ -40,7 +40,7 @@ export class NotifySocket implements Disposable {
     setsockopt(this.#fd, SOL_SOCKET, SO_PASSCRED, [1], 4)
   }
 
-  /** The next one; null if there is none yet. */
+  /** Returns the next notification, or null if none is pending. */
   take(): Notice | null {
     const [data, control] = [Buffer.alloc(4096), Buffer.alloc(64)]
     const message = {

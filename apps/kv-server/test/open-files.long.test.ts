@@ -1,4 +1,4 @@
-/** The limits of client and peer connections, derived from the limit of open files. */
+/** Tests the client and peer connection limits derived from the file descriptor limit. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
@@ -29,7 +29,7 @@ test('a member continues to write while clients open more connections than the l
   onTestFinished(() => crowd.forEach((socket) => socket.destroy()))
   for (const socket of crowd) socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0')
   await Promise.all(crowd.map((socket) => once(socket, 'connect')))
-  // Enough for the storage to open new files, again and again.
+  // Write enough data to make the storage open several new files.
   const value = 'x'.repeat(1 << 20)
   for (let at = 0; at < 24; at += 1) await member.client.put(`large/${at % 4}`, value)
   await member.logged(({ msg }) => msg.includes('rejected client connections'))

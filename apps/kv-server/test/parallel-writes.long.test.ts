@@ -46,7 +46,7 @@ function socketOf(id: string): string {
   return join(directory, `${id}.sock`)
 }
 
-/** One file, because to load the sources one by one takes a process many seconds. */
+/** Bundles the follower, because loading individual source files takes many seconds. */
 async function buildFollower(): Promise<string> {
   const outfile = join(directory, 'following-node.mjs')
   await build({
@@ -93,7 +93,8 @@ test('appends to followers leave before the leader writes to its own disk', asyn
     stateMachine: noState,
   })
   const { index } = await node.propose(Buffer.from('both are there'))
-  // While the leader probes a follower, it sends nothing more until it has that follower's reply.
+  // Wait for probing to finish, because the leader does not pipeline appends to a follower in the
+  // probe state.
   await until(() => node.status().peers.every(({ matchIndex }) => matchIndex === index))
 
   const written: string[] = []
@@ -103,7 +104,7 @@ test('appends to followers leave before the leader writes to its own disk', asyn
     for (const { data } of batch.entries) {
       blockUntilReplicated(data)
       written.push(Buffer.from(data).toString())
-      // The turn after this write begins at once, and sends this proposal.
+      // This proposal is sent by the loop iteration that immediately follows the write.
       if (written.length < 4)
         answers.push(node.propose(Buffer.from(`${written.length + 1}`.repeat(9))))
     }

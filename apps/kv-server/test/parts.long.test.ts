@@ -1,4 +1,4 @@
-/** Every storage with every transport, end to end: the same server, the same clients. */
+/** End-to-end tests for every combination of storage and transport. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -33,8 +33,8 @@ function forwardTo(urls: readonly string[], timeoutMs = 50_000): ReturnType<type
 }
 
 /**
- * A port on which connections neither succeed nor fail, as with packet loss: the listening process is stopped,
- * and its backlog is full.
+ * Simulates packet loss with a port where connections hang: the listener is suspended and its
+ * backlog is full.
  */
 async function deafPort(): Promise<{ readonly port: number } & Disposable> {
   const listen = `require('node:net').createServer()
@@ -58,7 +58,7 @@ test('is sent to the next URL if one refuses or drops the connection', async () 
   const done = { response: new TextEncoder().encode('done') }
   for (const dead of [`http://127.0.0.1:${port}`, 'unix:///no/such.sock'])
     expect(await forwardTo([dead, urlOf(leader)])).toEqual(done)
-  // This one takes its half of the timeout.
+  // The unresponsive URL consumes half of the timeout.
   expect(await forwardTo([`http://127.0.0.1:${deaf.port}`, urlOf(leader)], 2_000)).toEqual(done)
   expect(await forwardTo([`http://127.0.0.1:${port}`])).toBeNull()
 })
@@ -75,7 +75,7 @@ test('has a limit of concurrent requests, and others are queued', async () => {
   const busy = createServer((_request, response) => {
     held.push(() => response.end('done'))
     most = Math.max(most, held.length)
-    // All that come at once have come when nothing more has for a turn or two.
+    // Delay the response so that all concurrent requests have time to arrive.
     setTimeout(() => held.shift()?.(), 20)
   })
   await once(busy.listen(0, '127.0.0.1'), 'listening')

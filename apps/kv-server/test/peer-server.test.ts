@@ -1,4 +1,4 @@
-/** What bounds the requests on the peer port. */
+/** Tests request limits on the peer port. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
@@ -27,7 +27,8 @@ test.each([
   socket.write(request)
   let answer = ''
   socket.on('data', (bytes: Buffer) => (answer += bytes.toString()))
-  // If the time is up before the server has read the request, a reset follows the answer.
+  // If the timeout fires before the server reads the request, the response is followed by a TCP
+  // reset.
   await new Promise((resolve) => socket.once('close', resolve))
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
 })

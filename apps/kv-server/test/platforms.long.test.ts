@@ -1,4 +1,4 @@
-/** Platforms that lack features of Linux, simulated by a module that Node loads before the server. */
+/** Simulates non-Linux platforms with a preloaded module. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
 import { startCluster, type TestMember } from './members.ts'
 
-/** As on Windows: no fsync of directories, no user ids, no file modes, no /proc. */
+/** Simulates Windows: no directory fsync, user IDs, file modes or /proc. */
 const WINDOWS = `
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'

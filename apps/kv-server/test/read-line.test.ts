@@ -1,10 +1,10 @@
-/** A file on standard input has the same lines, however an editor has saved it. */
+/** Lines read from stdin must not depend on the encoding or line endings. */
 import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { readLine } from '../src/base/terminal/read-line.ts'
 
-/** A stream joins the chunks that arrive in one turn of the event loop. */
+/** Yields chunks separately, because streams coalesce chunks from the same event-loop iteration. */
 async function* oneByOne(chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
   for (const chunk of chunks) yield await setImmediate(chunk)
 }
@@ -18,7 +18,7 @@ async function linesOf(...chunks: Buffer[]): Promise<Buffer[]> {
   return lines
 }
 
-/** In UTF-16, two neighbours in the last line have the bytes of a line feed between them. */
+/** In UTF-16, the last line contains the bytes of a line feed across a character boundary. */
 const LINES = ['sécret', '', '\u0100\u0A05\u0100']
 const WINDOWS = LINES.join('\r\n')
 

@@ -1,4 +1,4 @@
-/** Errors that prevent the start of a member: one line and the exit code. */
+/** Tests the messages and exit codes of startup errors. */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises'
@@ -74,7 +74,7 @@ describe('the command line', () => {
   })
 })
 
-/** The sentence with which a member does not start; its exit code is 1. */
+/** Expects startup to fail with exit code 1, and returns the error message. */
 async function refusalOf(member: TestMember, options: StartOptions = {}): Promise<string> {
   const refused = await member.restart(options).then(
     () => null,

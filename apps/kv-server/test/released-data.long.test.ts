@@ -1,4 +1,4 @@
-/** Data of every release opens in this version. */
+/** This version must be able to open data written by every release. */
 import { execFile, spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -24,7 +24,7 @@ afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** A one-member cluster with its data in `infra1`. */
 function planOne(): Promise<ClusterPlan> {
-  // A few writes are enough for snapshots with a log behind them.
+  // Use low thresholds, so that a few writes produce a snapshot followed by log entries.
   const flags = ['--snapshot-count=40', '--snapshot-catchup-entries=10', '--bcrypt-cost=4']
   return planCluster(directory, { size: 1, flags })
 }
@@ -98,7 +98,7 @@ describe('the new cluster of an unfinished move', () => {
     await migrate(from, `--to=${member.address}`, '--switch')
     const lines = await inventoryOfMove(member)
     expect(lines).toHaveLength(2)
-    // After a kill, the next start reads the move from the log.
+    // Kill the member, so that the next start replays the migration from the log.
     await member.kill()
     await ofMoves.maybeRecord(directory, lines)
   })

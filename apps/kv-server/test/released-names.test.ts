@@ -1,4 +1,7 @@
-/** Commands, flags, environment variables, routes, gRPC methods and metrics of a release still exist. */
+/**
+ * Checks that all released commands, flags, environment variables, routes, gRPC methods and metrics
+ * still exist.
+ */
 import { METHODS } from '@coracle/etcd-protocol'
 import { ReleasedNames } from '@coracle/tooling-test-support'
 import { Client, credentials, status } from '@grpc/grpc-js'
@@ -19,7 +22,7 @@ function released(kind: string): readonly string[] {
 let cluster: TestCluster
 let member: TestMember
 beforeAll(async () => {
-  // The audit log has metrics of its own.
+  // Enable the audit log to register its metrics.
   cluster = await startCluster({ size: 1, options: () => ({ flags: ['--audit-log-path=stdout'] }) })
   member = cluster.members[0] as TestMember
   names.maybeRecord(await listPresent())
@@ -37,14 +40,14 @@ async function listPresent(): Promise<string[]> {
     ...[...COMMANDS.keys()].map((name) => `command ${name}`),
     ...Object.keys(FLAGS).map((name) => `flag --${name}`),
     ...METHODS.map(({ service, method }) => `grpc /${service}/${method}`),
-    // The others depend on the system, and on the version of Node.
+    // Exclude metrics that depend on the platform or Node.js version.
     ...(await metrics())
       .filter((name) => /^(coracle|etcd|grpc)_/.test(name))
       .map((name) => `metric ${name}`),
   ]
 }
 
-/** Those of a kind that the question finds unknown. */
+/** Returns the released names of the given kind that the predicate reports as unknown. */
 async function unknown(
   kind: string,
   isUnknown: (name: string) => Promise<boolean>,
@@ -88,7 +91,7 @@ test('every gRPC method exists', async () => {
   const same = (bytes: Buffer): Buffer => bytes
   const isMissing = (path: string): Promise<boolean> =>
     new Promise((resolve) => {
-      // An invalid message, so that the call has no effect.
+      // Send an invalid message, so that the call has no side effects.
       const stream = client.makeBidiStreamRequest(path, same, same).on('data', () => {})
       stream.on('error', () => {})
       stream.on('status', ({ code }) => resolve(code === status.UNIMPLEMENTED))

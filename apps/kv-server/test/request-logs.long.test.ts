@@ -1,4 +1,4 @@
-/** The audit log and the log of slow requests of real members. */
+/** Tests the audit log and slow request log on real members. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

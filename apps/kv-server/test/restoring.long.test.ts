@@ -1,4 +1,7 @@
-/** Snapshots restored as the guides of etcd and Kubernetes describe, and members started with their previous flags. */
+/**
+ * Restores snapshots following the etcd and Kubernetes guides, then starts members with their
+ * previous flags.
+ */
 import { spawnSync } from 'node:child_process'
 import { chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -40,7 +43,7 @@ function coracle(...args: string[]): { status: number | null; stdout: string; st
   return spawnSync(process.execPath, [builtProgram('main'), ...args], { encoding: 'utf8' })
 }
 
-/** Members that are planned, but have no data yet. */
+/** Creates a cluster whose members have no data yet. */
 async function planned(size: number): Promise<TestCluster> {
   const cluster = await createCluster({ size, flags: SHORT_TIMEOUTS })
   await Promise.all(cluster.members.map((member) => member.kill()))
@@ -53,7 +56,7 @@ function restore(dataDir: string, ...flags: string[]): string {
   return stderr
 }
 
-/** Starts every member where a snapshot was restored for it. */
+/** Starts each member from its restored data directory. */
 async function start(cluster: TestCluster, flags: readonly string[] = []): Promise<void> {
   await Promise.all(
     cluster.members.map((member) =>
@@ -72,7 +75,7 @@ describe('restored with nothing but a directory', () => {
     const [member] = cluster.members as [TestMember]
     const { stderr } = coracle('--data-dir', restoredOf(member), 'snapshot', 'restore', file)
     expect(stderr).toContain('restored snapshot')
-    // The manifests of kubeadm have the second flag, if the node joined others.
+    // kubeadm manifests use the `existing` state on nodes that joined a cluster.
     const flags = ['--initial-cluster-state=existing', '--initial-cluster-token=k8s']
     await start(cluster, flags)
     await expectAllHold(cluster.members, 'kept/', DATA)
@@ -90,7 +93,7 @@ describe('restored with nothing but a directory', () => {
     await using cluster = await planned(3)
     for (const member of cluster.members) restore(restoredOf(member))
     await start(cluster)
-    // Three clusters would have the old keys as well.
+    // Write a new key to verify that the members form one cluster rather than three.
     await cluster.members[0]?.client.put('kept/new', '3')
     await expectAllHold(cluster.members, 'kept/', new Map([...DATA, ['kept/new', '3']]))
   })

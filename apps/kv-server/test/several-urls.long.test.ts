@@ -1,4 +1,4 @@
-/** Members that have several URLs, of which not all lead to them. */
+/** Tests members with multiple URLs, some of which are unreachable. */
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { get as getSecurely } from 'node:https'
@@ -11,7 +11,7 @@ import { createCluster, TestMember } from './members.ts'
 
 const url = (port: number | undefined): string => `http://127.0.0.1:${port}`
 
-/** The URLs of a member, in the order in which they are kept, and so tried. */
+/** Returns two URLs in stored order, which is also the order in which peers try them. */
 async function twoUrls(): Promise<readonly [string, string]> {
   const [first = '', second = ''] = (await freePorts(2)).map(url).toSorted()
   return [first, second]
@@ -114,7 +114,7 @@ test.each(['tcp', 'grpc'])(
       return found?.size === 3 ? true : null
     })
 
-    // One after the other moves to its other URL, and is found there.
+    // Move each member in turn to its other URL, and check that it is reachable.
     for (const [place, member] of cluster.members.entries()) {
       await member.kill()
       await member.restart({ flags: flagsOf(place, 0) })

@@ -1,4 +1,4 @@
-/** Requests whose responses are slow, but arrive. */
+/** Tests requests with slow but successful responses. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

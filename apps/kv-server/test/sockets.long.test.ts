@@ -1,4 +1,4 @@
-/** Members that listen at sockets in the file system. */
+/** Tests members that listen on Unix sockets. */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-/** The state of real members on full and corrupted disks. */
+/** Tests real members with full disks and corrupt state files. */
 import { execFile } from 'node:child_process'
 import {
   mkdir,
@@ -45,7 +45,7 @@ async function post(
   return (await response.json()) as Record<string, unknown>
 }
 
-/** The largest first. */
+/** Lists segment files, largest first. */
 async function segmentFiles({ plan }: TestMember) {
   const state = join(plan.dataDir, 'state')
   const names = (await readdir(state)).filter((name) => /^segments-\d+$/.test(name))
@@ -71,7 +71,7 @@ describe('a member with a full disk', () => {
     await member.restart({
       through: ['env', `DISK_IS_FULL=${marker}`, `NODE_OPTIONS=--import=${fixture}`],
     })
-    // From here on the log has segments of the full size.
+    // After these writes, the log uses full-size segments.
     const acknowledged = new Map(await fill(member, 100))
     await writeFile(marker, '')
     const putMore = async (): Promise<void> => {
@@ -114,7 +114,7 @@ test('a failed fsync in the background stops the member, which names the file an
   await member.kill()
   await member.restart({ through: ['env', `NODE_OPTIONS=--import=${fixture}`] })
   const acknowledged = await fill(member, 400)
-  // This completes the first file, long before a checkpoint is due.
+  // Fill the first file well before a checkpoint is due.
   await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
   const { code, why } = await member.process.exited
   expect(code).toBe(1)

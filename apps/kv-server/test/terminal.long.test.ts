@@ -15,7 +15,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** The output of `coracle` on a terminal. Ctrl-C is typed once it contains `awaited`. */
+/** Runs `coracle` on a terminal and returns its output. Sends Ctrl-C once `awaited` appears. */
 function shownOf(args: readonly string[], awaited: string): Promise<string> {
   const command = [process.execPath, builtProgram('main'), ...args].join(' ')
   return new Promise((resolve, reject) => {

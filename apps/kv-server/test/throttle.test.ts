@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createThrottle } from '../src/member/start/throttle.ts'
 
-/** An event loop that clients keep busy for this share of each rest. */
+/** Simulates an event loop with the given utilisation during each pause. */
 function loopUnder(load: number) {
   const times = { active: 0, idle: 0 }
   const sleep = async (ms: number): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Clients and members over TLS, with etcd's own client and with plain HTTPS. */
+/** Tests client and peer TLS using etcdctl and plain HTTPS. */
 import { execFile } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -41,9 +41,12 @@ afterAll(() => {
   stranger[Symbol.dispose]()
 })
 
-/** The member ends a connection. Whether Node reports an alert or a closed socket depends on timing. */
+/**
+ * Matches a connection closed by the server. Node.js reports a TLS alert or a socket error,
+ * depending on timing.
+ */
 const HUNG_UP = /alert|socket hang up|socket disconnected|ECONNRESET|EPIPE/
-/** etcdctl tries again after a failed handshake, until its time is up. */
+/** etcdctl retries failed handshakes until its deadline. */
 const GAVE_UP = 'context deadline exceeded'
 
 function clientFlags({ certFile, keyFile }: Files): readonly string[] {
@@ -64,7 +67,7 @@ function peerFlags({ certFile, keyFile }: Files): readonly string[] {
   ]
 }
 
-/** Flags of etcdctl for TLS. */
+/** Returns etcdctl TLS flags. */
 function by({ certFile, keyFile }: Files, { caFile } = authority): readonly string[] {
   return [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`]
 }
@@ -226,7 +229,7 @@ describe('certificates on disk', () => {
       member.log.filter(({ msg }) => msg.startsWith('cannot load the new certificates')).length
     await until('it is told', async () => (complaints() > 1 ? true : null))
     expect(await shownAt(member)).toBe(second)
-    // Open connections continue, and new ones are accepted.
+    // Existing connections stay open, and new connections are accepted.
     await member.client.put('after', '1')
   })
 
@@ -436,7 +439,7 @@ test('a request without a certificate is rejected on the peer port', async () =>
   await member.logged(({ fields: { why } }) => why === "client didn't provide a certificate")
 })
 
-/** As the log names a certificate. */
+/** Formats a certificate as it appears in the log. */
 function named({ cert }: Files): string {
   const { subject, serialNumber, issuer } = new X509Certificate(cert)
   return `${subject} (serial number ${serialNumber}, issued by ${issuer})`
@@ -502,7 +505,7 @@ async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Pro
   })
 }
 
-/** Restarts a member with flags with which the others reject it. */
+/** Restarts a member with the given flags and expects its peers to reject it. */
 async function expectRefused(
   by: TestMember,
   member: TestMember,
@@ -510,7 +513,7 @@ async function expectRefused(
   why: string,
 ): Promise<void> {
   const restarted = member.restart({ flags }).catch(() => {})
-  // A connection that a killed process has reset is refused too, and has no address any more.
+  // Connections reset by the killed process are also logged as rejected, but without an address.
   await by.logged(
     ({ msg, fields: { why: said, remote } }) =>
       msg === 'connection refused' &&

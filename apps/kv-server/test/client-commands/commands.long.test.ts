@@ -1,4 +1,4 @@
-/** The built program as a client. */
+/** Tests the client commands of the built CLI. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -205,7 +205,7 @@ describe('lock', () => {
     expect(await count()).toBe(0)
   })
 
-  /** Prints its parent, and each signal. SIGTERM ends it. */
+  /** Prints its parent PID and each signal received. Exits on SIGTERM. */
   const LISTENER = `
     for (const name of ["SIGINT", "SIGHUP", "SIGTERM"]) process.on(name, () => console.log(name))
     process.on("SIGTERM", () => process.exit(3)).stdin.resume()
@@ -247,7 +247,7 @@ describe('lock', () => {
     expect(await holder.ended).toMatchObject(failure(1, 'the lock /x/a is lost'))
   })
 
-  /** A script whose step runs until SIGTERM. It keeps the output open. */
+  /** A shell script whose subprocess keeps stdout open until SIGTERM. */
   const SCRIPT = `sh -c "trap \\"echo ended; exit\\" TERM; echo runs; while :; do sleep 0.05; done"; :`
 
   test('ends the running step of a script when the lock is lost', async () => {
@@ -271,7 +271,7 @@ describe('lock', () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
-    // The guard starts a moment after the program. Once a signal is passed on, it runs.
+    // The watchdog starts just after the child. A forwarded signal confirms that it is running.
     holder.child.kill('SIGINT')
     await holder.printed('passed on')
     holder.child.kill('SIGKILL')
@@ -346,7 +346,7 @@ test(
     await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
     const [first, second] = cluster.members
     const at = `--endpoints=${first!.address}`
-    // A slow write during the start is a finding for up to a minute.
+    // A slow write during startup can cause a warning for up to a minute.
     await expect
       .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
       .toMatch(/ leader .*The cluster is healthy/s)

@@ -1,4 +1,4 @@
-/** Runs a client command in the test's process, which saves the start of one. One at a time. */
+/** Runs a client command in-process to avoid startup overhead. Not safe for concurrent use. */
 import { PassThrough } from 'node:stream'
 import type { Ended } from '@coracle/tooling-processes/program'
 import { vi } from 'vitest'

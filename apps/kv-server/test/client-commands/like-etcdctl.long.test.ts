@@ -1,4 +1,7 @@
-/** The commands for operators beside etcdctl: each gets a server of its own, and both get the same lines. */
+/**
+ * Runs the same admin commands with coracle and etcdctl against separate servers, and compares the
+ * output.
+ */
 import { execFileSync } from 'node:child_process'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { type Ended, startProgram } from '@coracle/tooling-processes/program'
@@ -10,14 +13,14 @@ interface Step {
   readonly line: string
   readonly input?: string
   readonly fails?: true
-  /** What 3.7 prints, where an older etcdctl prints something else and so cannot be compared. */
+  /** Expected output for commands whose format differs before etcdctl 3.7. */
   readonly since37?: RegExp
 }
 
 let servers: readonly [ours: EmbeddedServer, theirs: EmbeddedServer]
 let is37: boolean
 
-/** Without what differs between two servers, or two runs. */
+/** Strips output that varies between servers or runs. */
 function comparable({ code, stdout }: Ended): { hasFailed: boolean; stdout: string } {
   const text = stdout
     .replaceAll(/127\.0\.0\.1:\d+/g, 'ADDRESS')
@@ -26,9 +29,9 @@ function comparable({ code, stdout }: Ended): { hasFailed: boolean; stdout: stri
       id.startsWith('0'.repeat(12)) ? id : 'ID',
     )
     .replaceAll(/(?<=remaining\(|"ttl":|"TTL" : )(?:600|5\d\d)/g, '600')
-    // Go's protobuf varies its spaces on purpose.
+    // Go's protobuf library deliberately randomises whitespace.
     .replaceAll(/ +alarm:(\w+) ?/g, ' alarm:$1')
-    // Tables are compared by their cells: 3.7 draws other lines than 3.4.
+    // Ignore table borders, which differ between etcdctl 3.4 and 3.7.
     .replaceAll(/^(?:\+-|\xe2\x94[\x8c\x9c\x94]).*\n/gm, '')
     .replaceAll(/ *(?:\||\xe2\x94\x82) */g, '|')
   return { hasFailed: code !== 0, stdout: text }

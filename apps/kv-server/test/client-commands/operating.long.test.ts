@@ -1,4 +1,4 @@
-/** What the commands for operators do beyond the output that is compared with etcdctl. */
+/** Tests admin command behaviour not covered by the etcdctl output comparison. */
 import { randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -85,7 +85,7 @@ test('txn compares the lease of a key', async () => {
 })
 
 test('lease keep-alive renews until the lease is revoked', async () => {
-  // Kept alive here too, so that it outlasts a slow start of the command.
+  // Also renew the lease here, in case the command is slow to start.
   await using lease = await server.client.lease(6)
   const { id } = lease
   const { printed, ended } = start(`lease keep-alive ${id.toString(16)}`)
@@ -140,7 +140,7 @@ test('move-leader finds the leader, and a member that is down fails only its own
     ['endpoint status', /^Failed to get the status of endpoint/],
     ['defrag', /^Failed to defragment etcd member/],
   ] as const) {
-    // The member that is up must answer within the time that the other one takes to fail.
+    // Retry, because the healthy member is subject to the same timeout as the unreachable member.
     const ended = await until(`${line} reaches one member`, async () => {
       const result = await runInProcess(
         toArguments(`${line} --command-timeout=300ms`, `${down},${up}`),

@@ -1,4 +1,7 @@
-/** A browser keeps a download that has its announced length, so only a verified backup may reach it. */
+/**
+ * Browsers treat a download as complete at Content-Length, so the final bytes must be withheld
+ * until the backup is verified.
+ */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -10,7 +13,7 @@ import type { Caller } from '../../src/console/operations/operation.ts'
 const CONTENT = Buffer.alloc(1024, 'content')
 const DIGEST = createHash('sha256').update(CONTENT).digest()
 
-/** Downloads the backup of a member that sends {@link CONTENT} and this digest. */
+/** Downloads a backup from a member that sends {@link CONTENT} and the given digest. */
 async function download(digest: Uint8Array): Promise<Buffer> {
   async function* stream() {
     yield { blob: CONTENT.subarray(0, 512), remaining_bytes: 512 }

@@ -302,7 +302,10 @@ describe.runIf(isInstalled('nginx'))('behind nginx, under a name and below a pat
     filtering: 'proxy_set_header X-Coracle-Console "";',
   }
   let proxy: { server: string }
-  /** Browsers name no site to a host that is neither secure nor local. nginx needs no DNS as their proxy. */
+  /**
+   * Browsers omit Sec-Fetch-Site for insecure, non-local hosts. Using nginx as the browser's proxy
+   * avoids a DNS lookup.
+   */
   const openKeys = (location: keyof typeof LOCATIONS, query = '') =>
     open(`http://console.test/${location}/console/#/keys${query}`, { proxy })
 

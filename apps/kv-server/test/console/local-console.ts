@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { builtProgram } from '../members.ts'
 
-/** Runs `coracle console`. Disposal is Ctrl-C, and fails unless the command ends well. */
+/** Runs `coracle console`. Disposal sends SIGINT and expects a clean exit. */
 export async function startLocalConsole(
   flags: readonly string[],
 ): Promise<AsyncDisposable & { readonly url: string }> {

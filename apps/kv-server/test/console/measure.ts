@@ -1,4 +1,7 @@
-/** `pnpm bench:console [statistics] [start] [page]` prints the figures of the console's manual. */
+/**
+ * `pnpm bench:console [statistics] [start] [page]` runs the benchmarks quoted in the console
+ * documentation.
+ */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { concurrently } from '@coracle/tooling-test-support'
 import type { Page } from 'playwright-core'
@@ -21,8 +24,8 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys(
 }
 
 /**
- * From a profile: two processes differ by chance more than the statistics cost, so one with and one without
- * them cannot tell.
+ * Measures the statistics overhead with a profiler, because it is smaller than the run-to-run
+ * variance.
  */
 async function measureStatistics(): Promise<void> {
   const requests = {
@@ -87,7 +90,7 @@ async function measurePage(): Promise<void> {
   )
 }
 
-/** Three levels of a hundred children each. */
+/** Writes a three-level key tree with a fan-out of 100. */
 function write(etcd: EtcdClient, keys: number): Promise<void> {
   return concurrently(keys / 100, 4, (i) =>
     etcd.txn({
@@ -99,7 +102,7 @@ function write(etcd: EtcdClient, keys: number): Promise<void> {
   )
 }
 
-/** From the click to the frame with the children. */
+/** Measures the time from a click until the children are rendered. */
 function expand(page: Page, prefix: string): Promise<number> {
   return page.evaluate(`(async () => {
     const row = document.querySelector('[title="${prefix}"]')

@@ -1,4 +1,4 @@
-/** What the tests in a browser share. */
+/** Shared helpers for browser tests. */
 import { hasChromium, launchChromium } from '@coracle/tooling-test-support/browser'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
@@ -9,7 +9,7 @@ export const test: ReturnType<typeof anyTest.runIf> = anyTest.runIf(hasChromium)
 
 type Open = (url: string, options?: BrowserContextOptions) => Promise<Page>
 
-/** One browser for the tests of a file. */
+/** Launches one browser per test file. */
 export function useBrowser(): Record<'open' | 'openToEdit', Open> {
   let browser: Browser
   beforeAll(async () => {
@@ -17,7 +17,10 @@ export function useBrowser(): Record<'open' | 'openToEdit', Open> {
     return () => browser.close()
   })
 
-  /** The test fails if the page throws, breaks its security policy, or asks another host. */
+  /**
+   * Opens a page. The test fails on an uncaught error, a CSP violation or a request to another
+   * host.
+   */
   async function open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
     const page = await browser.newPage({ reducedMotion: 'reduce', ...options })
     const faults: string[] = []
@@ -59,7 +62,7 @@ export async function confirm(page: Page, name: string): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' })
 }
 
-/** Also that it fits into the window. */
+/** Checks that the page is accessible and fits the viewport. */
 export async function expectAccessible(page: Page): Promise<void> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source)
   const { violations } = await page.evaluate<axe.AxeResults>(

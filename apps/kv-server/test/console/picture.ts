@@ -1,6 +1,6 @@
 /**
- * `pnpm picture` writes the pictures of the console: real servers with made-up data and load. With `tables`, it
- * leaves out that of the cluster. Shrink them with `pngquant --nofs`.
+ * `pnpm picture` takes console screenshots using real servers with sample data and load. Pass
+ * `tables` to skip the cluster screenshot. Compress the results with `pngquant --nofs`.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import { startLocalConsole } from './local-console.ts'
 import { openDesk } from './sample-tables.ts'
 import { sendRequests, writeSample } from './sample.ts'
 
-/** Enough for a chart. */
+/** Long enough to populate a chart. */
 const LOAD_MS = 90_000
 
 await using browser = await launchChromium()
@@ -61,7 +61,7 @@ async function takeCluster(): Promise<void> {
   await requests
 }
 
-/** Once the page has an element that fits the selector. */
+/** Takes a screenshot once an element matches the selector. */
 async function take(
   name: string,
   url: string,

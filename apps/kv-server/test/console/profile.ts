@@ -1,4 +1,4 @@
-/** What the statistics take of a member's time, by V8's sampling profiler. */
+/** Measures the CPU overhead of statistics collection with the V8 sampling profiler. */
 import { readFileSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import type { Profiler } from 'node:inspector'
@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { startCluster } from '../members.ts'
 
-/** These call the method that they record, whose time is not theirs. */
+/** Instrumentation wrappers. Time spent in the wrapped method does not count as overhead. */
 const WRAPPERS = new Set(['recorded', '#timed'])
 
-/** Of the life of a member that gets the load. */
+/** Profiles a member under load, from startup to shutdown. */
 export async function profileOf(
   load: (etcd: EtcdClient) => Promise<void>,
 ): Promise<Profiler.Profile> {
@@ -23,7 +23,7 @@ export async function profileOf(
     await load(etcd)
     member.kill('SIGTERM')
     await member.exited
-    // The name ends with the number of the thread and a counter.
+    // The file name ends with the thread ID and a sequence number.
     const name = (await readdir(directory)).find((each) => /\.0\.\d+\.cpuprofile$/.test(each))
     return JSON.parse(await readFile(join(directory, name!), 'utf8')) as Profiler.Profile
   } finally {
@@ -31,7 +31,7 @@ export async function profileOf(
   }
 }
 
-/** From 0 to 1, of the samples that are not idle. The garbage that they leave is not counted. */
+/** Returns the fraction of non-idle samples spent on statistics, excluding garbage collection. */
 export function shareOfStatistics({ nodes }: Profiler.Profile): number {
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const hits = (node: Profiler.ProfileNode, isWithin: boolean): number => {

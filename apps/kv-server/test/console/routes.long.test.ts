@@ -1,4 +1,4 @@
-/** The console without a browser: its operations, its guards, and its commands. */
+/** Tests the console's HTTP API, access checks and CLI commands without a browser. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
@@ -47,7 +47,7 @@ async function ask<Name extends Operation>(
   return (await response.json()) as ResponseOf<Name>
 }
 
-/** What `coracle status` prints, whatever its exit code. */
+/** Returns the output of `coracle status`, ignoring its exit code. */
 function status({ address }: TestMember, ...flags: readonly string[]): Promise<string> {
   const args = [builtProgram('main'), 'status', `--endpoints=${address}`, ...flags]
   return new Promise((resolve) => execFile(process.execPath, args, (_, stdout) => resolve(stdout)))
@@ -155,7 +155,7 @@ test('no operation tells or changes more than the roles of its user allow', asyn
     await admin.roles.add(name)
     await admin.users.grantRole({ user: name, role: name })
   }
-  // The key `s` is not the prefix `s`.
+  // A permission on the key `s` does not cover the prefix `s`.
   await admin.roles.grantPermission('ann', { keys: 's', access: 'read' })
   await admin.auth.enable()
   const base = `http://${address}/console/`

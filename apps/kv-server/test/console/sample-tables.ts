@@ -1,4 +1,4 @@
-/** A made-up help desk, for the views of tables and queues. */
+/** Sample help desk data for the table and queue views. */
 import { once } from 'node:events'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { database, JobError, queue, table, typed } from '@coracle/tables'
@@ -49,7 +49,10 @@ const TABLES = {
   webhooks: queue<{ url: string; event: string; ticket: number }>(),
 }
 
-/** Each ticket has a job that waits. Two other jobs run until the result is closed. The server must allow large transactions. */
+/**
+ * Creates one waiting job per ticket, and two jobs that stay active until disposal. The server must
+ * allow large transactions.
+ */
 export async function openDesk(
   etcd: EtcdClient,
   prefix: string,

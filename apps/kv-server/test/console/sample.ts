@@ -1,4 +1,4 @@
-/** Made-up keys and requests that resemble those of a small platform. */
+/** Sample keys and traffic that simulate a small platform. */
 import { setTimeout } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { concurrently } from '@coracle/tooling-test-support'
@@ -51,7 +51,7 @@ export async function writeSample(etcd: EtcdClient, scale: number): Promise<void
   await etcd.delete({ prefix: '/config/mailer/' })
 }
 
-/** Reads and writes in waves until the signal aborts. */
+/** Generates a fluctuating read and write load until the signal is aborted. */
 export async function sendRequests(etcd: EtcdClient, signal: AbortSignal): Promise<void> {
   for (let round = 0; !signal.aborted; round++) {
     await Promise.all([

@@ -1,4 +1,4 @@
-/** The views of tables and queues, opened for an embedded service as the manual says. */
+/** Tests the table and queue views against an embedded service, set up as documented. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { startLocalConsole } from './local-console.ts'
 import { confirm, expectAccessible, follow, press, sees, test, useBrowser } from './pages.ts'
 import { openDesk } from './sample-tables.ts'
 
-/** The nightly run has 100,000. */
+/** The nightly run uses 100,000. */
 const TICKETS = Number(process.env['CORACLE_TICKETS'] ?? 1_000)
 const TABLES = { users: table(), webhooks: queue() }
 
@@ -140,7 +140,7 @@ test('jobs are shown by their state, and are retried and discarded', async () =>
   await sees(page, `1–50 ${ofAll(TICKETS)}`)
 })
 
-// It comes last, since it leaves authentication on.
+// Must run last, because it leaves authentication enabled.
 test('a row is changed with the rights of the user who has signed in', async () => {
   await Promise.all([db.close(), desk[Symbol.asyncDispose]()])
   const { users, roles, auth } = server.client

@@ -4,7 +4,7 @@ import { usage } from '../../src/console/operations/usage.ts'
 
 const MIB = 1 << 20
 
-/** An etcd with `count` keys of six bytes, which notes the size of each page that it is asked for. */
+/** A fake etcd with `count` six-byte keys that records the requested page sizes. */
 function etcdWith(count: number, value: Uint8Array) {
   const all = Array.from({ length: count }, (_, i) => ({
     key: Buffer.from(`k/${1_000 + i}`),

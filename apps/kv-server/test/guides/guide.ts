@@ -1,9 +1,9 @@
-/** Reads the commands of the manual, and runs them. */
+/** Extracts and runs commands from the documentation. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { builtProgram } from '../members.ts'
 
-/** Defines the command in a shell script. */
+/** Defines `coracle` as a shell function. */
 export const CORACLE: string = `coracle() { "${process.execPath}" "${builtProgram('main')}" "$@"; }`
 
 export function pageOf(name: string): string {
@@ -38,7 +38,7 @@ export function shell(command: string, cwd: string, input = ''): Promise<string>
     child.once('close', (code) =>
       code === 0 ? resolve(output) : reject(new Error(`${command}\n${output}`)),
     )
-    // Commands that read nothing may be gone by then.
+    // Commands that do not read stdin may already have exited.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })

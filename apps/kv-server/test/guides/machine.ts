@@ -1,4 +1,4 @@
-/** The machines of the guides, as folders and ports of this one. */
+/** Simulates the hosts in the guides with local directories and ports. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
@@ -9,17 +9,20 @@ import { CORACLE, shell } from './guide.ts'
 export class Machine {
   readonly root: string
   readonly #ports: readonly number[]
-  /** The `export` lines so far, which a terminal would remember. */
+  /** Earlier `export` lines, replayed to simulate a persistent shell session. */
   readonly #exports: string[] = []
   #service: MemberProcess | undefined
 
-  /** @param ports Stand for 2379 to 2381 of `10.0.0.1`, then of `10.0.0.2` and `10.0.0.3`. */
+  /**
+   * @param ports Local replacements for ports 2379 to 2381 on `10.0.0.1`, `10.0.0.2` and
+   * `10.0.0.3`, in that order.
+   */
   constructor(root: string, ports: readonly number[]) {
     this.root = root
     this.#ports = ports
   }
 
-  /** The text with the addresses and paths that stand for those of the guides. */
+  /** Replaces the guide's addresses and paths with local equivalents. */
   here(text: string): string {
     return text
       .replaceAll(/10\.0\.0\.(\d):(\d+)/g, (_, host: string, port: string) => {
@@ -29,7 +32,7 @@ export class Machine {
       .replaceAll(/\/(etc|var\/lib)\//g, `${this.root}$&`)
   }
 
-  /** Runs a block as it is written, but plays systemd, and leaves out what only root may do. */
+  /** Runs a code block, emulating systemd and skipping commands that require root. */
   async run(block: string | undefined): Promise<string> {
     if (block === undefined) throw new Error('the guide has fewer blocks than its test')
     const script = this.here(block).replaceAll(/^(useradd|chown) .*/gm, '')

@@ -1,4 +1,4 @@
-/** One cluster lives through the operator's guides, in order. */
+/** Runs the operations guides in order against a single cluster. */
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true })
 })
 
-/** Runs a block that is written for `a` on each member, "with its own name and address". */
+/** Runs a block written for member `a` on every member, substituting the name and address. */
 async function onEach(block: string | undefined): Promise<void> {
   await Promise.all(
     members.map(async ([name, member], place) => {
@@ -34,7 +34,7 @@ async function onEach(block: string | undefined): Promise<void> {
 const copy = (file: string, to: Machine, as = file): Promise<void> =>
   cp(join(own.root, file), join(to.root, as), { recursive: true })
 
-/** For the commands that a guide has its reader repeat. */
+/** For commands that the guide says to retry. */
 const repeat = (block: string | undefined): Promise<string> => eventually(() => own.run(block))
 
 const greetingAt = (host: number): Promise<string> =>
@@ -51,7 +51,7 @@ describe.runIf(hasTools)('the guide', () => {
 
   async function addC(): Promise<void> {
     await repeat(add)
-    // Typed twice, it keeps what the first one printed.
+    // Running the command again must not overwrite the first run's output.
     await expect(own.run(add)).rejects.toThrow('coracle: etcdserver:')
     await copy('added-c.txt', c)
     await c.run(startLearner)

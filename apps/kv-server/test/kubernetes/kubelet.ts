@@ -38,7 +38,7 @@ export class Kubelet implements AsyncDisposable {
     this.#running = this.#run()
   }
 
-  /** The end of the latest log of each pod. */
+  /** Returns the tail of each pod's latest log. */
   logs(): string {
     const latest = new Map([...this.#workers.values()].map(({ name, child }) => [name, child]))
     return [...latest].map(([name, child]) => `--- ${name}\n${child?.output ?? ''}`).join('\n')

@@ -34,7 +34,8 @@ export class Release implements AsyncDisposable {
   }
 
   async createSecrets(): Promise<void> {
-    // The members' certificate names no user. Their outgoing connections come from 127.0.0.1.
+    // The member certificate has no user name. It includes 127.0.0.1, the source address of peer
+    // connections.
     const member = this.#authority.issue({ hosts: ['127.0.0.1', ...HOSTS] })
     for (const [name, { cert, key }] of Object.entries({ member, root: this.#root })) {
       const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.#authority.ca }

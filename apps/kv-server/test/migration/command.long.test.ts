@@ -1,4 +1,4 @@
-/** `coracle migrate` between processes of this server and of etcd. */
+/** Tests `coracle migrate` with Coracle and etcd processes. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -28,7 +28,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** A cluster of one. */
+/** A single-member cluster. */
 interface Side extends AsyncDisposable {
   readonly address: string
   readonly client: EtcdClient
@@ -77,7 +77,7 @@ function migrate(...args: string[]) {
   return running
 }
 
-/** Resolves with the flags for further steps. */
+/** Runs a migration and resolves with the flags for subsequent steps. */
 async function move(old: Side, next: Side): Promise<string[]> {
   const both = [`--from=${old.address}`, `--to=${next.address}`]
   await writeAllKinds(old.client, 1)

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '@coracle/etcd-client'
 
-/** Puts `count` keys with a prefix, a hundred in a revision. */
+/** Puts `count` keys under a prefix, 100 per revision. */
 export async function putMany(
   client: EtcdClient,
   count: number,
@@ -12,7 +12,7 @@ export async function putMany(
     })
 }
 
-/** Changes of every kind, among them deletions of more keys than a transaction may have operations. */
+/** Writes every kind of change, including deletes that exceed the transaction operation limit. */
 export async function writeAllKinds(client: EtcdClient, round: number): Promise<void> {
   const [kept, ended] = [await client.leases.grant(600), await client.leases.grant(600)]
   await client.leases.grant(700)

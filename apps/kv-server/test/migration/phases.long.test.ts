@@ -1,4 +1,4 @@
-/** A move between two servers in this process, with a failure at each of its steps. */
+/** Tests migration between two in-process servers, injecting a failure at each step. */
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import type { RangeResponse } from '@coracle/etcd-protocol/wire'
 import { until } from '@coracle/tooling-test-support'
@@ -56,7 +56,7 @@ function atSwitch(intercept: (send: () => Promise<unknown>) => Promise<unknown>)
   }
 }
 
-/** The methods that are called at a cluster from now on, and their responses. */
+/** Records subsequent RPCs to a cluster and their responses. */
 function callsAt({ client: { raw } }: Cluster): readonly { path: string; response: object }[] {
   const calls: { path: string; response: object }[] = []
   const call = raw.call.bind(raw)
@@ -68,7 +68,7 @@ function callsAt({ client: { raw } }: Cluster): readonly { path: string; respons
   return calls
 }
 
-/** The servers that accept writes, found without a new revision. */
+/** Returns the writable servers without advancing their revisions. */
 async function writable(): Promise<string[]> {
   const outcomes = await Promise.allSettled(
     [old, next].map(({ client }) => client.delete('absent')),

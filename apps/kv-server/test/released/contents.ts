@@ -1,6 +1,6 @@
 /**
- * Something of everything that a member keeps, written and read over JSON as any program would. What
- * is written here stands in the archives of releases: change it only to add to it.
+ * Writes and reads every kind of member data through the JSON gateway. Release fixtures contain
+ * this data, so changes must be additive.
  */
 
 // oxlint-disable-next-line typescript/no-explicit-any -- JSON of whatever was asked for
@@ -50,7 +50,7 @@ export async function writeContents(address: string): Promise<void> {
     compare: [{ key: b64('empty'), target: 'VERSION', result: 'EQUAL', version: 1 }],
     success: ['txn/a', 'txn/b'].map((key) => ({ request_put: { key: b64(key) } })),
   })
-  // Ten years: they are still there when this is read.
+  // Use a ten-year TTL, so that the leases outlive the fixtures.
   for (const ID of [7001, 7002]) await ask('lease/grant', { ID, TTL: 315_360_000 })
   await put('leased/a', '1', { lease: 7001 })
   await put('leased/b', '2', { lease: 7001 })
@@ -71,7 +71,7 @@ export async function writeContents(address: string): Promise<void> {
   for (let i = 0; i < 5; i += 1) await asRoot('kv/put', { key: b64('last'), value: b64(`${i}`) })
 }
 
-/** A snapshot as `etcdctl snapshot save` has it. */
+/** Downloads a snapshot in the `etcdctl snapshot save` format. */
 export async function backupOf(address: string): Promise<Uint8Array> {
   const response = await post(address, 'maintenance/snapshot', {}, await tokenOf(address, ROOT))
   const lines = (await response.text()).trimEnd().split('\n')
@@ -79,7 +79,7 @@ export async function backupOf(address: string): Promise<Uint8Array> {
   return Buffer.concat(blobs.map((blob) => Buffer.from(blob ?? '', 'base64')))
 }
 
-/** All of it, a line for each thing; the same wherever and whenever it is asked for. */
+/** Returns a deterministic dump of all data, one item per line. */
 export async function inventory(address: string): Promise<readonly string[]> {
   const ask = asking(address, await tokenOf(address, ROOT))
   const lines: string[] = []
@@ -109,7 +109,7 @@ export async function inventory(address: string): Promise<readonly string[]> {
   return lines
 }
 
-/** Every event of these revisions. */
+/** Returns all events in the revision range. */
 async function eventsOf(address: string, from: number, to: number): Promise<readonly object[]> {
   const create_request = { ...ALL, start_revision: from }
   const token = await tokenOf(address, ROOT)
