@@ -10,7 +10,7 @@ async function configOf(...flags: readonly string[]): Promise<ReturnType<typeof 
   return resolveConfig(await withPorts(line.settings))
 }
 
-test('in client URLs and peer URLs, also in the advertised ones', async () => {
+test('resolves port 0 in listen and advertise URLs for clients and peers', async () => {
   const { listenClients, advertiseClientUrls, listenPeers, member } = await configOf(
     '--name=a',
     '--listen-client-urls=http://127.0.0.1:0',
@@ -28,7 +28,7 @@ test('in client URLs and peer URLs, also in the advertised ones', async () => {
   expect(member.peerUrls).toEqual([`http://127.0.0.1:${portOf(listenPeers)}`])
 })
 
-test('is the same for http and https URLs of a host, and different for each host', async () => {
+test('picks one port per host, shared by its http and https URLs', async () => {
   const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://127.0.0.2:0'
   const { listenClients } = await configOf(`--listen-client-urls=${both}`, '--auto-tls')
   const ports = listenClients.map((place) => ('port' in place ? place.port : 0))
@@ -36,7 +36,7 @@ test('is the same for http and https URLs of a host, and different for each host
   expect(ports[2]).not.toBe(ports[0])
 })
 
-test('of another member is not accepted', async () => {
+test('rejects port 0 in the URL of another member', async () => {
   const cluster = '--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:0'
   await expect(configOf(cluster)).rejects.toThrow('--initial-cluster needs URLs of the form')
 })

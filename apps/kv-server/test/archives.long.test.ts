@@ -71,7 +71,7 @@ function environmentOf(unit: string): NodeJS.ProcessEnv {
 }
 
 // Needs GNU tar and namespaces.
-describe.runIf(process.platform === 'linux')('archives for Linux', () => {
+describe.runIf(process.platform === 'linux')('Linux release archives', () => {
   beforeAll(() => {
     execFileSync(process.execPath, ['tooling/tasks/archives.js', folder], {
       cwd: REPOSITORY,
@@ -80,18 +80,21 @@ describe.runIf(process.platform === 'linux')('archives for Linux', () => {
     })
   }, PACKING_MS)
 
-  test.each(['x64', 'arm64'])('all binaries of the %s archive are built for it', (arch) => {
-    const root = unpacked(arch, join(folder, `of-${arch}`))
-    const programs = programsIn(root)
-    expect(programs.length).toBeGreaterThanOrEqual(3)
-    for (const program of programs)
-      expect([program, readFileSync(join(root, program)).readUInt16LE(18)]).toEqual([
-        program,
-        MACHINES[arch],
-      ])
-  })
+  test.each(['x64', 'arm64'])(
+    'the %s archive contains only binaries for that architecture',
+    (arch) => {
+      const root = unpacked(arch, join(folder, `of-${arch}`))
+      const programs = programsIn(root)
+      expect(programs.length).toBeGreaterThanOrEqual(3)
+      for (const program of programs)
+        expect([program, readFileSync(join(root, program)).readUInt16LE(18)]).toEqual([
+          program,
+          MACHINES[arch],
+        ])
+    },
+  )
 
-  test('the unit runs it without further files, and the main process itself reports readiness', async () => {
+  test('the systemd unit runs with no extra files, and the main process reports readiness', async () => {
     const installed = unpacked(process.arch, join(folder, 'here'))
     // Skip the musl build of LevelDB.
     const programs = programsIn(installed).filter((path) => !path.includes('musl'))

@@ -54,7 +54,7 @@ async function inFile(name: string, messages: string[] = []) {
   }
 }
 
-test('lines wait for a full disk, and those beyond 16 MiB are counted in their place', async () => {
+test('buffers up to 16 MiB while the disk is full, and logs the number of dropped lines', async () => {
   const { disk, audit } = onDisk(10)
   const large = { ...call('Txn'), error: 'x'.repeat(1 << 20) }
   for (let count = 0; count < 16; count++) audit.write(large)
@@ -73,7 +73,7 @@ test('lines wait for a full disk, and those beyond 16 MiB are counted in their p
   ])
 })
 
-test('a file that was emptied to make room begins with a whole line', async () => {
+test('starts with a complete line after the file is truncated to free space', async () => {
   const { disk, audit } = onDisk(10)
   audit.write(call('Put'))
   await until('it has failed', () => disk.messages.length === 1)
@@ -82,14 +82,14 @@ test('a file that was emptied to make room begins with a whole line', async () =
   expect(summarize(disk.text)).toEqual(['Put'])
 })
 
-test('a shutdown gives up on a disk that stays full, and says how many lines are lost', async () => {
+test('shuts down and reports the dropped lines if the disk stays full', async () => {
   const { disk, audit } = onDisk(0)
   for (const method of ['Put', 'Txn']) audit.write(call(method))
   await audit[Symbol.asyncDispose]()
   expect(disk.messages.at(-1)).toBe('stopping with lines that the audit log lacks {"lost":2}')
 })
 
-test('a file is private, and is followed through a rename and a truncation', async () => {
+test('creates a private file and supports rotation by rename or truncation', async () => {
   const { path, audit } = await inFile('rotated')
   for (const [method, rotate] of [
     ['Put', () => rename(path, `${path}.1`)],
@@ -106,7 +106,7 @@ test('a file is private, and is followed through a rename and a truncation', asy
   expect((await stat(path)).mode & 0o777).toBe(0o600)
 })
 
-test('half a line of an earlier process does not spoil the next one', async () => {
+test('starts a new line after a partial line from a previous process', async () => {
   await writeFile(join(directory, 'torn'), '{"ts":')
   const { path, audit } = await inFile('torn')
   audit.write(call('Put'))
@@ -114,7 +114,7 @@ test('half a line of an earlier process does not spoil the next one', async () =
   expect(await readFile(path, 'utf8')).toMatch(/^{"ts":\n{.*}\n$/)
 })
 
-test('a named pipe holds nothing up, and its lines wait until its reader comes', async () => {
+test('buffers lines without blocking until a named pipe has a reader', async () => {
   execFileSync('mkfifo', [join(directory, 'pipe')])
   const messages: string[] = []
   const { path, audit } = await inFile('pipe', messages)
@@ -125,7 +125,7 @@ test('a named pipe holds nothing up, and its lines wait until its reader comes',
   expect(summarize(text)).toHaveLength(2_000)
 })
 
-test('a file that cannot be written names the flag', async () => {
+test('names the flag in the error for an unwritable file', async () => {
   await expect(inFile('missing/audit')).rejects.toThrow(/^--audit-log-path: ENOENT.*missing/)
 })
 

@@ -13,7 +13,7 @@ import { builtProgram, startCluster } from './members.ts'
 
 const KEYS = 3_000
 
-test('an accident is undone, also after a kill, and the state before it is restored', async () => {
+test('recovers from an accidental change with put-back and restore, even after a kill', async () => {
   using authority = new Authority()
   const [own, root] = [authority.issue(), authority.issue({ commonName: 'root' })]
   const tls = { ca: authority.ca, cert: root.cert, key: root.key }

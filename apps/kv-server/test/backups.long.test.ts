@@ -51,11 +51,11 @@ function snapshot(args: readonly string[], input: Uint8Array | string = '') {
 const restore = (path: string) => snapshot(['restore', path, `--data-dir=${target}`])
 const flipped = (bytes: Uint8Array, at: number) => bytes.with(at, bytes.at(at)! ^ 1)
 
-describe('a file', () => {
+describe('a snapshot file', () => {
   test.each([
     ['gzip', GZIP],
     ['zip', ZIP],
-  ])('in %s is read, also from a pipe, and no copy stays', async (_, bytes) => {
+  ])('is read in %s format from a path or pipe, leaving no temporary files', async (_, bytes) => {
     await writeFile(join(directory, 'backup'), bytes)
     expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
       status: 0,
@@ -73,7 +73,7 @@ describe('a file', () => {
     ['as gzip failed', GZIP.subarray(0, -100)],
     ['daily has a wrong checksum', flipped(ZIP, ZIP.lastIndexOf('backup/daily') - 30)],
     ['packed with zstd', Buffer.from('28b52ffd00', 'hex')],
-  ])('fails the status with "%s"', async (reason, bytes) => {
+  ])('makes `snapshot status` fail with "%s"', async (reason, bytes) => {
     expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining(reason),
@@ -81,7 +81,7 @@ describe('a file', () => {
     expect(await readdir(directory)).toEqual([])
   })
 
-  test('is restored to the disk that was prepared for the log, also after a failure', async () => {
+  test('is restored to a dedicated log volume, even after a failed attempt', async () => {
     const disk = join(directory, 'disk')
     await Promise.all([mkdir(disk), mkdir(target)])
     await symlink(disk, join(target, 'raft'))
@@ -110,14 +110,14 @@ describe('a restore in progress', () => {
     }
   }
 
-  test('keeps a second one out of its directory', async () => {
+  test('locks its directory against a second restore', async () => {
     const finish = await begin(target)
     const second = restore('backup')
     expect([await finish(PLAIN), await readdir(target)]).toEqual([0, ['raft', 'restored.json']])
     expect(second).toMatchObject({ status: 1, stderr: expect.stringContaining('another process') })
   })
 
-  test('fails without removing a member that was restored beside it', async () => {
+  test('does not delete a sibling data directory on failure', async () => {
     const finish = await begin(join(target, 'a'))
     expect(snapshot(['restore', 'backup', '--data-dir=target/b'])).toMatchObject({ status: 0 })
     expect(await finish(GZIP.subarray(0, -100))).toBe(1)
@@ -181,26 +181,29 @@ describe('the data directory of a killed member', () => {
       /writes after revision 3 are lost/,
       'ab',
     ],
-  ])('with %s is restored, and stays as it is (%s)', async (what, storage, damage, said, left) => {
-    await using cluster = await startCluster({
-      size: 1,
-      flags: [`--storage=${storage}`, '--snapshot-catchup-entries=1'],
-    })
-    const [member] = cluster.members as [TestMember]
-    const { dataDir } = member.plan
-    await fill(member)
-    expect(restore(dataDir).stderr).toContain('its member is running')
-    await member.kill()
-    await damage(dataDir)
-    const before = await timesIn(dataDir)
-    const { status, stdout } = snapshot(['status', dataDir, '-w', 'json'])
-    expect(status).toBe(what === 'no damage' ? 0 : 1)
-    expect(JSON.parse(stdout)).toMatchObject({ totalKey: left.length })
-    expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
-    expect(await timesIn(dataDir)).toEqual(before)
-    await member.restart({ flags: [`--data-dir=${target}`] })
-    expect([...(await listTexts(member.client, 'key/'))]).toEqual(
-      left.split('').map((key) => [`key/${key}`, `value of ${key}`]),
-    )
-  })
+  ])(
+    'with %s is restored without being modified (%s)',
+    async (what, storage, damage, said, left) => {
+      await using cluster = await startCluster({
+        size: 1,
+        flags: [`--storage=${storage}`, '--snapshot-catchup-entries=1'],
+      })
+      const [member] = cluster.members as [TestMember]
+      const { dataDir } = member.plan
+      await fill(member)
+      expect(restore(dataDir).stderr).toContain('its member is running')
+      await member.kill()
+      await damage(dataDir)
+      const before = await timesIn(dataDir)
+      const { status, stdout } = snapshot(['status', dataDir, '-w', 'json'])
+      expect(status).toBe(what === 'no damage' ? 0 : 1)
+      expect(JSON.parse(stdout)).toMatchObject({ totalKey: left.length })
+      expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
+      expect(await timesIn(dataDir)).toEqual(before)
+      await member.restart({ flags: [`--data-dir=${target}`] })
+      expect([...(await listTexts(member.client, 'key/'))]).toEqual(
+        left.split('').map((key) => [`key/${key}`, `value of ${key}`]),
+      )
+    },
+  )
 })

@@ -66,7 +66,7 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expect(early.ready()).rejects.toThrow('already belongs to cluster')
 })
 
-test('an emptied member that starts first does not elect a lagging member', async () => {
+test('a wiped member that starts first does not elect a lagging member', async () => {
   await using cluster = await createCluster({ size: 3 })
   const [emptied, lagging, intact] = cluster.members as Three
   await loseDisk([emptied, lagging, intact])
@@ -90,7 +90,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([single, ...added])
   })
 
-  test('an emptied member replaces itself once the others have a quorum', async () => {
+  test('a wiped member replaces itself once the others have a quorum', async () => {
     await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
     const [emptied, lagging, intact] = cluster.members as Three
     await loseDisk([emptied, lagging, intact])
@@ -101,7 +101,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([emptied, lagging, intact])
   })
 
-  test('a copy of the configuration does not evict a running member', async () => {
+  test('a process with a duplicate configuration does not evict a running member', async () => {
     await using cluster = await createCluster({ size: 3 })
     await cluster.ready()
     const [member] = cluster.members as Three

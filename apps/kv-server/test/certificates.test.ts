@@ -66,27 +66,27 @@ describe('generated certificates', () => {
 describe('host names and addresses', () => {
   const any = { allowedCommonNames: [], allowedHostnames: [] }
 
-  test('one of the allowed common names is enough', () => {
+  test('accepts any of the allowed common names', () => {
     const certificate = issue([], 'a')
     expect(objectionTo(certificate, any)).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b', 'a'] })).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
   })
 
-  test('of several common names the last counts, as it is written', () => {
+  test('uses the last of multiple common names verbatim', () => {
     const certificate = new X509Certificate(certify(['a', 'b, c'], '127.0.0.1').cert)
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()
   })
 
-  test('one of the allowed hosts is enough; a common name does not count as one', () => {
+  test('accepts any of the allowed hosts, ignoring the common name', () => {
     const certificate = issue(['a.example', '10.0.0.1'], 'b.example')
     for (const host of ['a.example', '10.0.0.1'])
       expect(objectionTo(certificate, { ...any, allowedHostnames: ['x', host] })).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedHostnames: ['b.example'] })).not.toBeNull()
   })
 
-  test('a certificate for hosts must come from one of them', async () => {
+  test('requires the remote address to match a host in the certificate', async () => {
     const resolver = {
       lookUpAddresses: async (name: string) => (name === 'a.example' ? ['10.0.0.9'] : []),
       lookUpNames: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
@@ -104,7 +104,7 @@ describe('host names and addresses', () => {
   })
 })
 
-describe('the reason why a certificate is rejected', () => {
+describe('certificate validation errors', () => {
   const whose =
     /^the certificate of CN=somebody \(serial number [0-9A-F]+, issued by CN=somebody\) /
   test.each([
@@ -114,14 +114,14 @@ describe('the reason why a certificate is rejected', () => {
     ['SELF_SIGNED_CERT_IN_CHAIN', /was not signed by a CA in \/ca\.pem$/],
     ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', /by a CA in \/ca\.pem, or came without its intermediate/],
     ['CERT_CHAIN_TOO_LONG', /was rejected: CERT_CHAIN_TOO_LONG$/],
-  ])('is explained, with the subject of the certificate: %s', (code, words) => {
+  ])('include the reason and the certificate subject: %s', (code, words) => {
     const files = { trustedCaFile: '/ca.pem' }
     expect(verdictOn(issue([]), code, files)).toMatch(whose)
     expect(verdictOn(issue([]), code, files)).toMatch(words)
     expect(verdictOn(undefined, code, files)).toMatch(words)
   })
 
-  test('of this member is a warning at its start', async () => {
+  test('are logged as startup warnings for the local certificate', async () => {
     using authority = new Authority()
     const notAfter = new Date('2026-02-03T04:05:06Z')
     const expired = authority.issue({ notAfter })
@@ -162,11 +162,11 @@ test.each([
   ['TLS_AES_128_GCM_SHA256', 'TLS_AES_128_GCM_SHA256'],
   ['TLS_RSA_WITH_RC4_128_SHA', null],
   ['nonsense', null],
-])('%s is %s in OpenSSL', (suite, name) => {
+])('maps %s to the OpenSSL name %s', (suite, name) => {
   expect(openSslName(suite)).toBe(name)
 })
 
-describe('flags of TLS', () => {
+describe('TLS flags', () => {
   const PAIR = ['--cert-file=/c', '--key-file=/k', '--peer-cert-file=/c', '--peer-key-file=/k']
 
   test('as in etcd, a CA file implies that client certificates are required', () => {
@@ -175,7 +175,7 @@ describe('flags of TLS', () => {
     expect(resolvePeerTls(settings, around)).toMatchObject({ requiresCertificate: false })
   })
 
-  test('certificate files take precedence over generated certificates, which are in the data directory', () => {
+  test('certificate files take precedence over generated certificates in the data directory', () => {
     const made = resolveClientTls(settingsOf('--auto-tls', '--self-signed-cert-validity=3'), around)
     expect(made).toMatchObject({
       certFile: '/data/fixtures/client/cert.pem',
@@ -197,7 +197,7 @@ describe('flags of TLS', () => {
       ['--peer-auto-tls', '--peer-client-cert-auth'],
       'self-signed certificates, which cannot be verified',
     ],
-  ])('%j: no', (args, message) => {
+  ])('rejects %j', (args, message) => {
     expect(() => {
       resolveClientTls(settingsOf(...args), around)
       resolvePeerTls(settingsOf(...args), around)

@@ -82,20 +82,20 @@ const byPeer = (options: ConnectionOptions) => (port: number) => {
   return once(socket.once('secureConnect', () => socket.end('hello')).resume(), 'close')
 }
 
-describe.each(CHAINS)('trust in $name is $isAccepted', ({ name, chain, isAccepted }) => {
+describe.each(CHAINS)('trusting $name (accepted: $isAccepted)', ({ name, chain, isAccepted }) => {
   const anonymous = { cert: chain.cert, key: chain.key, rejectUnauthorized: false }
 
-  test('for the client', async () => {
+  test('the client validates the chain', async () => {
     expect(await isTrusted(chain, byClient(chain.ca))).toBe(isAccepted)
   })
 
-  test('for a member that calls a peer', async () => {
+  test('outbound peer connections validate the chain', async () => {
     using certificates = await openChain(chain)
     const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
     expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(isAccepted)
   })
 
-  test('for the client port, also after a reload', async () => {
+  test('the client port validates the chain before and after a reload', async () => {
     using certificates = await openChain(chain)
     const listen = ['https://127.0.0.1:0']
     await using server = await startServer({ listen, ...clientSecurity(certificates) })
@@ -104,46 +104,52 @@ describe.each(CHAINS)('trust in $name is $isAccepted', ({ name, chain, isAccepte
     expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
   })
 
-  test.each([tcpTransport, grpcTransport])('for the peer port of %o', async (open) => {
-    using certificates = await openChain(chain)
-    const security = peerSecurity(certificates)
-    let decide = (_isAccepted: boolean): void => {}
-    const checkCaller: typeof security.checkCaller = async (socket) => {
-      const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
-      // Node crashes if a listener is closed from within a handshake.
-      setImmediate(decide, status === 'fulfilled')
-      throw new Error('seen enough')
-    }
-    const tls = { ...security, checkCaller }
-    const listen = { host: '127.0.0.1', port: 0 }
-    await using transport = open({ id: 'a', cluster: 'c', listen, tls })
-    await transport.start({ onMessage() {}, async onSnapshot() {}, onUnreachable() {} })
-    const port = Number(transport.address().split(':').at(-1))
-    const call = (): Promise<boolean> =>
-      new Promise((resolve) => {
-        decide = resolve
-        connect({ ...anonymous, host: '127.0.0.1', port })
-          .on('error', () => {})
-          .resume()
-      })
-    expect(await call()).toBe(isAccepted)
-    transport.renewTls(tls)
-    expect(await call()).toBe(isAccepted)
-  })
+  test.each([tcpTransport, grpcTransport])(
+    'the peer port validates the chain with %o',
+    async (open) => {
+      using certificates = await openChain(chain)
+      const security = peerSecurity(certificates)
+      let decide = (_isAccepted: boolean): void => {}
+      const checkCaller: typeof security.checkCaller = async (socket) => {
+        const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
+        // Node crashes if a listener is closed from within a handshake.
+        setImmediate(decide, status === 'fulfilled')
+        throw new Error('seen enough')
+      }
+      const tls = { ...security, checkCaller }
+      const listen = { host: '127.0.0.1', port: 0 }
+      await using transport = open({ id: 'a', cluster: 'c', listen, tls })
+      await transport.start({ onMessage() {}, async onSnapshot() {}, onUnreachable() {} })
+      const port = Number(transport.address().split(':').at(-1))
+      const call = (): Promise<boolean> =>
+        new Promise((resolve) => {
+          decide = resolve
+          connect({ ...anonymous, host: '127.0.0.1', port })
+            .on('error', () => {})
+            .resume()
+        })
+      expect(await call()).toBe(isAccepted)
+      transport.renewTls(tls)
+      expect(await call()).toBe(isAccepted)
+    },
+  )
 
-  test.runIf(isInstalled('etcdctl'))('for etcdctl, unless it is only tolerated', async () => {
-    const isAcceptedByGo = name in ACCEPTED
-    const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
-    await using server = await startServer(options)
-    const patience = isAcceptedByGo ? '30s' : '100ms'
-    const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
-    const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
-    const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
-    expect(printed).toBe(isAcceptedByGo ? 'OK\n' : '')
-  })
+  test.runIf(isInstalled('etcdctl'))(
+    'etcdctl gives the same result, except for legacy chains',
+    async () => {
+      const isAcceptedByGo = name in ACCEPTED
+      const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
+      await using server = await startServer(options)
+      const patience = isAcceptedByGo ? '30s' : '100ms'
+      const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
+      const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
+      const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
+      expect(printed).toBe(isAcceptedByGo ? 'OK\n' : '')
+    },
+  )
 })
 
-test('without a root, a common name is no host name, for the client and for a member', async () => {
+test('clients and members do not fall back to the common name without a trusted root', async () => {
   const chain = chainForNames([], 'middle')
   using certificates = await openChain(chain)
   const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
@@ -151,12 +157,12 @@ test('without a root, a common name is no host name, for the client and for a me
   expect(await isTrusted(chain, byClient(chain.ca))).toBe(false)
 })
 
-test('a member warns of a signer that it ignores', async () => {
+test('a member warns about an ignored issuer certificate', async () => {
   using ignoring = await openChain(REFUSED['a signer that is no CA, but fit to sign']!)
   expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
 })
 
-test('without a CA file, NODE_EXTRA_CA_CERTS counts', async () => {
+test('honours NODE_EXTRA_CA_CERTS if no CA file is set', async () => {
   const { ca, cert, key } = chainForNames(['127.0.0.1'])
   const options = { listen: ['https://127.0.0.1:0'], tls: { cert, key } }
   await using server = await startServer(options)

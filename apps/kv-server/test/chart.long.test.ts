@@ -77,7 +77,7 @@ const HEADER = `# Rendered by helm from the chart in this directory, whose files
 # ${checksumOfChart()}
 `
 
-test('the chart has the version of the server', () => {
+test('the chart version matches the server version', () => {
   const { version } = parse(readFileSync(join(DEPLOY, '../package.json'), 'utf8')) as Variables
   const chart = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8')) as Variables
   expect(chart).toMatchObject({ version, appVersion: version })
@@ -110,7 +110,7 @@ test.runIf(isInstalled('helm'))(
 )
 
 test.runIf(isInstalled('helm'))(
-  'the pods of the backup get no clients, and their flags are valid',
+  'backup pods receive no client traffic and have valid flags',
   () => {
     const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
     const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
@@ -135,7 +135,7 @@ function renderBackupPod(...settings: string[]) {
     .toJS().spec.template.spec
 }
 
-test.runIf(isInstalled('helm'))('the backup pod has probes with the reused values of 0.4', () => {
+test.runIf(isInstalled('helm'))('the backup pod has probes when reusing values from 0.4', () => {
   const reused = ['backup.envSecret=aws', 'backup.serviceAccountName=null']
   expect(renderBackupPod(...reused).containers[0]).toMatchObject({
     args: expect.arrayContaining(['--listen-health=:2381']),
@@ -152,7 +152,7 @@ test.runIf(isInstalled('helm'))('a backup pod with a service account needs no se
   expect(pod.containers[0].envFrom).toBeUndefined()
 })
 
-test.runIf(isInstalled('helm'))('the chart renders with the reused values of 0.3', () => {
+test.runIf(isInstalled('helm'))('the chart renders when reusing values from 0.3', () => {
   expect(render(['backup=null', 'autoJoin=null', 'updateStrategy=null'])).toBe(render())
   const pod = renderBackupPod('backup.envSecret=aws', 'backup.keep=null')
   expect(pod.containers[0].args).toContain('--keep=14d')
@@ -164,7 +164,7 @@ test.runIf(isInstalled('helm'))('auto-join is enabled unless disabled or unsuppo
     expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
 })
 
-test('the manifests have the checksum of the chart', compareChecksum)
+test('the committed manifests match the chart checksum', compareChecksum)
 
 /** The environment of a pod. */
 function variablesOf({ env }: Container, place: number): Variables {

@@ -15,7 +15,7 @@ describe.runIf(isInstalled('etcdctl'))('with etcdctl', () => {
   etcdctlTests(() => cluster)
 })
 
-describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
+describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
   let client: Etcd3
   const connect = (): Etcd3 =>
     (client = new Etcd3({ hosts: `http://${cluster.members[place]?.address}` }))
@@ -52,7 +52,7 @@ describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
   })
 })
 
-test('the npm client etcd3 fails over to other members', async () => {
+test('the etcd3 npm client fails over to other members', async () => {
   const hosts = cluster.members.map(({ address }) => `http://${address}`)
   const client = new Etcd3({ hosts })
   try {

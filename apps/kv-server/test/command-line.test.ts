@@ -18,7 +18,7 @@ function helpOf(...args: readonly string[]): string {
   return line.text
 }
 
-describe('an unknown flag: the error suggests the nearest one', () => {
+describe('suggests the closest match for an unknown flag', () => {
   test.each([
     ['--data-dri', '--data-dir'],
     ['--dataDir', '--data-dir'],
@@ -35,12 +35,12 @@ describe('an unknown flag: the error suggests the nearest one', () => {
     )
   })
 
-  test('or none if all are too far away', () => {
+  test('suggests nothing if no flag is similar', () => {
     expect(refusalOf('--port=2379')).toBe("unknown option '--port=2379', see --help")
   })
 })
 
-describe('an unknown command: the error says what to type', () => {
+describe('suggests a correction for an unknown command', () => {
   test.each([
     [
       ['start'],
@@ -64,7 +64,7 @@ describe('an unknown command: the error says what to type', () => {
   })
 })
 
-test('an unknown environment variable: the warning suggests the nearest one', () => {
+test('suggests the closest match for an unknown environment variable', () => {
   const line = parseCommandLine([], { ETCD_DATA_DRI: '/x', ETCD_SOMETHING: '' })
   expect(line).toMatchObject({
     warnings: [
@@ -74,7 +74,7 @@ test('an unknown environment variable: the warning suggests the nearest one', ()
   })
 })
 
-describe('the help', () => {
+describe('--help', () => {
   test('fits on a screen, with a quick start and the essential flags', () => {
     const text = helpOf('--help')
     expect(text.split('\n').length).toBeLessThan(35)
@@ -93,7 +93,7 @@ describe('the help', () => {
     expect(piped).toEqual(parseCommandLine(['--help', '--all'], {}))
   })
 
-  test('with --all lists every flag, also ignored and deprecated ones', () => {
+  test('lists ignored and deprecated flags with --all', () => {
     const text = helpOf('--help', '--all')
     for (const flag of ['max-txn-ops', 'max-wals', 'experimental-max-learners', 'proxy'])
       expect(text).toMatch(new RegExp(`^  --${flag} `, 'm'))

@@ -52,7 +52,7 @@ async function listCommands(group: readonly string[] = []): Promise<readonly str
   return words.length === 0 ? [group.join(' ')] : below.flat()
 }
 
-test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test', async () => {
+test.runIf(isInstalled('etcdctl'))('every etcdctl command is covered by a test', async () => {
   const commands = await listCommands()
   expect(commands.length).toBeGreaterThan(40)
   const sources = ['.', '../../../packages/etcd-api/test'].map((path) => {
@@ -70,7 +70,7 @@ test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test
   expect(missing).toEqual([])
 })
 
-describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
+describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
   const run = async (...args: string[]): Promise<string> =>
     etcdctl((await followers())[0].address, args)
 
@@ -127,7 +127,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
     expect(mirror.output).not.toContain('rror:')
   })
 
-  test('users and roles apply at every member', async () => {
+  test('enforces users and roles on every member', async () => {
     const [{ address: at }] = await followers()
     const run = (...args: string[]): Promise<string> => etcdctl(at, args)
     await run('user', 'add', 'root:root')
@@ -152,8 +152,8 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
   })
 })
 
-describe('the npm client etcd3 at followers', () => {
-  test('leases, which keepalives extend', async () => {
+describe('the etcd3 npm client against followers', () => {
+  test('extends leases with keepalives', async () => {
     const [{ address }] = await followers()
     using client = clientOf(`http://${address}`)
     const lease = client.etcd.lease(2)
@@ -165,7 +165,7 @@ describe('the npm client etcd3 at followers', () => {
     expect(await client.etcd.get('kept').string()).toBeNull()
   })
 
-  test('software transactions of two concurrent clients lose no update', async () => {
+  test('concurrent STM transactions do not lose updates', async () => {
     const [one, two] = await followers()
     using first = clientOf(`http://${one.address}`)
     using second = clientOf(`http://${two.address}`)

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { builtProgram } from './members.ts'
 
-test('the program saves its compiled code for later starts, if Node can', () => {
+test('writes a compile cache if Node.js supports it', () => {
   // Use a separate installation, because other tests write to the workspace cache.
   const installation = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(installation, { recursive: true }))

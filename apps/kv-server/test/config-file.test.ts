@@ -30,7 +30,7 @@ function read(
 }
 
 describe('a configuration file', () => {
-  test('accepts the keys of etcd; an empty value is the default', () => {
+  test('accepts etcd keys and uses defaults for empty values', () => {
     const { config, warnings } = read(`
 # This is the configuration file for the etcd server.
 name: 'infra0'
@@ -124,7 +124,7 @@ discovery-config:
     expect(read(text).config.api.limits?.watchProgressIntervalMs).toBe(5_000)
   })
 
-  test('replaces flags and variables, which are ignored with a warning', () => {
+  test('causes flags and environment variables to be ignored, with a warning', () => {
     const { config, warnings } = read('name: in-file', ['--heartbeat-interval=50'], {
       ETCD_NAME: 'in-env',
     })
@@ -162,13 +162,13 @@ discovery-config:
     ['name: a\nsocket-options:\n  reuse-port: false', ':3: socket-reuse-port has no effect'],
     ['name: b\nname: a', ':2: duplicate key name: the last one counts'],
     ['name: a\n---\nname: b', ':2: only the first document is used'],
-  ])('as in etcd, ignored parts are warnings: %j', (text, why) => {
+  ])('warns about ignored settings instead of failing: %j', (text, why) => {
     const { config, warnings } = read(text)
     expect(config.name).toBe('a')
     expect(warnings).toEqual([expect.stringContaining(why)])
   })
 
-  test("has etcd's syntax: case-insensitive keys, YAML 1.1 booleans, aliases, names of digits", () => {
+  test('supports etcd syntax: case-insensitive keys, YAML 1.1 booleans, aliases and numeric names', () => {
     const { config, warnings } = read(`
 Name: 007
 initial-cluster-token: &token 1e3
@@ -200,13 +200,13 @@ listen-client-urls: https://127.0.0.1:2379
     ['UTF-16LE without a byte order mark', utf16],
     ['CRLF', TEXT.replaceAll('\n', '\r\n')],
     ['CR', TEXT.replaceAll('\n', '\r')],
-  ])('is read in any encoding and with any line ends: %s', (_, saved) => {
+  ])('supports common encodings and line endings: %s', (_, saved) => {
     const { config, warnings } = read(saved)
     expect(config).toMatchObject({ name: 'größer', heartbeatMs: 50 })
     expect(warnings).toEqual([])
   })
 
-  test('in another encoding is rejected, with the line', () => {
+  test('reports an unsupported encoding with the line number', () => {
     expect(() => read(Buffer.from('heartbeat-interval: 50\nname: größer\n', 'latin1'))).toThrow(
       /etcd\.yml cannot be read: invalid UTF-8 in line 2: save the file as UTF-8$/,
     )
@@ -224,11 +224,11 @@ listen-client-urls: https://127.0.0.1:2379
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
     ['discovery: https://discovery.etcd.io/x', ':1: discovery is not supported'],
-  ])('%j is rejected, with the line', (text, message) => {
+  ])('rejects %j with the line number', (text, message) => {
     expect(() => read(text)).toThrow(message)
   })
 
-  test('that is unreadable or invalid exits with code 1 and one line, as in etcd', () => {
+  test('causes a one-line error and exit code 1 if unreadable or invalid', () => {
     const run = (path: string): object =>
       spawnSync(process.execPath, [builtProgram('main'), `--config-file=${path}`], {
         encoding: 'utf8',

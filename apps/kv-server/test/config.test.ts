@@ -23,8 +23,8 @@ const INFRA0 = [
   `--initial-cluster=${THREE}`,
 ]
 
-describe('combinations of flags', () => {
-  test("the static bootstrap of etcd's guide", () => {
+describe('flag combinations', () => {
+  test('accepts the static bootstrap example from the etcd guide', () => {
     const config = configOf(...INFRA0)
     expect(config).toMatchObject({
       name: 'infra0',
@@ -43,7 +43,7 @@ describe('combinations of flags', () => {
     expect(config.member.name).toBe('infra0')
   })
 
-  test('without flags a member is a cluster of its own on the loopback, with the id etcd gives it', () => {
+  test('defaults to a single-member loopback cluster with the same ID as etcd', () => {
     const config = configOf()
     expect(config.member.nodeId).toBe('8e9e05c52164694d')
     expect(config.clusterId.toString(16)).toBe('cdf818194e3a8c32')
@@ -51,7 +51,7 @@ describe('combinations of flags', () => {
     expect(config.advertiseClientUrls).toEqual(['http://localhost:2379'])
   })
 
-  test('HTTP is open to all, and has no port of its own, unless flags say so', () => {
+  test('HTTP is unrestricted and shares the client port by default', () => {
     expect(configOf()).toMatchObject({
       listenMetrics: [],
       api: { jsonGateway: true, corsOrigins: ['*'], hostWhitelist: ['*'] },
@@ -72,14 +72,14 @@ describe('combinations of flags', () => {
     })
   })
 
-  test('an empty text names no origin and no host, and 0 entries leave snapshots to their size', () => {
+  test('empty strings allow no origins or hosts, and a snapshot count of 0 selects size-based snapshots', () => {
     expect(configOf('--cors=', '--host-whitelist=', '--snapshot-count=0')).toMatchObject({
       api: { corsOrigins: [], hostWhitelist: [] },
       snapshotEntries: 0,
     })
   })
 
-  test('TLS flags without an https URL are warnings', () => {
+  test('warns about TLS flags without an https URL', () => {
     expect(configOf('--trusted-ca-file=ca', '--client-crl-file=crl').remarks).toEqual([
       'TLS for clients is disabled: no listen URL is https; ignored: --trusted-ca-file, --client-crl-file',
     ])
@@ -95,7 +95,7 @@ describe('combinations of flags', () => {
     expect(configOf().remarks).toEqual([])
   })
 
-  test('accept several listen URLs, including Unix sockets, without duplicates', () => {
+  test('accepts and deduplicates multiple listen URLs, including Unix sockets', () => {
     const config = configOf(
       '--listen-peer-urls=http://10.0.1.10:2380,http://[::1]:2380,unix://localhost:2380',
       '--listen-client-urls=http://10.0.1.10:2379,unix:///run/coracle.sock',
@@ -125,7 +125,7 @@ describe('combinations of flags', () => {
     expect(configOf('--metrics=extensive').api.metricsDetail).toBe('extensive')
   })
 
-  test('another token is another cluster, and other members', () => {
+  test('a different token yields different cluster and member IDs', () => {
     const one = configOf(...INFRA0)
     const other = configOf(...INFRA0, '--initial-cluster-token=etcd-cluster-2')
     expect(other.clusterId).not.toBe(one.clusterId)
@@ -138,7 +138,7 @@ describe('combinations of flags', () => {
     expect(config.clusterId).toBe(configOf(...INFRA0).clusterId)
   })
 
-  test('a member may have several peer URLs, one item of --initial-cluster for each', () => {
+  test('accepts multiple peer URLs per member in --initial-cluster', () => {
     const config = configOf(
       '--name=m',
       '--initial-advertise-peer-urls=http://10.0.0.1:2380,http://10.0.1.1:2380',
@@ -147,7 +147,7 @@ describe('combinations of flags', () => {
     expect(config.member.peerUrls).toEqual(['http://10.0.0.1:2380', 'http://10.0.1.1:2380'])
   })
 
-  test('IPv6 addresses stand in brackets', () => {
+  test('accepts bracketed IPv6 addresses', () => {
     const config = configOf('--listen-client-urls=http://[::1]:2379')
     expect(config.listenClients).toEqual([{ host: '::1', port: 2379, isSecure: false }])
   })
@@ -173,12 +173,12 @@ describe('auto-compaction flags', () => {
     ['--auto-compaction-retention=soon'],
     ['--auto-compaction-retention=1ms'],
     ['--auto-compaction-mode=revision', '--auto-compaction-retention=1h'],
-  ])('%s: no', (...args) => {
+  ])('rejects %s', (...args) => {
     expect(() => configOf(...args)).toThrow(/^--auto-compaction-retention must be /)
   })
 })
 
-describe('contradictory flags are an error in one line', () => {
+describe('rejects conflicting flags with a one-line error', () => {
   test.each([
     [['--name', 'x', `--initial-cluster=${THREE}`], `couldn't find local name "x"`],
     [
@@ -252,20 +252,20 @@ describe('contradictory flags are an error in one line', () => {
     ['--listen-peer-urls=http://db:2380', 'for all, and the name to --initial-advertise-peer-urls'],
     ['--listen-client-urls=https://127.0.0.1:2379', 'set both, or --auto-tls'],
     ['--initial-cluster=m1=http://localhost:2380', 'set --name to one of them'],
-  ])('%s: the error has advice', (arg, advice) => {
+  ])('%s: the error suggests a fix', (arg, advice) => {
     expect(() => configOf(arg)).toThrow(advice)
   })
 })
 
 describe('--auth-token', () => {
-  test('with a missing key file is an error with its path', async () => {
+  test('reports the path of a missing key file', async () => {
     const { authToken } = configOf('--auth-token=jwt,sign-method=RS256,priv-key=/no/such.key')
     await expect(loadAuthToken(authToken)).rejects.toThrow(
       '--auth-token: key file /no/such.key cannot be read',
     )
   })
 
-  test('is simple unless it is jwt, with what etcd takes', () => {
+  test('defaults to simple and accepts the etcd JWT options', () => {
     expect(configOf()).toMatchObject({
       authToken: { type: 'simple' },
       api: { auth: { tokenTtlMs: 300_000, bcryptCost: 10 } },
@@ -297,14 +297,14 @@ describe('--auth-token', () => {
     ['jwt,sign-method=RS256,pub-key=', /with a value, not 'pub-key='/],
     ['jwt,sign-method=RS256,pub-key=k,ttl=now', /ttl/],
     ['jwt,sign-method=RS256,pub-key=k,pub-key=l', /duplicate option/],
-  ])('%s is an error', (text, reason) => {
+  ])('rejects %s', (text, reason) => {
     expect(() => configOf(`--auth-token=${text}`)).toThrow(reason)
   })
 
   test.each([
     ['simple,ttl=5m', '--auth-token: ttl has no effect with simple'],
     ['jwt,sign-method=RS256,pub-key=k,key=k', '--auth-token: key has no effect with jwt'],
-  ])('as in etcd, ignored options of %s are warnings', (text, remark) => {
+  ])('warns about ignored options in %s', (text, remark) => {
     expect(configOf(`--auth-token=${text}`).remarks).toEqual([remark])
   })
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { adminOf } from './admin.ts'
 import { expectAllHold, startCluster, type TestMember } from './members.ts'
 
-test('periodic corruption checks raise no alarm for equal members', async () => {
+test('periodic corruption checks raise no alarm if members are consistent', async () => {
   await using cluster = await startCluster({ flags: ['--corrupt-check-time=200ms'] })
   const [first] = cluster.members as [TestMember]
   for (let i = 0; i < 20; i++) await first.client.put(`key/${i}`, 'x')
@@ -14,7 +14,7 @@ test('periodic corruption checks raise no alarm for equal members', async () => 
   expect(await admin.alarms()).toEqual([])
 })
 
-test('--force-new-cluster restarts a member as a one-member cluster, to which others can be added', async () => {
+test('--force-new-cluster creates a single-member cluster that others can join', async () => {
   await using cluster = await startCluster({ size: 3 })
   const [survivor] = cluster.members as [TestMember]
   await survivor.client.put('kept', 'yes')

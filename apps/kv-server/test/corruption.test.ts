@@ -6,11 +6,16 @@ describe('members with different data', () => {
   const holding = (...hashes: number[]) => hashes.map((hash, i) => ({ id: 'abcde'[i] ?? '', hash }))
 
   test.each([
-    ['nobody, if all hold the same', holding(1, 1, 1), 3, []],
-    ['the one that differs from a majority', holding(1, 1, 2), 3, ['c']],
-    ['the one that asks, if it differs from a majority', holding(2, 1, 1), 3, ['a']],
-    ['those that differ from the one that asks, if none have a majority', holding(1, 2), 3, ['b']],
-    ['nobody, if nobody could be asked', holding(1), 3, []],
+    ['reports no member if all hashes match', holding(1, 1, 1), 3, []],
+    ['reports a member that differs from the majority', holding(1, 1, 2), 3, ['c']],
+    ['reports the local member if it differs from the majority', holding(2, 1, 1), 3, ['a']],
+    [
+      'reports peers that differ from the local member if there is no majority',
+      holding(1, 2),
+      3,
+      ['b'],
+    ],
+    ['reports no member if all peers are unreachable', holding(1), 3, []],
   ])('%s', (_who, holdings, members, named) => {
     expect(differing(holdings, members)).toEqual(named)
   })

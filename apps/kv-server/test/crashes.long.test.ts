@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
-describe('members that are killed with SIGKILL', () => {
+describe('crash recovery after SIGKILL', () => {
   test('no acknowledged write is lost when the leader is killed while clients write', async () => {
     const { members } = cluster
     const acknowledged = new Map<string, string>()
@@ -51,7 +51,7 @@ describe('members that are killed with SIGKILL', () => {
     await expectAllHold(members, 'test1/', acknowledged)
   })
 
-  test('without a quorum no write is acknowledged, and with it the cluster recovers', async () => {
+  test('acknowledges no writes without a quorum, and recovers when it is restored', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)
@@ -69,7 +69,7 @@ describe('members that are killed with SIGKILL', () => {
   })
 })
 
-describe('a leader that is told to stop', () => {
+describe('graceful leader shutdown', () => {
   test('transfers leadership, so that clients do not wait for an election timeout', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
@@ -86,7 +86,7 @@ describe('a leader that is told to stop', () => {
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))
   })
 
-  test('loses no write of clients at other members', async () => {
+  test('does not lose writes sent to other members', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const others = survivorsOf(members, leader)

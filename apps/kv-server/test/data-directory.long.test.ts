@@ -31,7 +31,7 @@ async function openTo(path: string): Promise<readonly string[]> {
   return open
 }
 
-test('other users cannot read the log in a data directory that is accessible to them', async () => {
+test('keeps the log private even if the data directory is accessible to other users', async () => {
   const { cluster, member } = await prepared()
   await using _ = cluster
   const dataDir = join(cluster.directory, 'open')
@@ -48,7 +48,7 @@ test('other users cannot read the log in a data directory that is accessible to 
   expect(await openTo(dataDir)).toEqual([])
 })
 
-test('small files of container image scripts in the data directory are accepted', async () => {
+test('tolerates small files left in the data directory by container scripts', async () => {
   const { cluster, member } = await prepared()
   await using _ = cluster
   const dataDir = join(cluster.directory, 'noted')
@@ -77,7 +77,7 @@ test('a data directory may have any name, and may be a symbolic link', async () 
   expect((await listTexts(member.client, 'a')).get('a')).toBe('b')
 })
 
-test('an added member that was killed before it received the membership joins after a restart', async () => {
+test('a new member killed before receiving the membership joins after a restart', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [founder] = cluster.members as [TestMember]
   const plan = await planMember(cluster.directory, { name: 'joined' })

@@ -4,7 +4,7 @@ import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
 
-test('memberClient writes, reads and describes the member', async () => {
+test('memberClient supports writes, reads and status requests', async () => {
   await using server = await startServer({ listen: ['127.0.0.1:0'] })
   using client = memberClient(server.addresses[0]!)
   expect(await client.put('key/b', '1')).toBe(2)
@@ -18,7 +18,7 @@ test('memberClient writes, reads and describes the member', async () => {
   expect((await client.hashKv(3)).hash).not.toBe((await client.hashKv(2)).hash)
 })
 
-test('its errors have the shape of those of grpc-js', async () => {
+test('memberClient errors have the same shape as grpc-js errors', async () => {
   using client = memberClient((await freeAddresses(1))[0]!)
   await expect(client.put('key', 'value')).rejects.toMatchObject({
     code: 14,

@@ -80,7 +80,7 @@ test.each<[string, string, ClusterFacts]>([
   expect(diagnose(facts)).toMatchObject([{ severity, text: expect.stringContaining(text) }])
 })
 
-test('the worst finding comes first', () => {
+test('sorts findings by severity', () => {
   const findings = diagnose(cluster({}, { errors: ['disk full'] }, null))
   expect(findings.map(({ severity }) => severity)).toEqual(['critical', 'warning'])
 })
@@ -88,7 +88,7 @@ test('the worst finding comes first', () => {
 test.each([
   [300, 'ok'],
   [900, 'warning'],
-])('of Coracle’s files, only the %d bytes in use count towards the quota', (inUse, severity) => {
+])('counts only the %d bytes in use towards the quota on Coracle', (inUse, severity) => {
   const reports = codecOf('coracle.ReportResponse')
   const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
   const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))

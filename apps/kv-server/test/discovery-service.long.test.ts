@@ -110,7 +110,7 @@ function founder(name: string, port: number, endpoints: string, ...more: string[
   ])
 }
 
-describe('a discovery service', () => {
+describe('v3 discovery', () => {
   test('three members form a cluster and log the progress; the fourth is rejected', async () => {
     const registry = await startRegistry('3')
     const [place = ''] = registry.addresses
@@ -175,7 +175,7 @@ describe('a discovery service', () => {
     expect(await registered(registry)).toEqual(members)
   })
 
-  test('accepts members in order of registration, not of their IDs', async () => {
+  test('admits members in registration order, not ID order', async () => {
     const registry = await startRegistry('2')
     const [place = ''] = registry.addresses
     // This key is registered first but sorts last.
@@ -188,7 +188,7 @@ describe('a discovery service', () => {
     expect((await again.settled).initialMembers).toEqual(initialMembers)
   })
 
-  test('recognizes a member that restarts while it waits, and rejects another one with its key', async () => {
+  test('recognises a restarted member, and rejects a different member with the same key', async () => {
     const registry = await startRegistry('2')
     const [place = ''] = registry.addresses
     const stopped = founder('a', 2380, place)
@@ -208,7 +208,7 @@ describe('a discovery service', () => {
     [undefined, /\(discovery: size key not found\): put the number of members at \/_etcd/],
     ['three', /\(discovery: size key is bad\): .*, not 'three'$/],
     ['0', /\(discovery: size key is bad\)/],
-  ])('with the invalid size %j is an error', async (size, why) => {
+  ])('fails on the invalid cluster size %j', async (size, why) => {
     const registry = await startRegistry(size)
     await expect(founder('a', 2380, registry.addresses[0] as string).settled).rejects.toThrow(why)
     expect(await registered(registry)).toEqual({})
@@ -218,7 +218,7 @@ describe('a discovery service', () => {
     ['a=http://10.0.0.1:2380', /\(discovery: duplicate member name\): members are a=http:/],
     ['b=nonsense', /\(discovery: invalid peer URL\): members are b=nonsense,a=http:/],
     ['b=http://127.0.0.1:2380', /\(discovery: invalid peer URL\)/],
-  ])('with an invalid registration %j is an error', async (value, why) => {
+  ])('fails on the invalid registration %j', async (value, why) => {
     const registry = await startRegistry('2')
     await registry.client.put(`${DIRECTORY}/members/1`, value)
     await expect(founder('a', 2380, registry.addresses[0] as string).settled).rejects.toThrow(why)
@@ -231,7 +231,7 @@ describe('a discovery service', () => {
     expect(initialMembers.map(({ name }) => name)).toEqual(['a'])
   })
 
-  test('is retried without limit, until the member stops', async () => {
+  test('retries indefinitely until the member stops', async () => {
     const [port = 0] = await freePorts(1)
     const waiting = founder('a', 2380, `127.0.0.1:${port}`)
     const line = await waiting.logged('retry connecting to discovery service')
@@ -245,7 +245,7 @@ describe('a discovery service', () => {
     await expect(waiting.settled).rejects.toBe(reason)
   })
 
-  test('is used at the next endpoint without backoff if one does not respond', async () => {
+  test('fails over to the next endpoint without backoff', async () => {
     const [port = 0] = await freePorts(1)
     const registry = await startRegistry('1')
     const looking = founder('a', 2380, `127.0.0.1:${port},${registry.addresses[0]}`)
@@ -253,7 +253,7 @@ describe('a discovery service', () => {
     expect(looking.lines[0]).toMatchObject({ endpoint: `127.0.0.1:${port}`, 'backoff-ms': 0 })
   })
 
-  test('may require authentication: it rejects a wrong password and a user without permission', async () => {
+  test('rejects a wrong password or an unauthorised user when authentication is enabled', async () => {
     const registry = await startRegistry('1')
     const [place = ''] = registry.addresses
     const etcd = new Etcd3({ hosts: `http://${place}` })
@@ -276,14 +276,14 @@ describe('a discovery service', () => {
     expect((await as('root', 'secret')).initialMembers).toHaveLength(1)
   })
 
-  test('without authentication accepts any user', async () => {
+  test('accepts any user when authentication is disabled', async () => {
     const registry = await startRegistry('1')
     const place = registry.addresses[0] as string
     const asUser = founder('a', 2380, place, '--discovery-user=u', '--discovery-password=p')
     expect((await asUser.settled).initialMembers).toHaveLength(1)
   })
 
-  test('may use TLS with client certificates', async () => {
+  test('supports mutual TLS', async () => {
     using authority = new Authority()
     const server = authority.issue({})
     const client = authority.issue({ commonName: 'client', hosts: [] })
@@ -312,8 +312,8 @@ describe('a discovery service', () => {
   })
 })
 
-describe('a member as a process', () => {
-  test('is not used after the first start', async () => {
+describe('a member process', () => {
+  test('skips discovery after the first start', async () => {
     const registry = await startEtcd({ listen: ['127.0.0.1:0'] })
     await registry.client.put(`${DIRECTORY}/_config/size`, '1')
     const flags = ['--initial-cluster=', ...at(registry.addresses[0] as string)]
@@ -342,7 +342,7 @@ describe('a member as a process', () => {
   })
 })
 
-describe('flags of discovery', () => {
+describe('discovery flags', () => {
   const SERVICE = at('http://10.0.0.9:2379')
 
   test.each([
@@ -366,11 +366,11 @@ describe('flags of discovery', () => {
       "--discovery-endpoints needs URLs of the form http://host:port or unix://path, not 'ftp://a:1'",
     ],
     [at('localhost'), '--discovery-endpoints needs URLs of the form '],
-  ])('%j are an error', (args, why) => {
+  ])('reject %j', (args, why) => {
     expect(() => configOf(args)).toThrow(why)
   })
 
-  test('have the defaults of etcd', () => {
+  test('have the same defaults as etcd', () => {
     expect(configOf(SERVICE).discovery).toEqual({
       token: TOKEN,
       endpoints: [{ address: '10.0.0.9:2379', isSecure: false }],
@@ -385,7 +385,7 @@ describe('flags of discovery', () => {
     })
   })
 
-  test('use TLS by their scheme, or else if a TLS flag is set', () => {
+  test('enable TLS based on the URL scheme, falling back to the TLS flags', () => {
     const endpoints = 'http://a:1,https://b:2,c:3,unix:///d.sock,unixs:///e.sock,[::1]:4'
     const secure = (...args: string[]): readonly string[] =>
       configOf([...at(endpoints), ...args])
@@ -397,7 +397,7 @@ describe('flags of discovery', () => {
     expect(secure('--discovery-cacert=ca')).toEqual(all)
   })
 
-  test('without an effect are warnings', () => {
+  test('produce a warning if they have no effect', () => {
     expect(configOf(['--discovery-user=u', '--discovery-cacert=ca']).remarks).toEqual([
       '--discovery-cacert has no effect without --discovery-endpoints',
       '--discovery-user has no effect without --discovery-endpoints',

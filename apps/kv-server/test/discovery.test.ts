@@ -69,7 +69,7 @@ function urlsIn({ initialMembers }: ServerConfig): readonly string[] {
 }
 
 describe('--discovery-srv', () => {
-  test('results in the same cluster ID as --initial-cluster with the same URLs, on every member', async () => {
+  test('yields the same cluster ID on every member as the equivalent --initial-cluster', async () => {
     const zone = { services: { [PLAIN]: THREE } }
     const found = await settle([AT_I0], zone)
     const named = configOf(
@@ -90,7 +90,7 @@ describe('--discovery-srv', () => {
     expect(other.member.peerUrls).toEqual(['http://i1.example.com:2380'])
   })
 
-  test('identifies this member by its address, too, and uses the name of the record', async () => {
+  test('matches the local member by IP address and uses the host name from the record', async () => {
     const found = await settle(['--initial-advertise-peer-urls=http://10.0.0.2:2380'], {
       services: { [PLAIN]: THREE },
       addresses: { 'i1.example.com': '10.0.0.2', 'i2.example.com': '10.0.0.3' },
@@ -102,7 +102,7 @@ describe('--discovery-srv', () => {
     expect(found.initialMembers).toHaveLength(3)
   })
 
-  test('uses http and https records, and the scheme of this member for a target in both', async () => {
+  test('uses http and https records, preferring the local scheme for a target listed in both', async () => {
     const zone = { services: { [SSL]: THREE, [PLAIN]: [...THREE, 'i3.example.com:2380'] } }
     const pair = ['--peer-cert-file=c', '--peer-key-file=k']
     const secure = '--initial-advertise-peer-urls=https://i0.example.com:2380'
@@ -152,7 +152,7 @@ describe('--discovery-srv', () => {
       { services: { [PLAIN]: ['i0.example.com:2381'] } },
       /^cannot find local etcd member "infra0"/,
     ],
-  ])('with %s, is an error', async (_, zone, why) => {
+  ])('fails with %s', async (_, zone, why) => {
     await expect(settle([AT_I0], zone)).rejects.toThrow(why)
   })
 
@@ -160,7 +160,7 @@ describe('--discovery-srv', () => {
     [['--initial-cluster=infra0=http://a:1'], 'multiple discovery or bootstrap flags are set'],
     [['--discovery-srv=http://example.com'], '--discovery-srv must be a domain such as'],
     [['--discovery-srv-name=a b'], '--discovery-srv-name must be a suffix of a DNS label'],
-  ])('%j is an error in combination', (args, why) => {
+  ])('is rejected when combined with %j', (args, why) => {
     expect(() => configOf(...OF_EXAMPLE, ...args)).toThrow(why)
   })
 
@@ -172,7 +172,7 @@ describe('--discovery-srv', () => {
     expect(configOf(...pair.slice(1)).peerTls?.serverName).toBeNull()
   })
 
-  test('--discovery-srv-name without a domain is a warning', () => {
+  test('warns about --discovery-srv-name without a domain', () => {
     expect(configOf('--discovery-srv-name=blue').remarks).toEqual([
       '--discovery-srv-name has no effect without --discovery-srv',
     ])
@@ -191,7 +191,7 @@ describe('--initial-cluster and --initial-advertise-peer-urls', () => {
   })
 
   test.each([{ addresses: { 'a.example': '10.0.0.9' } }, {}])(
-    'but not if the name does not resolve to the address: %j',
+    'are rejected if the host name does not resolve to the address: %j',
     async (zone) => {
       await expect(settleNamed(zone)).rejects.toThrow(
         '--initial-cluster has a=http://a.example:2380, and --initial-advertise-peer-urls=http://10.0.0.1:2380: ',
@@ -200,8 +200,8 @@ describe('--initial-cluster and --initial-advertise-peer-urls', () => {
   )
 })
 
-describe('a name server', () => {
-  test('is queried for both services, and three members with only the domain form a cluster', async () => {
+describe('with a DNS server', () => {
+  test('queries both services and bootstraps three members from the domain alone', async () => {
     const [p0 = 0, p1 = 0, p2 = 0, ...clientPorts] = await freePorts(6)
     const peers: Service[] = [p0, p1, p2].map((port) => ({ host: 'localhost', port }))
     await using server = await startDnsServer({ [PLAIN]: peers })
@@ -240,7 +240,7 @@ describe('a name server', () => {
     expect(new Set(server.asked)).toEqual(new Set([SSL, PLAIN]))
   })
 
-  test('that fails is an error, unlike one without records', async () => {
+  test('treats a server failure as an error, but not missing records', async () => {
     await using server = await startDnsServer({ [SSL]: 'broken', [PLAIN]: [] })
     const resolver = new Resolver({ timeout: 1_000, tries: 1 })
     resolver.setServers([server.address])

@@ -10,10 +10,10 @@ test.each([
   ['.5s', 500],
   ['2m0.5s', 120_500],
   ['100us', 0.1],
-])('%s is a span of time', (text, ms) => {
+])('parses the duration %s', (text, ms) => {
   expect(parseDuration(text)).toBe(ms)
 })
 
-test.each(['', '5', 'h', '1d', '1h ', '-1h', '1.h.', '1e3s', '1h30'])('%j is none', (text) => {
+test.each(['', '5', 'h', '1d', '1h ', '-1h', '1.h.', '1e3s', '1h30'])('rejects %j', (text) => {
   expect(parseDuration(text)).toBeNull()
 })

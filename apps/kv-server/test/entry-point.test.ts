@@ -9,7 +9,7 @@ import { COMMANDS } from '../src/commands.ts'
 
 const ENTRY_POINT = fileURLToPath(new URL('../deploy/image/coracle-entrypoint', import.meta.url))
 
-test('flags and all commands reach the server, with or without its name', async () => {
+test('forwards flags and commands, with or without the program name', async () => {
   const bin = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(bin, { recursive: true }))
   await writeFile(join(bin, 'coracle'), '#!/bin/sh\necho "$@"\n', { mode: 0o700 })

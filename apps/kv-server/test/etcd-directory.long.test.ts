@@ -25,14 +25,14 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** The fixture was written by etcd 3.4.23 and has puts at indexes 5 to 9 and 12. */
-test("writes in etcd's log after an index are found", async () => {
+test('finds writes after a given index in the etcd WAL', async () => {
   const log = gunzipSync(await readFile(new URL('etcd-3.4-log.wal.gz', import.meta.url)))
   await writeFile(join(directory, '0000000000000000-0000000000000000.wal'), log)
   const puts = (await entriesAfter(5, directory)).filter(({ type }) => type === 'put')
   expect(puts.map(({ index }) => index)).toEqual([6, 7, 8, 9, 12])
 })
 
-test('a field keeps all 64 bits, and a torn message the fields before the tear', () => {
+test('decodes 64-bit fields exactly, and keeps the leading fields of a truncated message', () => {
   const id = [0x08, ...Array<number>(9).fill(0xff), 0x01]
   const fixed = [0x15, 1, 2, 3, 4]
   const fields = new Fields(Uint8Array.of(...id, ...fixed, 0x18, 7, 0x22, 0xff))
@@ -44,7 +44,7 @@ function migrate(dataDir: string, ...flags: string[]): { status: number | null; 
   return spawnSync(process.execPath, args, { encoding: 'utf8' })
 }
 
-test('a directory without data of etcd is refused', async () => {
+test('rejects a directory without etcd data', async () => {
   expect(migrate(directory)).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('contains no data of etcd'),
@@ -52,10 +52,10 @@ test('a directory without data of etcd is refused', async () => {
   expect(await readdir(directory)).toEqual([])
 })
 
-describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
+describe.runIf(isInstalled('etcd'))('a real etcd data directory', () => {
   const startEtcd = (plan: MemberPlan): Promise<Member> => startSingleMember(realEtcd(), plan)
 
-  test('is taken over with everything in it, and again after etcd has written there', async () => {
+  test('is migrated completely, and can be migrated again after further etcd writes', async () => {
     const member = await planMember(directory)
     {
       await using etcd = await startEtcd(member)
@@ -96,7 +96,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     expect(await etcdctl(own.address, ['get', 'key'])).toBe('key\n4\n')
   })
 
-  test('is refused if it is one of several members, unless that is intended', async () => {
+  test('is rejected if it belongs to a multi-member cluster, unless forced', async () => {
     const member = await planMember(directory)
     await using etcd = await startEtcd(member)
     const [port] = await freePorts(1)
@@ -115,7 +115,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     expect(migrate(member.dataDir, '--force-new-cluster')).toMatchObject({ status: 0 })
   })
 
-  test('is refused if etcd was killed before its last write was in the database', async () => {
+  test('is rejected if etcd was killed before committing its last write to the database', async () => {
     const member = await planMember(directory)
     await using etcd = await startEtcd(member)
     await etcdctl(etcd.url, ['put', 'key', 'first'])

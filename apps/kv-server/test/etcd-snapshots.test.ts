@@ -44,7 +44,7 @@ const restore = (dataDir: string, skipHashCheck: boolean): Promise<number> =>
     storage: 'file',
   })
 
-test('the status is that of etcdctl', async () => {
+test('reports the same status as etcdctl', async () => {
   expect(await withSnapshot(path, (file) => file.status())).toEqual({
     hash: 2_046_886_362,
     revision: REVISION,
@@ -54,7 +54,7 @@ test('the status is that of etcdctl', async () => {
   })
 })
 
-test('all keys are there, with their history', async () => {
+test('restores all keys with their history', async () => {
   const stateMachine = await loaded()
   const { revision, compactRevision, keyCount } = stateMachine
   expect({ revision, compactRevision, keyCount }).toEqual({
@@ -65,7 +65,7 @@ test('all keys are there, with their history', async () => {
   expect(stateMachine.hashKv(0)).toMatchObject({ hash: HASH_OF_KEYS })
 })
 
-test('leases with their keys, users and roles are there', async () => {
+test('restores leases, attached keys, users and roles', async () => {
   const stateMachine = await loaded()
   const leases = stateMachine.leases().map(({ id, ttl }) => ({
     ttl,
@@ -82,14 +82,14 @@ test('leases with their keys, users and roles are there', async () => {
   expect(auth.role('r1')?.permissions.map(({ type }) => type)).toEqual(['read', 'readwrite'])
 })
 
-test('the database of a stopped etcd is restored without a hash check only', async () => {
+test('requires --skip-hash-check to restore a raw etcd database', async () => {
   await writeFile(path, bytes.subarray(0, -32))
   const target = join(directory, 'target')
   await expect(restore(target, false)).rejects.toThrow('snapshot missing hash')
   expect(await restore(target, true)).toBe(REVISION)
 })
 
-test('a damaged file is refused with the place, and leaves nothing behind', async () => {
+test('rejects a corrupt file with the byte offset, and cleans up', async () => {
   await writeFile(path, bytes.subarray(0, 60_000))
   await expect(restore(join(directory, 'target'), true)).rejects.toThrow(
     'is corrupted: the file is truncated: it has 60000 bytes of 118784, at byte 60000',
@@ -97,7 +97,7 @@ test('a damaged file is refused with the place, and leaves nothing behind', asyn
   expect(await readdir(directory)).toEqual(['snapshot.db'])
 })
 
-test('the keys, leases and users come back from an embedded server', async () => {
+test('restores keys, leases and users from an embedded server backup', async () => {
   const expected = await loaded()
   const location = join(directory, 'embedded')
   await restoreEmbedded(bytes, { location, bumpRevision: 0 })
@@ -112,7 +112,7 @@ test('the keys, leases and users come back from an embedded server', async () =>
   expect(stateMachine.auth.userNames()).toEqual(['root', 'u1'])
 })
 
-test('the backup of a replica is refused by name, and leaves nothing behind', async () => {
+test('rejects a replica backup with a specific error, and cleans up', async () => {
   const stateMachine = kvStateMachine()
   stateMachine.snapshot = async function* () {
     yield Buffer.from('\xab\x66format', 'latin1')

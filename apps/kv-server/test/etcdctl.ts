@@ -28,13 +28,13 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
 }
 
 export function etcdctlTests(cluster: Cluster): void {
-  describe.each([0, 1, 2])('etcdctl at member %i', (place) => {
+  describe.each([0, 1, 2])('etcdctl against member %i', (place) => {
     atEveryMember((...args) => etcdctl(cluster().members[place]?.address ?? '', args), {
       prefix: `m${place}`,
       withInput: (input, ...args) => etcdctl(cluster().members[place]?.address ?? '', args, input),
     })
   })
-  describe.each([0, 1, 2])('etcdctl that asks member %i for all of them', (place) => {
+  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (place) => {
     overTheCluster((...args) => etcdctl(cluster().members[place]?.address ?? '', args), cluster)
   })
 }
@@ -81,7 +81,7 @@ function atEveryMember(
     expect(keys(await run('get', `${prefix}/get/3`, '--from-key'))).toContain('3')
   })
 
-  test('get at an old revision, until it is compacted', async () => {
+  test('get reads an old revision until it is compacted', async () => {
     const revisionOf = async (): Promise<number> => {
       const answer = await run('put', `${prefix}/rev`, 'x', '-w', 'json')
       return (JSON.parse(answer) as { header: { revision: number } }).header.revision
@@ -106,7 +106,7 @@ function atEveryMember(
     expect(await withInput(txn, 'txn')).toBe(`FAILURE\n\n${prefix}/txn\ntwo\n`)
   })
 
-  test('endpoint status, health and hashkv of this member', async () => {
+  test('endpoint status, health and hashkv report on a single member', async () => {
     expect(await run('endpoint', 'status')).toMatch(/^127\.0\.0\.1:\d+, [0-9a-f]+, 3\.\d+\.\d+, /)
     expect(await run('endpoint', 'hashkv')).toMatch(/^127\.0\.0\.1:\d+, \d+(, \d+)?\n$/)
     const health = JSON.parse(await run('endpoint', 'health', '-w', 'json')) as object[]
@@ -134,7 +134,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     for (const line of lines) expect(line).toMatch(/^[0-9a-f]+, started, .*, false$/)
   })
 
-  test('endpoint status --cluster: three members, one of them leads', async () => {
+  test('endpoint status --cluster lists three members and one leader', async () => {
     const answers = await ofAll('status')
     expect(endpointsOf(answers)).toEqual(urls())
     const statuses = answers.map(({ Status }) => Status as Record<string, unknown>)
@@ -150,7 +150,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     expect(answers.every(({ health }) => health === true)).toBe(true)
   })
 
-  test('endpoint hashkv --cluster: the same everywhere', async () => {
+  test('endpoint hashkv --cluster returns the same hash for all members', async () => {
     const answers = await ofAll('hashkv')
     expect(endpointsOf(answers)).toEqual(urls())
     expect(new Set(answers.map(({ HashKV }) => (HashKV as { hash: number }).hash)).size).toBe(1)

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
 import { createCluster, expectAllHold, startCluster, type TestMember } from './members.ts'
 
-test('a member whose writes fail stops with the reason and loses no acknowledged write', async () => {
+test('a member exits with an error on a disk write failure, without losing acknowledged writes', async () => {
   // Limit the file size to 2 MiB.
   const through = ['/bin/sh', '-c', 'ulimit -f 4096; exec "$@"', 'sh']
   await using cluster = await startCluster({ size: 1, options: () => ({ through }) })
@@ -33,7 +33,7 @@ test('a member whose writes fail stops with the reason and loses no acknowledged
   await expectAllHold([member], 'key/', acknowledged)
 })
 
-test('an invalid protocol on the peer port is rejected without affecting others', async () => {
+test('rejects an invalid protocol on the peer port without affecting other connections', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const before = await member.client.status()
@@ -52,7 +52,7 @@ test('an invalid protocol on the peer port is rejected without affecting others'
   })
 })
 
-test('an invalid protocol on the client port is rejected without affecting others', async () => {
+test('rejects an invalid protocol on the client port without affecting other connections', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   for (const greeting of [
@@ -68,7 +68,7 @@ test('an invalid protocol on the client port is rejected without affecting other
   await member.client.put('a', 'b')
 })
 
-test('a member with another cluster token is rejected, and the others continue', async () => {
+test('rejects a member with a different cluster token without affecting the cluster', async () => {
   const token = (place: number) => ({ flags: place === 2 ? ['--initial-cluster-token=wrong'] : [] })
   await using cluster = await createCluster({ options: token })
   const [one, two, outsider] = cluster.members as [TestMember, TestMember, TestMember]

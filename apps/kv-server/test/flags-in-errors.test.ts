@@ -62,13 +62,13 @@ test.each([
   expect(howToChangePort(error, config)).toContain(flag)
 })
 
-test('a socket that no flag names gets no advice about addresses', () => {
+test('omits address advice for a socket that was not configured by a flag', () => {
   const lock = { code: 'EROFS', syscall: 'listen', address: '/data/raft/lock', port: -1 }
   expect(howToChangePort(Object.assign(new Error('EROFS'), lock), resolve([]))).toBe('')
 })
 
 test.each(['--listen-metrics-urls', '--listen-client-http-urls'])(
-  '%s with https and no certificate',
+  'names %s in the error for an https URL without a certificate',
   (flag) => {
     expect(() => resolve([`${flag}=https://127.0.0.1:2381`])).toThrow(`provided for ${flag} with`)
   },

@@ -130,7 +130,7 @@ const FLAGS_OF_ETCD: Readonly<Record<string, string>> = {
   'v2-deprecation': 'gone',
 }
 
-describe('every flag of etcd', () => {
+describe('every etcd flag', () => {
   const given = Object.entries(FLAGS_OF_ETCD)
 
   test('is accepted, alone and with all others', () => {
@@ -151,7 +151,7 @@ describe('every flag of etcd', () => {
     expect(configOf([], env).name).toBe('m')
   })
 
-  test('without an effect is a warning with the reason', () => {
+  test('produces an explanatory warning if it has no effect', () => {
     const { warnings } = run(['--max-wals=5', '--enable-pprof', '--name=m'], {
       ETCD_MEMORY_MLOCK: 'true',
     })
@@ -166,8 +166,8 @@ describe('every flag of etcd', () => {
   })
 })
 
-describe('deprecated names of etcd 3.5 and earlier', () => {
-  test('are aliases of the present ones, with a warning', () => {
+describe('deprecated flag names from etcd 3.5 and earlier', () => {
+  test('are accepted as aliases, with a warning', () => {
     const args = ['--experimental-watch-progress-notify-interval=5s']
     const env = { ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: 'true' }
     expect(configOf(args, env)).toMatchObject({
@@ -180,18 +180,18 @@ describe('deprecated names of etcd 3.5 and earlier', () => {
     ])
   })
 
-  test('do not override present ones', () => {
+  test('do not override the current names', () => {
     const config = configOf(['--max-learners=3', '--experimental-max-learners=2'])
     expect(config.api.cluster.maxLearners).toBe(3)
   })
 })
 
-describe('flags that would change the cluster are errors', () => {
-  test.each([['--discovery=https://discovery.etcd.io/x'], ['--proxy=on']])('%s', (flag) => {
+describe('unsupported flags that would change cluster behaviour', () => {
+  test.each([['--discovery=https://discovery.etcd.io/x'], ['--proxy=on']])('rejects %s', (flag) => {
     expect(() => run([flag])).toThrow(`${flag.split('=')[0]} is not supported: `)
   })
 
-  test('but not if their value disables the feature', () => {
+  test('accepts values that disable the feature', () => {
     expect(run(['--proxy=off', '--discovery='], { ETCD_DISCOVERY_TOKEN: '' }).warnings).toEqual([])
     expect(run(['--discovery-fallback=exit']).warnings).toEqual([
       '--discovery-fallback has no effect: the v2 API is not supported',
@@ -206,7 +206,7 @@ describe('flags that would change the cluster are errors', () => {
   )
 })
 
-describe('common configurations of etcd work unchanged', () => {
+describe('common etcd configurations work unchanged', () => {
   const KUBEADM = [
     '--advertise-client-urls=https://10.0.0.5:2379',
     '--cert-file=/etc/kubernetes/pki/etcd/server.crt',
@@ -248,7 +248,7 @@ describe('common configurations of etcd work unchanged', () => {
     })
   })
 
-  test('environment variables of container images', () => {
+  test('container image environment variables', () => {
     const env = {
       ETCD_NAME: 'etcd-0',
       ETCD_DATA_DIR: '/bitnami/etcd/data',

@@ -13,7 +13,7 @@ function parse(args: readonly string[], env: Record<string, string> = {}): Parse
 }
 
 describe("etcd's flags", () => {
-  test('have the defaults of etcd', () => {
+  test('have the same defaults as etcd', () => {
     expect(parse([]).settings).toMatchObject({
       name: 'default',
       'listen-client-urls': 'http://localhost:2379',
@@ -46,7 +46,7 @@ describe("etcd's flags", () => {
     expect(() => parse(['--pre-vote=perhaps'])).toThrow('must be true or false')
   })
 
-  test('accept the booleans of strconv.ParseBool', () => {
+  test('accept the same boolean values as strconv.ParseBool', () => {
     for (const text of ['1', 't', 'T', 'true', 'True', 'TRUE'])
       expect(parse([], { ETCD_UNSAFE_NO_FSYNC: text }).settings['unsafe-no-fsync']).toBe(true)
     for (const text of ['0', 'f', 'F', 'false', 'False', 'FALSE'])
@@ -58,7 +58,7 @@ describe("etcd's flags", () => {
     ])
   })
 
-  test('have an environment variable each, which the flag overrides with a warning', () => {
+  test('override their environment variables, with a warning', () => {
     const env = { ETCD_NAME: 'from-env', ETCD_HEARTBEAT_INTERVAL: '50' }
     expect(parse([], env).settings).toMatchObject({ name: 'from-env', 'heartbeat-interval': 50 })
     const { settings, warnings } = parse(['--name', 'from-flag'], env)
@@ -73,13 +73,13 @@ describe("etcd's flags", () => {
     })
   })
 
-  test('an unknown ETCD_ variable is a warning', () => {
+  test('warns about an unknown ETCD_ variable', () => {
     const { warnings } = parse([], { ETCD_UNKNOWN_THING: '1', HOME: '/' })
     expect(warnings).toEqual(['unrecognized environment variable ETCD_UNKNOWN_THING'])
   })
 })
 
-describe('an invalid command line is rejected in one line', () => {
+describe('rejects an invalid command line with a one-line error', () => {
   test.each([
     [['--foo'], "unknown option '--foo'"],
     [['--foo=bar'], "unknown option '--foo=bar'"],
@@ -108,8 +108,8 @@ describe('an invalid command line is rejected in one line', () => {
   })
 })
 
-describe('values with which etcd starts are accepted', () => {
-  test("numbers in Go's syntax", () => {
+describe('etcd-compatible flag values', () => {
+  test('accepts Go number syntax', () => {
     for (const text of [
       '4096',
       '0x1000',
@@ -124,7 +124,7 @@ describe('values with which etcd starts are accepted', () => {
       expect(() => parse([`--max-request-bytes=${text}`])).toThrow('whole number')
   })
 
-  test('levels are case-insensitive, and an empty one is the default', () => {
+  test('log levels are case-insensitive, and an empty value selects the default', () => {
     expect(parse(['--log-level=INFO']).settings['log-level']).toBe('info')
     expect(parse(['--log-level=', '--log-format=']).settings).toMatchObject({
       'log-level': 'info',
@@ -142,7 +142,7 @@ describe('values with which etcd starts are accepted', () => {
     ['--max-request-bytes=4294967295', 1 << 30],
     ['--max-concurrent-streams=0', 0xffff_ffff],
     ['--metrics=all', 'basic'],
-  ])('%s: %s is used, with a warning', (arg, value) => {
+  ])('%s falls back to %s with a warning', (arg, value) => {
     const { settings, warnings } = parse([arg])
     const name = arg.slice(2, arg.indexOf('=')) as keyof Settings
     expect(settings[name]).toBe(value)
@@ -150,7 +150,7 @@ describe('values with which etcd starts are accepted', () => {
   })
 })
 
-test('the help lists every flag', () => {
+test('--help lists every flag', () => {
   const line = parseCommandLine(['--help', '--all'], {})
   if (line.type !== 'help') throw new Error('no help')
   for (const name of Object.keys(parse([]).settings)) expect(line.text).toContain(`--${name} `)

@@ -5,7 +5,7 @@ import { hasMoved } from '../src/member/peers/moving.ts'
 test.each([
   ['commits later', 5, new Promise<null>(() => {}), true],
   ['has not committed when the node stops', 4, Promise.resolve(null), false],
-])('the wait ends for a new address that %s', async (_, commitIndex, stopped, expected) => {
+])('stops waiting for an address update that %s', async (_, commitIndex, stopped, expected) => {
   const membership = bootstrapMembership([{ id: 'a', address: 'new' }])
   const status = { membership, membershipIndex: 5, commitIndex: 4 }
   const moved = hasMoved({ id: 'a', status: () => status as NodeStatus, stopped }, 'new')

@@ -76,7 +76,7 @@ async function post(address: string, path: string, body: object): Promise<Record
 }
 
 describe('over HTTP', () => {
-  test('every member returns the writes of the others', async () => {
+  test('writes to one member are readable from the others', async () => {
     const key = Buffer.from('greeting').toString('base64')
     const value = Buffer.from('hello').toString('base64')
     for (const { address } of members) {
@@ -88,14 +88,14 @@ describe('over HTTP', () => {
     }
   })
 
-  test('all are ready, on both of their ports', async () => {
+  test('all members report ready on both ports', async () => {
     for (const { address, metricsAddress } of members)
       for (const port of [address, metricsAddress])
         for (const path of ['/health', '/readyz', '/livez'])
           expect((await fetch(`http://${port}${path}`)).status).toBe(200)
   })
 
-  test('the leader has metrics of its disk and its peers', async () => {
+  test('the leader exposes disk and peer metrics', async () => {
     const leader = members.find(({ server }) => server.node.status().role === 'leader')
     const url = `http://${leader?.metricsAddress}/metrics`
     const countOf = async (name: string): Promise<number[]> => {

@@ -30,7 +30,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(root, { recursive: true }))
 
-test('a start syncs the name of member.json, and all names that lead to it', async () => {
+test('startup syncs every ancestor directory of member.json', async () => {
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
   // Directories are opened only to be synced.
@@ -41,7 +41,7 @@ test('a start syncs the name of member.json, and all names that lead to it', asy
   )
 })
 
-test('no flipped bit in member.json makes another member of it', async () => {
+test('a bit flip in member.json never changes the member identity', async () => {
   const { name, memberId, clusterId, token } = await readIdentity(config.dataDir)
   const bytes = await readFile(file)
   for (const [at, byte] of bytes.entries()) {
@@ -53,7 +53,7 @@ test('no flipped bit in member.json makes another member of it', async () => {
   }
 })
 
-test('the member.json of an earlier release gets its checksum', async () => {
+test('adds a checksum to a member.json from an earlier release', async () => {
   const sealed = await readFile(file, 'utf8')
   await writeFile(file, JSON.stringify(await readIdentity(config.dataDir)))
   await sealIdentity(config)

@@ -23,33 +23,30 @@ function derOf(pem: string): Buffer {
 
 /** Encodings in which editors and other programs save PEM files. */
 const SAVED: readonly (readonly [string, (pem: string) => string | Uint8Array])[] = [
-  ['as it was', (pem) => pem],
+  ['unmodified', (pem) => pem],
   ['in DER', derOf],
-  ['with the line ends of Windows', (pem) => pem.replaceAll('\n', '\r\n')],
-  ['with those of an old Mac', (pem) => pem.replaceAll('\n', '\r')],
-  ['with a mark at its beginning', (pem) => `\uFEFF${pem}`],
+  ['with CRLF line endings', (pem) => pem.replaceAll('\n', '\r\n')],
+  ['with CR line endings', (pem) => pem.replaceAll('\n', '\r')],
+  ['with a byte order mark', (pem) => `\uFEFF${pem}`],
   ['in UTF-16', (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le')],
-  ['with words around it', (pem) => `subject=CN - server\n\n${pem}\n# the end`],
-  ['indented, as it stood in YAML', (pem) => pem.replaceAll(/^/gm, '    ')],
+  ['with surrounding text', (pem) => `subject=CN - server\n\n${pem}\n# the end`],
+  ['with YAML indentation', (pem) => pem.replaceAll(/^/gm, '    ')],
 ]
 
-test.each(SAVED)(
-  '%s, a certificate is one, and so are its key and its authority',
-  async (_, save) => {
-    const pair = {
-      certFile: authority.write('saved.pem', save(files.cert)),
-      keyFile: authority.write('saved-key.pem', save(files.key)),
-    }
-    const { cert, key } = await readPair(pair)
-    expect(new X509Certificate(cert).fingerprint).toBe(new X509Certificate(files.cert).fingerprint)
-    expect(createPrivateKey(key).equals(createPrivateKey(files.key))).toBe(true)
-    expect(await readAuthorities(authority.write('saved-ca.pem', save(authority.ca)))).toBe(
-      String(new X509Certificate(authority.ca)),
-    )
-  },
-)
+test.each(SAVED)('loads a certificate, key and CA file: %s', async (_, save) => {
+  const pair = {
+    certFile: authority.write('saved.pem', save(files.cert)),
+    keyFile: authority.write('saved-key.pem', save(files.key)),
+  }
+  const { cert, key } = await readPair(pair)
+  expect(new X509Certificate(cert).fingerprint).toBe(new X509Certificate(files.cert).fingerprint)
+  expect(createPrivateKey(key).equals(createPrivateKey(files.key))).toBe(true)
+  expect(await readAuthorities(authority.write('saved-ca.pem', save(authority.ca)))).toBe(
+    String(new X509Certificate(authority.ca)),
+  )
+})
 
-test.each(SAVED)('%s: a revocation list is read', async (_, save) => {
+test.each(SAVED)('loads a revocation list: %s', async (_, save) => {
   const lost = new X509Certificate(files.cert)
   const kept = new X509Certificate(authority.issue({ as: 'kept' }).cert)
   const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')
@@ -58,7 +55,7 @@ test.each(SAVED)('%s: a revocation list is read', async (_, save) => {
   expect(nextUpdate?.getTime()).toBeGreaterThan(Date.now())
 })
 
-test('a TRUSTED CERTIFICATE of OpenSSL is accepted as a CA', async () => {
+test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {
   const trust = Buffer.from('300c300a06082b06010505070301', 'hex')
   const bytes = Buffer.concat([derOf(authority.ca), trust]).toString('base64')
   const text = `-----BEGIN TRUSTED CERTIFICATE-----\n${bytes}\n-----END TRUSTED CERTIFICATE-----\n`
@@ -66,15 +63,15 @@ test('a TRUSTED CERTIFICATE of OpenSSL is accepted as a CA', async () => {
   expect(read).toBe(String(new X509Certificate(authority.ca)))
 })
 
-test('private keys of all formats are read', async () => {
+test('loads private keys in all formats', async () => {
   const key = createPrivateKey(files.key)
   const sec1 = key.export({ type: 'sec1', format: 'pem' }).toString()
   const keyFile = authority.write('sec1.pem', sec1)
   expect(createPrivateKey((await readPair({ ...files, keyFile })).key).equals(key)).toBe(true)
 })
 
-describe('invalid files are rejected with an error', () => {
-  test('that names the actual content', async () => {
+describe('the error for an invalid file', () => {
+  test('names the PEM type found', async () => {
     const { certFile, keyFile } = files
     await expect(readPair({ certFile: keyFile, keyFile: certFile })).rejects.toThrow(
       `${keyFile} contains no certificate but PRIVATE KEY`,
@@ -87,7 +84,7 @@ describe('invalid files are rejected with an error', () => {
     )
   })
 
-  test('that is about an encrypted key', async () => {
+  test('reports an encrypted key', async () => {
     const options = { format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' } as const
     const key = createPrivateKey(files.key)
     for (const type of ['pkcs8', 'sec1'] as const) {
@@ -99,7 +96,7 @@ describe('invalid files are rejected with an error', () => {
     }
   })
 
-  test('that names the invalid certificate', async () => {
+  test('identifies the invalid certificate', async () => {
     const damaged = authority.ca.replace(/\n.{20}/, '\nAAAAAAAAAAAAAAAAAAAA')
     const file = authority.write('damaged.pem', authority.ca + damaged)
     await expect(readAuthorities(file)).rejects.toThrow(`certificate 2 in ${file} is invalid`)

@@ -24,7 +24,7 @@ const ENOUGH = 5
 
 describe('when a member is killed with SIGKILL', () => {
   test.each(Object.entries(KINDS))(
-    'no acknowledged %s is lost, and all members have equal data',
+    'no acknowledged %s is lost, and members stay consistent',
     async (name, [victim, kind]) => {
       const work = await kind(cluster)
       const load = startLoad(work, name)
@@ -45,7 +45,7 @@ describe('when a member is killed with SIGKILL', () => {
   )
 })
 
-test('when the leader is killed, no request at the others fails or takes effect twice', async () => {
+test('requests to followers succeed exactly once when the leader is killed', async () => {
   const leader = await cluster.leader()
   const survivors = cluster.members.filter((member) => member !== leader)
   const revisions: number[] = []

@@ -59,7 +59,7 @@ class Launcher {
 
 const TABLE_ROW = /^ {2}(infra\d) +(leader|follower) +\d+ +\d+ +(http:\S+) +(\d+)$/gm
 
-test('it shows three members and their leader, stops on Ctrl-C, and keeps its data', async () => {
+test('shows three members and the leader, stops on Ctrl-C and keeps the data', async () => {
   const first = new Launcher()
   await first.printed(/infra3 +(leader|follower)/)
   const rows = [...first.output.matchAll(TABLE_ROW)]
@@ -83,7 +83,7 @@ test('it shows three members and their leader, stops on Ctrl-C, and keeps its da
   )
 })
 
-test('it reports a crashed member and the new leader, and restarts the member', async () => {
+test('reports a crashed member and the new leader, and restarts the member', async () => {
   const launcher = new Launcher()
   await launcher.printed(/infra3 +(leader|follower)/)
   const rows = [...launcher.output.matchAll(TABLE_ROW)]
@@ -99,7 +99,7 @@ test('it reports a crashed member and the new leader, and restarts the member', 
   await until('the member is back', () => client.put('a', 'b').catch(() => null))
 })
 
-test('a port in use is an error with exit code 1', async () => {
+test('exits with code 1 if a port is in use', async () => {
   const other = createServer().listen(ports[4], '127.0.0.1')
   await once(other, 'listening')
   const launcher = new Launcher()
@@ -110,7 +110,7 @@ test('a port in use is an error with exit code 1', async () => {
   other.close()
 })
 
-test('an unwritable directory is an error with advice and exit code 1', async () => {
+test('exits with code 1 and suggests a fix if the directory is unwritable', async () => {
   await writeFile(join(directory, 'data'), '')
   const launcher = new Launcher()
   expect(await launcher.exited).toBe(1)
@@ -119,7 +119,7 @@ test('an unwritable directory is an error with advice and exit code 1', async ()
   )
 })
 
-test('a member that cannot start is an error with its name and reason, and exit code 1', async () => {
+test('exits with code 1 and reports which member failed to start and why', async () => {
   const first = new Launcher()
   await first.printed(/infra3 +(leader|follower)/)
   await first.end('SIGINT')
@@ -134,7 +134,7 @@ test('a member that cannot start is an error with its name and reason, and exit 
   )
 })
 
-test('the guide "Run a cluster" reads the present and the past', async () => {
+test('the "Run a cluster" guide reads current and historical values', async () => {
   const [start, ...steps] = blocksOf('start/cluster')
   expect(start).toBe('coracle cluster\n')
   await new Launcher().printed(/Ctrl-C/)
@@ -146,17 +146,20 @@ test('the guide "Run a cluster" reads the present and the past', async () => {
 test.each([
   [[], 403, 421],
   [['--cors=http://page.example', '--browser-hosts=db.example'], 200, 200],
-])('with flags %j, another origin gets %i, a host name %i', async (flags, foreign, named) => {
-  await new Launcher(flags).printed(/Coracle is ready/)
-  const statusFor = async (path: string, headers: Record<string, string>): Promise<unknown> => {
-    const sent = get(`http://127.0.0.1:${ports[0]}${path}`, { headers, agent: false })
-    const [response] = (await once(sent, 'response')) as [IncomingMessage]
-    return response.resume().statusCode
-  }
-  expect(await statusFor('/version', { origin: 'http://page.example' })).toBe(foreign)
-  expect(await statusFor('/console/', { origin: 'http://db.example', host: 'db.example' })).toBe(
-    named,
-  )
-  expect(await statusFor('/console/', { 'sec-fetch-site': 'none' })).toBe(200)
-  expect(await statusFor('/version', { host: 'proxy.example' })).toBe(200)
-})
+])(
+  'with flags %j, returns %i for a foreign origin and %i for a custom host name',
+  async (flags, foreign, named) => {
+    await new Launcher(flags).printed(/Coracle is ready/)
+    const statusFor = async (path: string, headers: Record<string, string>): Promise<unknown> => {
+      const sent = get(`http://127.0.0.1:${ports[0]}${path}`, { headers, agent: false })
+      const [response] = (await once(sent, 'response')) as [IncomingMessage]
+      return response.resume().statusCode
+    }
+    expect(await statusFor('/version', { origin: 'http://page.example' })).toBe(foreign)
+    expect(await statusFor('/console/', { origin: 'http://db.example', host: 'db.example' })).toBe(
+      named,
+    )
+    expect(await statusFor('/console/', { 'sec-fetch-site': 'none' })).toBe(200)
+    expect(await statusFor('/version', { host: 'proxy.example' })).toBe(200)
+  },
+)

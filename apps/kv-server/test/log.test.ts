@@ -25,7 +25,7 @@ test('the log is written to every output, and appended to existing files', async
   for (const path of [a, b]) expect(messages(path)).toEqual(['first', 'last', 'second', 'last'])
 })
 
-test('an unwritable log output is an error in one line', () => {
+test('reports an unwritable log output with a one-line error', () => {
   const outputs = [join(directory(), 'no', 'such.log')]
   expect(() => openLog({ level: 'info', format: 'json', outputs })).toThrow(
     /^--log-outputs: ENOENT/,

@@ -59,7 +59,7 @@ async function savedSnapshot(): Promise<string> {
 }
 
 describe('a snapshot', () => {
-  test('is restored to a new cluster of three members, at a higher revision, without data loss', async () => {
+  test('is restored to a new three-member cluster at a higher revision without data loss', async () => {
     const wanted = new Map<string, string>()
     await concurrently(100, 10, async (i) => {
       await member(i % 3).client.put(`kept/${i}`, `value ${i}`)
@@ -103,7 +103,7 @@ describe('a snapshot', () => {
     }
   })
 
-  test('that is corrupted, truncated or another file is rejected with the reason', async () => {
+  test('is rejected with a specific error if corrupt, truncated or in the wrong format', async () => {
     const file = await savedSnapshot()
     const good = await readFile(file)
     const target = `--data-dir=${join(directory, 'target')}`
@@ -137,7 +137,7 @@ describe('a snapshot', () => {
   })
 })
 
-test('a member above its quota raises NOSPACE for all, until space is freed and the alarm disarmed', async () => {
+test('exceeding the quota raises a cluster-wide NOSPACE alarm until space is freed and it is disarmed', async () => {
   using admin = adminOf(member(0).address)
   const fill = concurrently(1_000, 10, (i) => member(2).client.put(`fill/${i}`, 'x'.repeat(20_000)))
   await expect(fill).rejects.toThrow('etcdserver: mvcc: database space exceeded')
@@ -165,7 +165,7 @@ test('a member above its quota raises NOSPACE for all, until space is freed and 
   await admin.defragment()
 })
 
-test('leadership is transferred to the given member, at the leader only', async () => {
+test('only the leader can transfer leadership to a given member', async () => {
   const leader = await cluster.leader()
   const other = cluster.members.find((each) => each !== leader) as TestMember
   using atLeader = adminOf(leader.address)
@@ -176,7 +176,7 @@ test('leadership is transferred to the given member, at the leader only', async 
   expect(await cluster.leader()).toBe(other)
 })
 
-test('a lock is requested at one member and released at another', async () => {
+test('a lock acquired through one member can be released through another', async () => {
   using first = adminOf(member(0).address)
   using second = adminOf(member(1).address)
   const key = await first.lock('both')
@@ -187,7 +187,7 @@ test('a lock is requested at one member and released at another', async () => {
   await second.unlock(other)
 })
 
-describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
+describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
   let client: Etcd3
   beforeEach(() => {
     client = new Etcd3({ hosts: `http://${member(place).address}` })

@@ -187,24 +187,24 @@ describe('the console', () => {
     })
   }
 
-  test.each(ROUTES)('$name refuses a malformed body', async ({ name, valid, seed }) => {
+  test.each(ROUTES)('$name rejects a malformed body', async ({ name, valid, seed }) => {
     const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
       expectInvalid(name, valid, field, value),
     )
     await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
   })
 
-  test.each([...COSTLY.keys()])('put refuses %s as its value', (what) =>
+  test.each([...COSTLY.keys()])('put rejects %s as a value', (what) =>
     expectInvalid('put', VALID.put, 'value', what),
   )
 
-  test('a refusal names each field that is wrong', async () => {
+  test('the error lists every invalid field', async () => {
     const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
     expect(body).toContain('from must be text; range.to must be text.')
   })
 
   test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(
-    '$name refuses a stranger without waiting for the body',
+    '$name rejects an unauthorised request before reading the body',
     async ({ name }) => {
       for (const as of ['', 'guessed.1'])
         expect(await askConsole(name, undefined, as)).toEqual({
@@ -235,7 +235,7 @@ describe('the peer port', () => {
   )
 
   test.each(PATHS.map((path, at) => ({ path, seed: SEED + at })))(
-    '$path refuses a malformed body',
+    '$path rejects a malformed body',
     async ({ path, seed }) => {
       const isRefused = fc.asyncProperty(bodies, (body) =>
         expectCheap(async () => {
@@ -252,11 +252,11 @@ describe('the peer port', () => {
     },
   )
 
-  test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv takes %j for no revision', async (body) => {
+  test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv rejects %j as a revision', async (body) => {
     expect((await askPeer('/hashkv', body)).body).toContain('not a number')
   })
 
-  test('a long body is refused, and a forwarded one so that its client learns why', async () => {
+  test('rejects an oversized body, with an etcd error for forwarded requests', async () => {
     const body = '1'.repeat(64 * 1024 + 1)
     expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
     expect(await askPeer(FORWARDED[0]!, body)).toEqual({
@@ -265,7 +265,7 @@ describe('the peer port', () => {
     })
   })
 
-  test('a stranger is refused without waiting for the body', async () => {
+  test('rejects an unauthorised request before reading the body', async () => {
     for (const path of PATHS) expect((await askPeer(path, undefined, 'f')).status).toBe(412)
     expect((await askPeer('/state')).status).toBe(401)
     expect((await askPeer('/unknown')).status).toBe(404)

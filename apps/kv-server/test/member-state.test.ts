@@ -46,7 +46,7 @@ async function startMembers(losesProposals: () => boolean) {
   return Promise.all(plan.members.map(start))
 }
 
-test('a member says that it is catching up until it has applied a proposal of its own', async () => {
+test('a member reports that it is catching up until it applies one of its own proposals', async () => {
   let losesProposals = true
   const members = await startMembers(() => losesProposals)
   await until(() => members.every(({ server }) => server.node.status().leader !== null))
@@ -57,7 +57,7 @@ test('a member says that it is catching up until it has applied a proposal of it
   expect((await client.status()).errors).toEqual([])
 })
 
-test('a member stops at a command of a later release, and says what to do', async () => {
+test('a member stops with recovery advice on a command from a newer release', async () => {
   const members = await startMembers(() => false)
   await Promise.all(members.map(({ server }) => server.ready))
   const { node } = members.find(({ server }) => server.node.status().role === 'leader')!.server

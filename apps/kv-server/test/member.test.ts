@@ -77,7 +77,7 @@ test('a blocked log output does not block the member', async () => {
 })
 
 test.each(['before it runs', 'while it runs'])(
-  'it stops when its parent process exits %s',
+  'a member stops when its parent process exits %s',
   async (when) => {
     const member = spawn(process.execPath, [builtProgram('main')], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -94,7 +94,7 @@ test.each(['before it runs', 'while it runs'])(
   },
 )
 
-test('console format, with a minimum level', async () => {
+test('logs in console format and filters by level', async () => {
   const member = spawn(
     process.execPath,
     [builtProgram('main'), '--log-format=console', '--log-level=warn'],
@@ -112,7 +112,7 @@ test('console format, with a minimum level', async () => {
   expect(text).toMatch(/^\S+Z WARN {2}unrecognized environment variable ETCD_SOMETHING_NEW\n$/)
 })
 
-test('a member that no client has called yet answers without a quorum', async () => {
+test('a member responds to its first client request without a quorum', async () => {
   await using cluster = await startCluster({ size: 2 })
   const [first, second] = cluster.members
   await second!.kill()
@@ -120,7 +120,7 @@ test('a member that no client has called yet answers without a quorum', async ()
   expect((await etcd.members.list({ serializable: true })).members).toHaveLength(2)
 })
 
-test('members connect over gRPC, and recover from a kill', async () => {
+test('members connect over gRPC and recover from a crash', async () => {
   await using cluster = await startCluster({ flags: ['--peer-transport=grpc'] })
   const { members } = cluster
   const wanted = new Map<string, string>()

@@ -125,7 +125,7 @@ function loggedRemoval(member: TestMember): boolean {
   return member.log.some(({ msg }) => msg === REMOVED)
 }
 
-describe('members come and go while clients write', () => {
+describe('membership changes under write load', () => {
   test('a cluster grows from one to five members and shrinks to three new ones, without losing acknowledged writes', async () => {
     await using cluster = await growing(1)
     const { members } = cluster
@@ -181,7 +181,7 @@ describe('members come and go while clients write', () => {
     )
   })
 
-  test('one that restarts at another address updates the membership', async () => {
+  test('a member that restarts at a new address updates its peer URLs', async () => {
     await using cluster = await startCluster()
     const [moved, ...others] = cluster.members as [TestMember, TestMember, TestMember]
     await moved.kill()
@@ -213,7 +213,7 @@ describe('members come and go while clients write', () => {
 })
 
 describe('a learner', () => {
-  test('does not vote, is promoted once it has caught up, and at most one exists at a time', async () => {
+  test('does not vote, can be promoted once caught up, and is limited to one per cluster', async () => {
     await using cluster = await growing(3, ['--snapshot-count=50', '--snapshot-catchup-entries=5'])
     const { members } = cluster
     const [first, second] = members as [TestMember, TestMember]
@@ -240,7 +240,7 @@ describe('a learner', () => {
     await expectAllHold(members, 'a', new Map([['a', 'b']]))
   })
 
-  test('that has not started cannot be promoted, but can be removed', async () => {
+  test('can be removed but not promoted before it starts', async () => {
     await using cluster = await growing(1)
     const [first] = cluster.members as [TestMember]
     await concurrently(50, 10, (i) => first.client.put(`old/${i}`, 'x'))
@@ -253,8 +253,8 @@ describe('a learner', () => {
   })
 })
 
-describe('errors are those of etcd, at followers and at the leader', () => {
-  test('unknown members, invalid URLs, and changes that would cause quorum loss', async () => {
+describe('the leader and followers return etcd-compatible errors', () => {
+  test('rejects unknown members, invalid URLs and changes that would lose the quorum', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const leader = await leaderOf(members)
@@ -291,7 +291,7 @@ describe('errors are those of etcd, at followers and at the leader', () => {
     expect(await admin.remove(id)).toHaveLength(4)
   })
 
-  test('the last member stays', async () => {
+  test('rejects removal of the last member', async () => {
     await using cluster = await growing(1)
     using admin = adminOf((cluster.members[0] as TestMember).address)
     const [only] = await admin.members()
@@ -301,8 +301,8 @@ describe('errors are those of etcd, at followers and at the leader', () => {
   })
 })
 
-describe('a member without data queries the others at its start', () => {
-  test('one that lost its data can neither bootstrap the cluster again nor join it with its old ID', async () => {
+describe('startup checks for a member without data', () => {
+  test('a member that lost its data can neither bootstrap again nor rejoin with its old ID', async () => {
     await using cluster = await growing(3)
     const [lost] = cluster.members as [TestMember]
     await lost.kill()
@@ -311,7 +311,7 @@ describe('a member without data queries the others at its start', () => {
     await expect(lost.restart({ flags: EXISTING })).rejects.toThrow('has already been bootstrapped')
   })
 
-  test('one that was not added, or has other members in its flags, is rejected', async () => {
+  test('rejects a member that was not added or has a mismatched member list', async () => {
     await using cluster = await growing(1)
     const [founder] = cluster.members as [TestMember]
     const [clientPort = 0, peerPort = 0] = await freePorts(2)
@@ -327,7 +327,7 @@ describe('a member without data queries the others at its start', () => {
     )
   })
 
-  test('one that joined keeps its identity after a restart, whatever its flags are', async () => {
+  test('a joined member keeps its identity after a restart, regardless of its flags', async () => {
     await using cluster = await growing(1)
     const member = await cluster.grow()
     await member.client.put('a', '1')
@@ -347,7 +347,7 @@ test('a learner stays a learner when its address changes', async () => {
   expect(found).toEqual({ ...added, peerURLs: ['http://127.0.0.1:10'], isLearner: true })
 })
 
-test('a member that moves keeps its data, its ID and its attributes', async () => {
+test('a member keeps its data, ID and attributes when its address changes', async () => {
   await using cluster = await growing(3)
   const { members } = cluster
   const [first, moved] = members as [TestMember, TestMember]

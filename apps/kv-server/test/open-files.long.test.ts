@@ -10,7 +10,7 @@ import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]
 
-test('client connections get the files that are not reserved', () => {
+test('limits client connections to the unreserved file descriptors', () => {
   const limitsOf = (limit: number) => connectionLimits({ listenPeers: PEERS }, limit)
   expect(limitsOf(1_024)).toEqual({ clients: 656, peersPerAddress: 218 })
   expect(limitsOf(65_536)).toEqual({ clients: 64_874, peersPerAddress: 512 })
@@ -18,7 +18,7 @@ test('client connections get the files that are not reserved', () => {
   expect(() => limitsOf(150)).toThrow(OperatorError)
 })
 
-test('a member continues to write while clients open more connections than the limit of open files', async () => {
+test('a member keeps writing when client connections exceed the file descriptor limit', async () => {
   const through = ['sh', '-c', 'ulimit -n 256 && exec "$@"', 'sh']
   await using cluster = await createCluster({ size: 1, options: () => ({ through }) })
   const [member] = cluster.members as [TestMember]

@@ -83,7 +83,7 @@ async function startMembers(
 }
 
 test.each(PAIRS)(
-  'three members on storage $storage and transport $transport agree, also without one of them',
+  'three members with $storage storage and $transport transport stay consistent and tolerate one failure',
   async ({ storage, transport }) => {
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     const running = await startMembers(

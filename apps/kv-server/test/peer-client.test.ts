@@ -52,7 +52,7 @@ async function deafPort(): Promise<{ readonly port: number } & Disposable> {
   }
 }
 
-test('is sent to the next URL if one refuses or drops the connection', async () => {
+test('tries the next URL if a connection is refused or dropped', async () => {
   const [port] = await freePorts(1)
   using deaf = await deafPort()
   const done = { response: new TextEncoder().encode('done') }
@@ -63,13 +63,13 @@ test('is sent to the next URL if one refuses or drops the connection', async () 
   expect(await forwardTo([`http://127.0.0.1:${port}`])).toBeNull()
 })
 
-test('is not retried if the first attempt may have taken effect', async () => {
+test('does not retry if the first attempt may have taken effect', async () => {
   asked = 0
   await expect(forwardTo([urlOf(silent), urlOf(leader)])).rejects.toThrow('socket hang up')
   expect(asked).toBe(1)
 })
 
-test('has a limit of concurrent requests, and others are queued', async () => {
+test('queues requests above the concurrency limit', async () => {
   const held: (() => void)[] = []
   let most = 0
   const busy = createServer((_request, response) => {

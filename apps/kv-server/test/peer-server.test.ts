@@ -33,7 +33,7 @@ test.each([
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
 })
 
-test('few hashes are computed at a time, and none for a member that has gone', async () => {
+test('limits concurrent hash computations and skips requests from disconnected members', async () => {
   const running: { readonly cancelled: boolean }[] = []
   const hashKv = (_revision: number, call: { readonly cancelled: boolean }) =>
     new Promise(() => running.push(call))

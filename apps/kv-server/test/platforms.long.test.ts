@@ -28,7 +28,7 @@ delete process.getuid
 syncBuiltinESMExports()
 `
 
-test('without fsync of directories and file modes, a member serves and restarts', async () => {
+test('a member serves requests and restarts without directory fsync or file modes', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()

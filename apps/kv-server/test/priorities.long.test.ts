@@ -3,7 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SHORT_TIMEOUTS, startCluster } from './members.ts'
 
-test('leadership avoids the arbiter, and returns to the preferred member without a failed write', async () => {
+test('leadership skips the arbiter and returns to the preferred member without failing writes', async () => {
   const priorities = [0, 1, 2]
   await using cluster = await startCluster({
     flags: SHORT_TIMEOUTS,

@@ -32,7 +32,7 @@ test.each([
   expect((await linesOf(bytes)).map(String)).toEqual(LINES)
 })
 
-test('a line feed of UTF-16 may arrive in two chunks', async () => {
+test('handles a UTF-16 line feed split across chunks', async () => {
   const bytes = Buffer.from('one\ntwo', 'utf16le')
   expect((await linesOf(bytes.subarray(0, 7), bytes.subarray(7))).map(String)).toEqual([
     'one',
@@ -40,7 +40,7 @@ test('a line feed of UTF-16 may arrive in two chunks', async () => {
   ])
 })
 
-test('bytes that are not UTF-8 stay as they are, since a key may have them', async () => {
+test('preserves invalid UTF-8 bytes, which keys may contain', async () => {
   const line = Buffer.from('put \u00FF\u00FE x', 'latin1')
   expect(await linesOf(line)).toEqual([line])
 })

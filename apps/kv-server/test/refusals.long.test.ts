@@ -24,7 +24,7 @@ function run(...args: string[]): { status: number | null; stdout: string; stderr
 }
 
 describe('the command line', () => {
-  test('--help and --version answer on stdout', () => {
+  test('--help and --version print to stdout', () => {
     expect(run('--help')).toMatchObject({
       status: 0,
       stderr: '',
@@ -39,7 +39,7 @@ describe('the command line', () => {
     })
   })
 
-  test('help and version are commands, too', () => {
+  test('accepts help and version as subcommands', () => {
     expect(run('version').stdout).toBe(run('--version').stdout)
     expect(run('help', 'cluster')).toMatchObject({
       status: 0,
@@ -47,7 +47,7 @@ describe('the command line', () => {
     })
   })
 
-  test('an unsupported Node version is an error with the minimum version', () => {
+  test('reports the minimum version on an unsupported Node.js', () => {
     const older = "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } })"
     const args = ['--import', `data:text/javascript,${older}`, builtProgram('main'), '--version']
     expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({
@@ -69,7 +69,7 @@ describe('the command line', () => {
       ['--election-timeout=100'],
       'coracle: --election-timeout[100ms] should be at least as 5 times as --heartbeat-interval[100ms]\n',
     ],
-  ])('%j gets one line and exit code 2', (args, line) => {
+  ])('%j fails with a one-line error and exit code 2', (args, line) => {
     expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: line })
   })
 })
@@ -92,8 +92,8 @@ async function startOne(): Promise<{ cluster: TestCluster; member: TestMember }>
   return { cluster, member }
 }
 
-describe('a member that cannot start logs the reason in one line', () => {
-  test('a client port or peer port that is in use', async () => {
+describe('startup errors', () => {
+  test('reports a client or peer port that is in use', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     await member.kill()
@@ -110,7 +110,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     await member.restart()
   })
 
-  test('a data directory that is in use, belongs to another cluster, or is corrupted', async () => {
+  test('reports a data directory that is locked, corrupt or from another cluster', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     const { dataDir } = member.plan
@@ -156,7 +156,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     expect(await refusalOf(member)).toBe(refusal)
   })
 
-  test('a log that belongs to another member', async () => {
+  test('reports a log that belongs to another member', async () => {
     const cluster = await startCluster()
     await using _ = cluster
     const [member, other] = cluster.members as [TestMember, TestMember]
@@ -198,7 +198,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     }
   })
 
-  test('a truncated log is an error', async () => {
+  test('reports a truncated log', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     for (let i = 0; i < 20; i++) await member.client.put(`key/${i}`, 'x'.repeat(1_000))
@@ -211,7 +211,7 @@ describe('a member that cannot start logs the reason in one line', () => {
 
   // A mount namespace needs root.
   test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
-    'a data directory on a read-only file system',
+    'reports a data directory on a read-only file system',
     async () => {
       await using cluster = await startCluster({ size: 1 })
       const [member] = cluster.members as [TestMember]
@@ -225,7 +225,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     },
   )
 
-  test('a data directory that cannot be created', async () => {
+  test('reports a data directory that cannot be created', async () => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]
@@ -244,7 +244,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     ],
     ['PG_VERSION', 'contains data of PostgreSQL: PG_VERSION; use another directory'],
     ['thesis/chapter-1.tex', 'contains other data: thesis; use another directory'],
-  ])('a data directory with foreign data: %s', async (file, reason) => {
+  ])('reports unrelated data in the data directory: %s', async (file, reason) => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]

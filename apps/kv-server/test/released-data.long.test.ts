@@ -39,7 +39,7 @@ async function stop(member: TestMember): Promise<void> {
   expect(await member.stop()).toMatchObject({ code: 0 })
 }
 
-test('this version writes data for the tests of later versions', async () => {
+test('generates compatibility fixtures for future versions', async () => {
   await using member = await start(await planOne())
   await writeContents(member.address)
   const lines = await inventory(member.address)
@@ -49,8 +49,8 @@ test('this version writes data for the tests of later versions', async () => {
   await ofMembers.maybeRecord(directory, lines)
 })
 
-describe.each(ofMembers.releases())('what %s has written', (release) => {
-  test('opens with all its data, and accepts writes', async () => {
+describe.each(ofMembers.releases())('data written by %s', (release) => {
+  test('opens intact and accepts writes', async () => {
     const written = await ofMembers.unpack(release, { into: directory })
     const plan = await planOne()
     await using member = await start(plan)
@@ -74,7 +74,7 @@ describe.each(ofMembers.releases())('what %s has written', (release) => {
   })
 })
 
-describe('the new cluster of an unfinished move', () => {
+describe('the target of an unfinished migration', () => {
   const migrate = (...args: string[]) =>
     promisify(execFile)(process.execPath, [builtProgram('main'), 'migrate', ...args])
 
@@ -87,7 +87,7 @@ describe('the new cluster of an unfinished move', () => {
     )
   }
 
-  test('is written by this version', async () => {
+  test('is saved as a fixture by this version', async () => {
     await using old = await startServer({ listen: ['127.0.0.1:0'] })
     const from = `--from=${old.addresses[0]}`
     for (const key of ['copied', 'deleted']) await old.client.put(key, '1')
@@ -104,7 +104,7 @@ describe('the new cluster of an unfinished move', () => {
   })
 
   test.each(ofMoves.releases())(
-    'of %s has its keys, and waits for the last step',
+    'written by %s keeps its keys and awaits --finish',
     async (release) => {
       const written = await ofMoves.unpack(release, { into: directory })
       await using member = await start(await planOne())
@@ -113,7 +113,7 @@ describe('the new cluster of an unfinished move', () => {
   )
 })
 
-test('storage-level reads the log, the snapshot and the hard state of b8cb77c', async () => {
+test('storage-level reads the log, snapshot and hard state written by b8cb77c', async () => {
   await ofMembers.unpack('b8cb77c', { into: directory })
   await using storage = levelStorage({ location: join(directory, 'infra1/raft') })
   const { hardState, snapshot, compacted, lastIndex } = await storage.load()

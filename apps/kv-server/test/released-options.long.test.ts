@@ -21,7 +21,7 @@ async function listOptions(command: string): Promise<string[]> {
   return found
 }
 
-test('every subcommand exists, and every flag of a command', async () => {
+test('every released subcommand and flag exists', async () => {
   const present: string[] = []
   for (const command of COMMANDS.keys()) present.push(...(await listOptions(command)))
   released.maybeRecord(present)

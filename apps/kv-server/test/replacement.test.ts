@@ -20,7 +20,7 @@ function configOf(...flags: string[]): ServerConfig {
   return resolveConfig(line.settings)
 }
 
-test('the error of a member that lost its log has the commands with its ID, name and URLs', async () => {
+test('the lost-log error lists replacement commands with the member ID, name and URLs', async () => {
   const config = configOf(
     '--name=my member',
     '--initial-advertise-peer-urls=http://10.0.0.1:2380',
@@ -40,12 +40,12 @@ test('the error of a member that lost its log has the commands with its ID, name
   expect(await howToReplace(config, older)).toContain('with `coracle` in place of `etcdctl`')
 })
 
-test('the error of an only member suggests a snapshot', async () => {
+test('the error suggests a snapshot restore for a single-member cluster', async () => {
   const damaged = new StorageError('CORRUPT', 'is damaged', { location: dataDir })
   expect(await howToReplace(configOf(), damaged)).toContain('coracle snapshot restore')
 })
 
-test('a full disk or a port in use is no reason to replace a member', async () => {
+test('does not suggest replacing a member for a full disk or a port conflict', async () => {
   const full = new StorageError('IO_FAILED', 'cannot be written', { location: dataDir })
   expect(await howToReplace(configOf(), full)).toBe('')
   expect(await howToReplace(configOf(), new Error('EADDRINUSE'))).toBe('')

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startCluster } from './members.ts'
 
-test('only the member that was called logs, also for the console, and before it stops', async () => {
+test('only the receiving member logs API and console requests, and it flushes before exit', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const pathOf = (place: number): string => join(directory, `${place}.log`)

@@ -69,7 +69,7 @@ function restoredOf({ plan }: TestMember): string {
   return `${plan.dataDir}.restored`
 }
 
-describe('restored with nothing but a directory', () => {
+describe('restore with only --data-dir', () => {
   test('a member starts with its previous flags, and restarts', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
@@ -89,7 +89,7 @@ describe('restored with nothing but a directory', () => {
     await expectAllHold(cluster.members, 'kept/', new Map([...DATA, ['kept/new', '3']]))
   })
 
-  test('three members with the same snapshot form a cluster by their flags', async () => {
+  test('three members restored from one snapshot form a cluster using their startup flags', async () => {
     await using cluster = await planned(3)
     for (const member of cluster.members) restore(restoredOf(member))
     await start(cluster)
@@ -107,8 +107,8 @@ test('--force-new-cluster starts a one-member cluster from a restored snapshot',
   await expectAllHold([member], 'kept/', DATA)
 })
 
-describe('restored with names and URLs', () => {
-  test("members start with the flags of etcd's guide: names and URLs", async () => {
+describe('restore with member names and URLs', () => {
+  test('members start with the name and URL flags from the etcd guide', async () => {
     await using cluster = await planned(3)
     const initial = /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/
     for (const member of cluster.members) {
@@ -132,7 +132,7 @@ describe('restored with names and URLs', () => {
     }
   })
 
-  test('a one-member cluster may have another name after the restore', async () => {
+  test('the only member of a cluster can be renamed after a restore', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
     const url = 'https://127.0.0.1:2380'
@@ -155,7 +155,7 @@ describe('restored with names and URLs', () => {
     await start(cluster)
   })
 
-  test('one that is known to a running cluster does not start, because it has lost its votes', async () => {
+  test('a restored member cannot rejoin a running cluster, because it lost its votes', async () => {
     await using cluster = await startCluster()
     const [member] = cluster.members as [TestMember]
     await member.kill()
@@ -171,26 +171,23 @@ test.each([
   ['an older snapshot', 'tcp', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
   ['an older snapshot, and no names', 'tcp', /^--name=/],
   ['no snapshot', 'grpc', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
-])(
-  'of three restored members, the one with %s is refused, over %s',
-  async (what, transport, given) => {
-    await using cluster = await planned(3)
-    const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
-    const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
-    for (const member of others) restore(restoredOf(member), ...flagsOf(member))
-    if (what !== 'no snapshot')
-      coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
-    await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
-      /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
-    )
-    await Promise.all(others.map((member) => member.ready()))
-    await expectAllHold(others, 'kept/', DATA)
-    const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
-    expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
-      'at revision 3, but this member',
-    )
-  },
-)
+])('rejects one of three members if restored with %s, over %s', async (what, transport, given) => {
+  await using cluster = await planned(3)
+  const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
+  const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
+  for (const member of others) restore(restoredOf(member), ...flagsOf(member))
+  if (what !== 'no snapshot')
+    coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
+  await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
+    /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
+  )
+  await Promise.all(others.map((member) => member.ready()))
+  await expectAllHold(others, 'kept/', DATA)
+  const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
+  expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
+    'at revision 3, but this member',
+  )
+})
 
 test('a member joins a restored cluster', async () => {
   await using cluster = await planned(2)
@@ -206,7 +203,7 @@ test('a member joins a restored cluster', async () => {
 })
 
 test.runIf(process.getuid?.() === 0)(
-  'what root restores belongs to the owner of the data directory',
+  'restoring as root assigns the files to the data directory owner',
   async () => {
     const dataDir = join(old.directory, 'of-a-service')
     await mkdir(dataDir)
@@ -219,7 +216,7 @@ test.runIf(process.getuid?.() === 0)(
 )
 
 test.runIf(process.getuid?.() === 0 && isInstalled('setpriv'))(
-  'root restores in a container that may not give files away',
+  'restoring as root works in a container that does not permit chown',
   async () => {
     const dataDir = join(old.directory, 'of-a-volume')
     await mkdir(dataDir)
@@ -230,7 +227,7 @@ test.runIf(process.getuid?.() === 0 && isInstalled('setpriv'))(
   },
 )
 
-test('a member does not start from an interrupted restore, which can be repeated', async () => {
+test('an interrupted restore prevents startup and can be retried', async () => {
   await using cluster = await planned(1)
   const [member] = cluster.members as [TestMember]
   const dataDir = restoredOf(member)
@@ -247,7 +244,7 @@ test('a member does not start from an interrupted restore, which can be repeated
   await expectAllHold(cluster.members, 'kept/', DATA)
 })
 
-test('the status is printed in the formats of etcdutl', () => {
+test('prints the status in etcdutl formats', () => {
   const [hash, revision, keys, size] = coracle('snapshot', 'status', file).stdout.trim().split(', ')
   expect(coracle('snapshot', 'status', file, '-w', 'table').stdout.split('\n')[3]).toMatch(
     new RegExp(`^\\| +${hash} \\| +${revision} \\| +${keys} \\| +${size} \\|$`),

@@ -22,7 +22,7 @@ describe('on a pipe', () => {
 })
 
 describe('on a terminal', () => {
-  test('the table is updated in place, below all lines', () => {
+  test('the table is updated in place at the bottom of the output', () => {
     const { stream, text } = output(true)
     const screen = openScreen(stream)
     screen.show(['a', 'b'])
@@ -35,7 +35,7 @@ describe('on a terminal', () => {
   })
 })
 
-test('a bar shows the progress of each part on a terminal, and disappears', () => {
+test('shows a progress bar for each phase on a terminal, then clears it', () => {
   const { stream, text } = output(true)
   {
     using bar = progressBar(Object.assign(stream, { columns: 80 }))
@@ -49,7 +49,7 @@ test('a bar shows the progress of each part on a terminal, and disappears', () =
   expect(pipe.text()).toBe('')
 })
 
-test('the table shows every member, also one that does not respond', () => {
+test('the table includes unresponsive members', () => {
   const up: Row = { name: 'infra1', role: 'leader', term: 2, revision: 10, pid: 7, url: 'http://a' }
   const down: Row = {
     name: 'infra2',

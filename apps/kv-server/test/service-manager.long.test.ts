@@ -40,7 +40,7 @@ test.runIf(process.platform === 'linux').each(['in the file system', 'with an ab
 )
 
 test.runIf(process.platform === 'linux')(
-  'a removed member ends its start before it exits, so that systemd does not start it again',
+  'a removed member completes startup before exiting, so that systemd does not restart it',
   async () => {
     await using cluster = await startCluster({ size: 1 })
     const [member] = cluster.members as [TestMember]
@@ -58,7 +58,7 @@ test.runIf(process.platform === 'linux')(
 test.each([
   ['is', /^<2>\{"level":"fatal"/m],
   ['is not', /^\{"level":"fatal"/m],
-])('a line has a priority only for the journal, which stderr %s', async (is, line) => {
+])('adds priority prefixes only for journald (stderr %s)', async (is, line) => {
   await using cluster = await startCluster({ size: 1 })
   const [{ flags }] = cluster.members as [TestMember]
   const path = join(cluster.directory, 'journal')
@@ -73,7 +73,7 @@ test.each([
   expect(await readFile(path, 'utf8')).toMatch(line)
 })
 
-test('a failed notification is a warning, and the member serves clients', async () => {
+test('a member logs a warning and keeps serving if notification fails', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [{ flags, process: first }] = cluster.members as [TestMember]
   await first[Symbol.asyncDispose]()
@@ -103,7 +103,7 @@ test.runIf(isInstalled('systemd-analyze')).for(['coracle.service', 'coracle-back
   },
 )
 
-test('the unit allows the protection keys of V8, and no system call kills the member', async () => {
+test('the unit allows V8 memory protection keys and does not kill the member on a blocked system call', async () => {
   const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
   expect(unit).toMatch(/^SystemCallFilter=.* @pkey$/m)
   expect(unit).toMatch(/^SystemCallErrorNumber=EPERM$/m)

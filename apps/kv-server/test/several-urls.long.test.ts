@@ -70,7 +70,7 @@ test('one port serves clients with and without TLS', async () => {
 })
 
 test.each(['tcp', 'grpc'])(
-  'a member that is unreachable at one URL is reached at another, over %s',
+  'falls back to another peer URL if one is unreachable, over %s',
   async (transport) => {
     await using cluster = await createCluster({ flags: [`--peer-transport=${transport}`] })
     await Promise.all(cluster.members.map((member) => member.kill()))
@@ -124,7 +124,7 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test('URLs of a member are changed to several, and to one again', async () => {
+test('updates a member from one peer URL to several and back', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.ready()

@@ -31,7 +31,7 @@ async function startPeer(delayMs: number, respond: () => object): Promise<string
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-test('a member that has lost its data is rejected by a distant cluster', async () => {
+test('a member that lost its data is rejected even over a high-latency link', async () => {
   const own = 'http://localhost:2380'
   const peer = await startPeer(1_100, (): ClusterView => ({
     format: 1,
@@ -45,7 +45,7 @@ test('a member that has lost its data is rejected by a distant cluster', async (
   await expect(bootstrapOrJoin(config, null)).rejects.toThrow('has already been bootstrapped')
 })
 
-test('the corruption check waits longer for peers if the store takes long to hash', async () => {
+test('the corruption check extends its peer timeout when hashing is slow', async () => {
   const address = await startPeer(5_100, () => ({ hash: 1, revision: 1, compactRevision: 0 }))
   vi.useFakeTimers({ toFake: ['performance'] })
   onTestFinished(() => void vi.useRealTimers())

@@ -44,7 +44,7 @@ async function refusalOf(member: TestMember, flags: readonly string[]): Promise<
   return refused.message
 }
 
-test('serve clients, health checks and peers, and are removed at the end', async () => {
+test('Unix sockets serve clients, health checks and peers, and are removed on shutdown', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
@@ -68,7 +68,7 @@ test('serve clients, health checks and peers, and are removed at the end', async
   expect([clients, metrics, peers].filter((path) => existsSync(path))).toEqual([])
 })
 
-test('replace a stale socket, and no other file', async () => {
+test('replaces a stale socket but no other kind of file', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
@@ -100,7 +100,7 @@ test('replace a stale socket, and no other file', async () => {
   expect(await refusalOf(member, [`--listen-peer-urls=unix://${nowhere}`])).toContain(nowhere)
 })
 
-test.each(['tcp', 'grpc'])('connect the members of a cluster, over %s', async (transport) => {
+test.each(['tcp', 'grpc'])('members connect through Unix sockets over %s', async (transport) => {
   await using cluster = await createCluster({ flags: [`--peer-transport=${transport}`] })
   await Promise.all(cluster.members.map((member) => member.kill()))
   const urlOf = ({ plan }: TestMember): string =>

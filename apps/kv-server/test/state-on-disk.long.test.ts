@@ -84,7 +84,7 @@ describe('a member with a full disk', () => {
     return { member, acknowledged, makeSpace: () => rm(marker) }
   }
 
-  test('says so, serves reads, and continues when there is space', async () => {
+  test('reports the error, serves reads and recovers when space is freed', async () => {
     await using cluster = await startCluster({ size: 1 })
     const { member, acknowledged, makeSpace } = await fillDisk(cluster)
     await member.logged(({ level, msg }) => level === 'error' && msg.includes('the disk is full'))
@@ -97,7 +97,7 @@ describe('a member with a full disk', () => {
     await expectAllHold([member], 'key/', await fill(member, 100))
   })
 
-  test('shuts down gracefully, and has lost nothing', async () => {
+  test('shuts down gracefully without data loss', async () => {
     await using cluster = await startCluster({ size: 1 })
     const { member, acknowledged } = await fillDisk(cluster)
     member.process.disconnect()
@@ -107,7 +107,7 @@ describe('a member with a full disk', () => {
   })
 })
 
-test('a failed fsync in the background stops the member, which names the file and has lost nothing', async () => {
+test('a background fsync failure stops the member and reports the file, without data loss', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const fixture = new URL('failing-sync.fixture.js', import.meta.url).href
@@ -123,7 +123,7 @@ test('a failed fsync in the background stops the member, which names the file an
   await expectAllHold([member], 'key/', acknowledged)
 })
 
-test('a corrupted file stops the member, which names it, and one command repairs it', async () => {
+test('a member stops and reports a corrupt file, and `repair` fixes it', async () => {
   await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
   const [damaged, other] = cluster.members as [TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -155,7 +155,7 @@ test('a corrupted file stops the member, which names it, and one command repairs
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
-test('a repair names a damaged source, and leaves the state on its own disk', async () => {
+test('repair reports a corrupt source and keeps the state on its dedicated volume', async () => {
   await using cluster = await startCluster()
   const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -181,7 +181,7 @@ test('a repair names a damaged source, and leaves the state on its own disk', as
   await expectAllHold([member, sound], 'key/', acknowledged)
 })
 
-test('with users and an open peer port, a repair needs the password of root, and no quorum', async () => {
+test('with auth enabled and no peer certificates, repair requires the root password but no quorum', async () => {
   await using cluster = await startCluster({ size: 2, flags: ['--bcrypt-cost=4'] })
   const [member, source] = cluster.members as [TestMember, TestMember]
   for (const name of ['root', 'guest'])
@@ -199,7 +199,7 @@ test('with users and an open peer port, a repair needs the password of root, and
 })
 
 test.each(['tcp', 'grpc'])(
-  'a member that was away keeps the files that it has, over %s',
+  'a lagging member reuses its existing files when installing a snapshot over %s',
   async (transport) => {
     const flags = ['--snapshot-catchup-entries=1', `--peer-transport=${transport}`]
     await using cluster = await startCluster({ flags })
@@ -218,7 +218,7 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test('dbSize is what the files take, and a defragmentation returns the unused part', async () => {
+test('dbSize matches the file sizes, and defragmentation reclaims unused space', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const expectMegabytes = async (size: number, inUse: number): Promise<void> => {

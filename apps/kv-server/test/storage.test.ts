@@ -14,7 +14,7 @@ test.each([
   ['file', 'level', 'manifest'],
   ['level', 'file', 'CURRENT'],
 ] as const)(
-  'a data directory begun with --storage=%s keeps it with --storage=%s',
+  'a data directory created with --storage=%s keeps its backend when opened with --storage=%s',
   async (storage, other, file) => {
     const hardState = { term: 7, votedFor: 'a', commitIndex: 0 }
     {
@@ -32,7 +32,7 @@ test.each([
   },
 )
 
-test('a log that is gone is refused with either storage', async () => {
+test('both storage backends reject a missing log', async () => {
   for (const storage of ['file', 'level'] as const) {
     await using lost = await openStorage({ dataDir, storage, fsync: true })
     await expect(lost.load()).rejects.toMatchObject({ code: 'CORRUPT' })

@@ -35,8 +35,8 @@ function shownOf(args: readonly string[], awaited: string): Promise<string> {
   })
 }
 
-describe.runIf(hasTerminals())('at a terminal', () => {
-  test('a member logs readable text and prints the first commands', async () => {
+describe.runIf(hasTerminals())('on a terminal', () => {
+  test('a member prints human-readable logs and quick start commands', async () => {
     const [client, peer] = await freePorts(2)
     const flags = [
       `--listen-client-urls=http://127.0.0.1:${client}`,
@@ -51,7 +51,7 @@ describe.runIf(hasTerminals())('at a terminal', () => {
     expect(shown).toMatch(/stopped\n$/)
   })
 
-  test('a cluster is ready when all of its members are, and stops after them', async () => {
+  test('`coracle cluster` waits for all members on startup and shutdown', async () => {
     const ports = await freePorts(6)
     const flags = [
       `--client-ports=${ports.slice(0, 3).join()}`,

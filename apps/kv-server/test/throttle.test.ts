@@ -26,7 +26,7 @@ test.each([
   expect(workMs / (times.active + times.idle)).toBeCloseTo(share, 2)
 })
 
-test('several transfers rest together', () => {
+test('concurrent transfers pause together', () => {
   const { throttle } = loopUnder(1)
   const rest = throttle()
   expect(rest).toBeInstanceOf(Promise)

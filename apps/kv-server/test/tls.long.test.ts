@@ -90,7 +90,7 @@ function get(url: string, options: { ca: string; cert?: string; key?: string }):
 }
 
 describe.each(['tcp', 'grpc'])(
-  'three members with mutual TLS on both sides, over %s',
+  'three members with client and peer mutual TLS, over %s',
   (transport) => {
     let cluster: TestCluster
     beforeAll(async () => {
@@ -106,37 +106,28 @@ describe.each(['tcp', 'grpc'])(
     const endpoints = (): string =>
       cluster.members.map(({ address }) => `https://${address}`).join(',')
 
-    test('serve clients with a certificate of the CA, and forward requests to each other', async () => {
+    test('serve clients with a CA-signed certificate and forward requests to each other', async () => {
       const [a, b] = cluster.members
       await a?.client.put('key', 'value')
       expect(await listTexts(b!.client, 'key')).toEqual(new Map([['key', 'value']]))
     })
 
-    test.runIf(isInstalled('etcdctl'))(
-      'forward the lease calls of etcdctl to the leader',
-      async () => {
-        await cluster.members[0]?.client.put('key', 'value')
-        for (const { address } of cluster.members) {
-          const run = (...args: string[]): Promise<string> =>
-            etcdctl(`https://${address}`, [...by(client), ...args])
-          const [, lease = ''] = (await run('lease', 'grant', '60')).split(' ')
-          expect(await run('lease', 'timetolive', lease)).toContain('granted with TTL(60s)')
-          expect(await run('get', 'key')).toBe('key\nvalue\n')
-        }
-        const health = await etcdctl(endpoints(), [
-          ...by(client),
-          'endpoint',
-          'health',
-          '-w',
-          'json',
-        ])
-        expect(JSON.parse(health)).toMatchObject([
-          { health: true },
-          { health: true },
-          { health: true },
-        ])
-      },
-    )
+    test.runIf(isInstalled('etcdctl'))('forward etcdctl lease requests to the leader', async () => {
+      await cluster.members[0]?.client.put('key', 'value')
+      for (const { address } of cluster.members) {
+        const run = (...args: string[]): Promise<string> =>
+          etcdctl(`https://${address}`, [...by(client), ...args])
+        const [, lease = ''] = (await run('lease', 'grant', '60')).split(' ')
+        expect(await run('lease', 'timetolive', lease)).toContain('granted with TTL(60s)')
+        expect(await run('get', 'key')).toBe('key\nvalue\n')
+      }
+      const health = await etcdctl(endpoints(), [...by(client), 'endpoint', 'health', '-w', 'json'])
+      expect(JSON.parse(health)).toMatchObject([
+        { health: true },
+        { health: true },
+        { health: true },
+      ])
+    })
 
     test('serve HTTPS on the same port', async () => {
       const [{ address } = { address: '' }] = cluster.members
@@ -149,7 +140,7 @@ describe.each(['tcp', 'grpc'])(
       await expect(get(`https://${address}/health`, { ca })).rejects.toThrow(HUNG_UP)
     })
 
-    test('open WebSockets on the same port', async () => {
+    test('accept WebSocket connections on the same port', async () => {
       const [{ address } = { address: '' }] = cluster.members
       const socket = new WebSocket(`wss://${address}/v3/watch`, { ca: authority.ca, ...client })
       await once(socket, 'open')
@@ -162,19 +153,22 @@ describe.each(['tcp', 'grpc'])(
       await closed
     })
 
-    test.runIf(isInstalled('etcdctl'))('refuse strangers, and are refused by them', async () => {
-      const other = stranger.issue({ commonName: 'root', hosts: [] })
-      const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
-      const ask = (flags: readonly string[]): Promise<string> =>
-        etcdctl(endpoints(), [...flags, ...impatient])
-      await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
-      await expect(ask(by(other))).rejects.toThrow(GAVE_UP)
-      await expect(ask(by(client, stranger))).rejects.toThrow(GAVE_UP)
-      await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow(
-        GAVE_UP,
-      )
-      await cluster.members[0]?.logged(({ msg }) => msg === 'rejected connection')
-    })
+    test.runIf(isInstalled('etcdctl'))(
+      'fail the handshake if either side is untrusted',
+      async () => {
+        const other = stranger.issue({ commonName: 'root', hosts: [] })
+        const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
+        const ask = (flags: readonly string[]): Promise<string> =>
+          etcdctl(endpoints(), [...flags, ...impatient])
+        await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
+        await expect(ask(by(other))).rejects.toThrow(GAVE_UP)
+        await expect(ask(by(client, stranger))).rejects.toThrow(GAVE_UP)
+        await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow(
+          GAVE_UP,
+        )
+        await cluster.members[0]?.logged(({ msg }) => msg === 'rejected connection')
+      },
+    )
   },
 )
 
@@ -249,7 +243,7 @@ describe('certificates on disk', () => {
   test.each([
     ['missing', '/nowhere.pem', /^\/nowhere\.pem cannot be read: ENOENT/],
     ['no certificates', null, /contains no certificate; see --cert-file/],
-  ])('that are %s prevent the start: one line, exit code 1', async (_, path, why) => {
+  ])('fail startup with a one-line error and exit code 1 if they are %s', async (_, path, why) => {
     const { keyFile } = authority.issue({ as: 'bad' })
     const certFile = path ?? authority.write('empty.pem', 'nothing')
     await using cluster = await createCluster({
@@ -262,8 +256,8 @@ describe('certificates on disk', () => {
   })
 })
 
-describe('clients over TLS', () => {
-  test('and others without, at addresses of their own; and HTTP apart from gRPC', async () => {
+describe('TLS clients', () => {
+  test('can use separate listeners from plaintext clients, and separate HTTP and gRPC ports', async () => {
     const { certFile, keyFile } = authority.issue({ as: 'mixed' })
     const [plain = 0, http = 0] = await freePorts(2)
     await using cluster = await startCluster({
@@ -292,21 +286,24 @@ describe('clients over TLS', () => {
     ).rejects.toThrow(HUNG_UP)
   })
 
-  test.runIf(isInstalled('etcdctl'))('are users by the names in their certificates', async () => {
-    const server = authority.issue({ as: 'users' })
-    const { cluster, member } = await startOne(clientFlags(server), {
-      tls: { ca: authority.ca, cert: client.cert, key: client.key },
-    })
-    await using _ = cluster
-    const run = (who: Files, ...args: string[]): Promise<string> =>
-      etcdctl(`https://${member.address}`, [...by(who), ...args])
-    await run(client, 'user', 'add', 'root', '--no-password')
-    await run(client, 'user', 'grant-role', 'root', 'root')
-    await run(client, 'auth', 'enable')
-    expect(await run(client, 'put', 'a', '1')).toBe('OK\n')
-    const nobody = authority.issue({ commonName: 'nobody', hosts: [] })
-    await expect(run(nobody, 'put', 'a', '2')).rejects.toThrow('permission denied')
-  })
+  test.runIf(isInstalled('etcdctl'))(
+    'are authenticated by the certificate common name',
+    async () => {
+      const server = authority.issue({ as: 'users' })
+      const { cluster, member } = await startOne(clientFlags(server), {
+        tls: { ca: authority.ca, cert: client.cert, key: client.key },
+      })
+      await using _ = cluster
+      const run = (who: Files, ...args: string[]): Promise<string> =>
+        etcdctl(`https://${member.address}`, [...by(who), ...args])
+      await run(client, 'user', 'add', 'root', '--no-password')
+      await run(client, 'user', 'grant-role', 'root', 'root')
+      await run(client, 'auth', 'enable')
+      expect(await run(client, 'put', 'a', '1')).toBe('OK\n')
+      const nobody = authority.issue({ commonName: 'nobody', hosts: [] })
+      await expect(run(nobody, 'put', 'a', '2')).rejects.toThrow('permission denied')
+    },
+  )
 
   test('must have a certificate with an allowed host name', async () => {
     const server = authority.issue({ as: 'allowed' })
@@ -327,7 +324,7 @@ describe('clients over TLS', () => {
   })
 })
 
-test('a client with a revoked certificate is rejected, and no other client, even if the list has expired', async () => {
+test('rejects only revoked client certificates, even if the CRL has expired', async () => {
   const lost = authority.issue({ commonName: 'lost', hosts: [] })
   const kept = authority.issue({ commonName: 'kept', hosts: [] })
   const old = { nextUpdate: new Date(Date.now() - 3_600_000) }
@@ -362,7 +359,7 @@ test('a member whose certificate has no allowed common name is rejected', async 
 })
 
 test.each(['tcp', 'grpc'])(
-  'members with different CAs reject each other, and log the subject of the certificate: over %s',
+  'members with different CAs reject each other and log the certificate subject, over %s',
   async (transport) => {
     const good = authority.issue({ as: `good-${transport}` })
     const strange = stranger.issue({ commonName: 'strange' })
@@ -380,50 +377,47 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test.each(['tcp', 'grpc'])(
-  'a repair needs the certificate of a member: over %s',
-  async (transport) => {
-    const flags = peerFlags(authority.issue({ as: `repaired-${transport}` }))
-    await using cluster = await startCluster({
-      secure: { peers: true },
-      flags: [...flags, `--peer-transport=${transport}`],
-    })
-    const [damaged, other] = cluster.members as [TestMember, TestMember]
-    const { dataDir } = damaged.plan
-    const command = [
-      'repair',
-      `--data-dir=${dataDir}`,
-      `--from=https://127.0.0.1:${other.plan.peerPort}`,
-    ]
-    const repair = (tls: readonly string[]) =>
-      promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
-    await other.client.put('key', '1')
-    const auth = async (path: string, request: object, authorization: string = '') => {
-      const options = { method: 'POST', body: JSON.stringify(request), headers: { authorization } }
-      const response = await fetch(`http://${other.address}/v3/auth/${path}`, options)
-      expect(response.status).toBe(200)
-      return (await response.json()) as { readonly token: string }
-    }
-    const root = { name: 'root', password: 'not needed' }
-    await auth('user/add', root)
-    await auth('user/grant', { user: 'root', role: 'root' })
-    await auth('enable', {})
-    await damaged.kill()
-    await rm(join(dataDir, 'state'), { recursive: true })
-    await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
-      'not repaired',
-    )
-    await repair(flags)
-    expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
-    await damaged.restart()
-    expect(other.logText()).not.toContain('the peer port is open')
-    await auth('disable', {}, (await auth('authenticate', root)).token)
-    await until('the repaired member needs no user', () =>
-      listTexts(damaged.client, 'key').catch(() => null),
-    )
-    await expectAllHold([damaged], 'key', new Map([['key', '1']]))
-  },
-)
+test.each(['tcp', 'grpc'])('repair requires a peer certificate, over %s', async (transport) => {
+  const flags = peerFlags(authority.issue({ as: `repaired-${transport}` }))
+  await using cluster = await startCluster({
+    secure: { peers: true },
+    flags: [...flags, `--peer-transport=${transport}`],
+  })
+  const [damaged, other] = cluster.members as [TestMember, TestMember]
+  const { dataDir } = damaged.plan
+  const command = [
+    'repair',
+    `--data-dir=${dataDir}`,
+    `--from=https://127.0.0.1:${other.plan.peerPort}`,
+  ]
+  const repair = (tls: readonly string[]) =>
+    promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
+  await other.client.put('key', '1')
+  const auth = async (path: string, request: object, authorization: string = '') => {
+    const options = { method: 'POST', body: JSON.stringify(request), headers: { authorization } }
+    const response = await fetch(`http://${other.address}/v3/auth/${path}`, options)
+    expect(response.status).toBe(200)
+    return (await response.json()) as { readonly token: string }
+  }
+  const root = { name: 'root', password: 'not needed' }
+  await auth('user/add', root)
+  await auth('user/grant', { user: 'root', role: 'root' })
+  await auth('enable', {})
+  await damaged.kill()
+  await rm(join(dataDir, 'state'), { recursive: true })
+  await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
+    'not repaired',
+  )
+  await repair(flags)
+  expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
+  await damaged.restart()
+  expect(other.logText()).not.toContain('the peer port is open')
+  await auth('disable', {}, (await auth('authenticate', root)).token)
+  await until('the repaired member needs no user', () =>
+    listTexts(damaged.client, 'key').catch(() => null),
+  )
+  await expectAllHold([damaged], 'key', new Map([['key', '1']]))
+})
 
 test('a request without a certificate is rejected on the peer port', async () => {
   const files = authority.issue({ as: 'member-alone' })
@@ -475,7 +469,7 @@ test('rejected certificates are logged with the address, the subject and the rea
   }
 })
 
-test('a cluster migrates to TLS between members one by one, without downtime', async () => {
+test('enables peer TLS with a rolling restart and no downtime', async () => {
   const files = authority.issue({ as: 'changing' })
   await using cluster = await startCluster({ flags: peerFlags(files) })
   const { members } = cluster
@@ -529,7 +523,7 @@ async function expectRefused(
   await restarted
 }
 
-test('a connection that closes before the handshake is not said to distrust the certificate', async () => {
+test('does not report a certificate trust error if the connection closes before the handshake', async () => {
   const files = authority.issue({ as: 'probed' })
   await using cluster = await startCluster({
     size: 1,

@@ -80,7 +80,7 @@ test('put, get and del', async () => {
   expect(await outputOf('get a --from-key --count-only')).toBe('1\n')
 })
 
-test('a megabyte of any bytes passes through pipes; a reader may leave early', async () => {
+test('pipes a megabyte of binary data and tolerates a closed output pipe', async () => {
   const value = Buffer.from(Array.from({ length: 1 << 20 }, (_, i) => i % 256))
   await outputOf('put big', value)
   expect((await outputOf('get big --print-value-only')) === `${value.toString('latin1')}\n`).toBe(
@@ -91,7 +91,7 @@ test('a megabyte of any bytes passes through pipes; a reader may leave early', a
   expect(await ended).toMatchObject({ code: 0, stderr: '' })
 })
 
-test.runIf(hasTerminals())('a terminal gets no control characters', async () => {
+test.runIf(hasTerminals())('escapes control characters on a terminal', async () => {
   await server.client.put('a\x07', '\x1b[1m')
   const line = `${process.execPath} ${builtProgram('main')} get a --prefix`
   const { stdout } = await startAtTerminal(line).ended
@@ -107,7 +107,7 @@ test
     'del none -w json',
     'member list',
     'member list -w json',
-  ])('%s prints what etcdctl prints', async (line) => {
+  ])('%s matches etcdctl output', async (line) => {
   await server.client.put('b', '')
   await server.client.put('a', Buffer.from('ff1b220ac3a9', 'hex'), {
     lease: await server.client.leases.grant(600),
@@ -126,14 +126,14 @@ test.each([
   expect(await run(line)).toMatchObject(failure(2, text))
 })
 
-test('without a server, it says what it tried and how to start one', async () => {
+test('reports the endpoints tried and how to start a server if none is reachable', async () => {
   const [port] = await freePorts(1)
   const ended = await run(`put a 1 --endpoints=127.0.0.1:${port} --command-timeout=200ms`)
   expect(ended).toMatchObject(failure(1, `127.0.0.1:${port}`))
   expect(ended.stderr).toMatch(/Nothing was changed.* cluster\n$/s)
 })
 
-test('certificates and passwords', async () => {
+test('authenticates with certificates and passwords', async () => {
   using authority = new Authority()
   const { cert, key, certFile, keyFile } = authority.issue()
   const tls = { cert, key, ca: authority.ca }
@@ -179,7 +179,7 @@ test('watch prints changes, runs a program for each, and reports a compaction', 
   )
 })
 
-test('watch says where to resume when a value is too long for its program', async () => {
+test('watch prints the resume revision if a value is too large to pass to the child process', async () => {
   const { revision } = await server.client.put('a', 'x'.repeat(1_400_000))
   const { ended } = start(`watch a --rev ${revision} --`, process.execPath, '-e', '')
   expect((await ended).stderr).toMatch(new RegExp(`too long.*--rev=${revision} resumes`))
@@ -188,7 +188,7 @@ test('watch says where to resume when a value is too long for its program', asyn
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
-  test('holds until a signal; a program gets the token, and gives the exit code', async () => {
+  test('holds the lock until signalled, or passes the token to a child and returns its exit code', async () => {
     const first = start('lock /x/a --ttl 600')
     await first.printed('/x/a/')
     const second = start(
@@ -211,7 +211,7 @@ describe('lock', () => {
     process.on("SIGTERM", () => process.exit(3)).stdin.resume()
     console.log(process.ppid + " listens")`
 
-  test('passes every signal on, and holds the lock until the program has exited', async () => {
+  test('forwards signals and holds the lock until the child exits', async () => {
     const holder = start('lock /x/a --', process.execPath, '-e', LISTENER)
     await holder.printed('listens')
     for (const name of ['SIGINT', 'SIGHUP'] as const) {
@@ -224,7 +224,7 @@ describe('lock', () => {
     expect(await count()).toBe(0)
   })
 
-  test.runIf(hasTerminals())('Ctrl-C reaches the program once', async () => {
+  test.runIf(hasTerminals())('delivers Ctrl-C to the child only once', async () => {
     const node = process.execPath
     const line = `exec ${node} ${builtProgram('main')} lock /x/a -- ${node} -e '${LISTENER}'`
     const terminal = startAtTerminal(line)
@@ -250,24 +250,27 @@ describe('lock', () => {
   /** A shell script whose subprocess keeps stdout open until SIGTERM. */
   const SCRIPT = `sh -c "trap \\"echo ended; exit\\" TERM; echo runs; while :; do sleep 0.05; done"; :`
 
-  test('ends the running step of a script when the lock is lost', async () => {
+  test('terminates descendant processes when the lock is lost', async () => {
     const holder = start('lock /x/a -- sh -c', SCRIPT)
     await holder.printed('runs')
     await server.client.delete({ prefix: '/x/a/' })
     expect(await holder.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('ended') })
   })
 
-  test.runIf(hasTerminals())('also on a terminal, which the script can still use', async () => {
-    const script = `: </dev/tty && ${SCRIPT}`
-    const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
-    const log = join(temporaryFolder(), 'typescript')
-    const terminal = startProgram('script', ['-qec', line, log], variables())
-    await terminal.printed('runs')
-    await server.client.delete({ prefix: '/x/a/' })
-    expect(await terminal.printed('is lost')).toContain('ended')
-  })
+  test.runIf(hasTerminals())(
+    'terminates descendants on a terminal without detaching the script from it',
+    async () => {
+      const script = `: </dev/tty && ${SCRIPT}`
+      const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
+      const log = join(temporaryFolder(), 'typescript')
+      const terminal = startProgram('script', ['-qec', line, log], variables())
+      await terminal.printed('runs')
+      await server.client.delete({ prefix: '/x/a/' })
+      expect(await terminal.printed('is lost')).toContain('ended')
+    },
+  )
 
-  test('a program does not outlive a holder that is killed', async () => {
+  test('terminates the child if the lock process is killed', async () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
@@ -278,7 +281,7 @@ describe('lock', () => {
     expect((await holder.ended).stdout).toContain('ended')
   })
 
-  test('holds the lock until the step has ended, if a script handles SIGTERM and exits', async () => {
+  test('holds the lock until descendants exit if the script traps SIGTERM', async () => {
     const cleanUp = 'sleep 0.5; kill -0 $0 && echo still held; exit'
     const step = `sh -c 'trap "${cleanUp}" TERM; echo runs; while :; do sleep 0.05; done' $PPID`
     const holder = start('lock /x/a -- sh -c', `trap 'exit 3' TERM; ${step} & wait`)
@@ -287,7 +290,7 @@ describe('lock', () => {
     expect(await holder.ended).toMatchObject({ code: 3, stdout: 'runs\nstill held\n' })
   })
 
-  test('says that a program is missing', async () => {
+  test('reports a missing program', async () => {
     expect(await run('lock /x/a -- nowhere')).toMatchObject(failure(1, 'no such program'))
   })
 })
@@ -295,7 +298,7 @@ describe('lock', () => {
 test.each([
   ['lock', 'lock /x/a'],
   ['watch', 'watch a --rev REVISION'],
-])('without a terminal, as under nohup, %s and its program survive SIGHUP', async (_, line) => {
+])('%s and its child ignore SIGHUP without a terminal', async (_, line) => {
   const { revision } = await server.client.put('a', '1')
   const { child, printed } = start(
     `${line.replace('REVISION', String(revision))} -- sh -c`,
@@ -310,7 +313,7 @@ describe('snapshot save', () => {
   const isWhole = (bytes: Buffer): boolean =>
     createHash('sha256').update(bytes.subarray(0, -32)).digest().equals(bytes.subarray(-32))
 
-  test('replaces the file behind links, also one that is new, and keeps the links', async () => {
+  test('follows and preserves symlinks, including dangling ones', async () => {
     const folder = temporaryFolder()
     symlinkSync('backup.db', join(folder, 'today'))
     symlinkSync(join(folder, 'today'), join(folder, 'latest'))
@@ -320,7 +323,7 @@ describe('snapshot save', () => {
     expect(readdirSync(folder).toSorted()).toEqual(['backup.db', 'latest', 'today'])
   })
 
-  test('streams to a named pipe behind a link', async () => {
+  test('streams to a named pipe through a symlink', async () => {
     const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryFolder(), name))
     execFileSync('mkfifo', [pipe!])
     symlinkSync(pipe!, link!)
@@ -329,62 +332,59 @@ describe('snapshot save', () => {
     expect(statSync(link!).isFIFO()).toBe(true)
   })
 
-  test.runIf(process.platform === 'linux')('gives standard output nothing else', async () => {
-    const link = join(temporaryFolder(), 'stdout')
-    symlinkSync('/proc/self/fd/1', link)
-    expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
-    const { child, ended } = start(`snapshot save ${link}`)
-    child.stdout.destroy()
-    expect(await ended).toMatchObject(failure(1, 'got no whole snapshot'))
-  })
+  test.runIf(process.platform === 'linux')(
+    'writes only snapshot data when saving to stdout',
+    async () => {
+      const link = join(temporaryFolder(), 'stdout')
+      symlinkSync('/proc/self/fd/1', link)
+      expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
+      const { child, ended } = start(`snapshot save ${link}`)
+      child.stdout.destroy()
+      expect(await ended).toMatchObject(failure(1, 'got no whole snapshot'))
+    },
+  )
 })
 
-test(
-  'members, backups and the status of a cluster that loses its quorum',
-  { timeout: 120_000 },
-  async () => {
-    await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
-    const [first, second] = cluster.members
-    const at = `--endpoints=${first!.address}`
-    // A slow write during startup can cause a warning for up to a minute.
-    await expect
-      .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
-      .toMatch(/ leader .*The cluster is healthy/s)
+test('manages members, saves snapshots and reports quorum loss', { timeout: 120_000 }, async () => {
+  await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
+  const [first, second] = cluster.members
+  const at = `--endpoints=${first!.address}`
+  // A slow write during startup can cause a warning for up to a minute.
+  await expect
+    .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
+    .toMatch(/ leader .*The cluster is healthy/s)
 
-    const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
-    const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
-    expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
-    const id = /Member +(\w+) added as learner/.exec(added)![1]
-    expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
-    expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(
-      moved,
-    )
-    expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
+  const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+  const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
+  expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
+  const id = /Member +(\w+) added as learner/.exec(added)![1]
+  expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
+  expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(moved)
+  expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
 
-    const file = join(cluster.directory, 'backup.db')
-    expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
-    expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
-    expect(statSync(file).mode & 0o777).toBe(0o600)
-    const saved = readFileSync(file)
+  const file = join(cluster.directory, 'backup.db')
+  expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
+  expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
+  expect(statSync(file).mode & 0o777).toBe(0o600)
+  const saved = readFileSync(file)
 
-    await second!.kill()
-    expect(await run(`${at} status`)).toMatchObject({
-      code: 1,
-      stdout: expect.stringMatching(/no answer.*CRITICAL/s),
-    })
-    const again = await run(
-      `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
-    )
-    expect(again).toMatchObject(failure(1, 'was not written'))
-    expect(readFileSync(file).equals(saved)).toBe(true)
-    expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
-  },
-)
+  await second!.kill()
+  expect(await run(`${at} status`)).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/no answer.*CRITICAL/s),
+  })
+  const again = await run(
+    `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
+  )
+  expect(again).toMatchObject(failure(1, 'was not written'))
+  expect(readFileSync(file).equals(saved)).toBe(true)
+  expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
+})
 
 test.each([
   ['user add root --interactive=false', 'secret \n'],
   ['user add root', 'secret \nsecret \n'],
-])('a password file with a trailing space logs in after %s', async (line, input) => {
+])('accepts a password file with a trailing space after %s', async (line, input) => {
   await using own = await startServer({ listen: ['127.0.0.1:0'] })
   const at = `--endpoints=${own.addresses[0]}`
   expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })

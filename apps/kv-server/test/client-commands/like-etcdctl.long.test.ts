@@ -65,7 +65,7 @@ async function onBoth(prepare: (server: EmbeddedServer) => Promise<unknown>): Pr
   await Promise.all(servers.map(prepare))
 }
 
-describe.runIf(isInstalled('etcdctl'))('prints what etcdctl prints', () => {
+describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
   beforeAll(async () => {
     const start = () => startServer({ listen: ['127.0.0.1:0'], auth: { bcryptCost: 4 } })
     servers = [await start(), await start()]

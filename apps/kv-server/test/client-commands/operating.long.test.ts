@@ -62,12 +62,12 @@ test.each([
   ['user passwd ann --new-user-password=secret', "'--new-user-password=***', see --help"],
   ['get k --usr=ann:secret', "'--usr=***': did you mean --user?"],
   ['get k -uann:secret', "'-uann:***', see --help"],
-])('the error of %s does not repeat the password', async (line, text) => {
+])('redacts the password in the error for %s', async (line, text) => {
   expect((await run(line)).stderr).toBe(`coracle: unknown option ${text}\n`)
 })
 
 test.each(['endpoint health', 'endpoint status', 'defrag'])(
-  '%s reports a failure also if its reader has left',
+  '%s reports a failure even if stdout is closed',
   async (line) => {
     const missing = `unix://${join(tmpdir(), `coracle-test-${randomUUID()}`)}`
     const { child, ended } = start(`${line} --endpoints=${missing} --command-timeout=500ms`)
@@ -95,7 +95,7 @@ test('lease keep-alive renews until the lease is revoked', async () => {
   expect(await ended).toMatchObject({ code: 0, stdout: expect.stringMatching(/or revoked\.\n$/) })
 })
 
-test('elect leads until a signal or a loss, and --listen prints each leader', async () => {
+test('elect runs until signalled or leadership is lost, and --listen prints each leader', async () => {
   const listener = start('elect -l /x/e')
   const first = start('elect /x/e one')
   const one = await first.printed('one\n')
@@ -115,7 +115,7 @@ test('elect leads until a signal or a loss, and --listen prints each leader', as
   expect(one).toMatch(/^\/x\/e\/[\da-f]+\none\n$/)
 })
 
-test('move-leader finds the leader, and a member that is down fails only its own line', async () => {
+test('move-leader finds the leader, and an unreachable member does not affect other endpoints', async () => {
   await using cluster = await startCluster({ listen: ['127.0.0.1:0'] })
   const leader = await cluster.leader()
   const [next, third] = cluster.members.filter((member) => member !== leader)
@@ -159,35 +159,38 @@ describe('with authentication', () => {
     expect(await run('auth enable')).toMatchObject({ code: 0 })
   })
 
-  test('one pipe brings a new password, that of the login, and a transaction', async () => {
+  test('reads the new password, login password and transaction from piped stdin', async () => {
     expect(await run('user add ann --user root', 'n w\nn w\nsecret\n')).toMatchObject({ code: 0 })
     expect((await run('txn --user ann', 'n w\n\n\n\n')).stdout).toBe('SUCCESS\n')
     expect((await run('put k --user root', 'secret\nvalue')).stdout).toBe('OK\n')
     expect(await run('endpoint health --user ann', 'n w\n')).toMatchObject({ code: 0 })
   })
 
-  test.runIf(hasTerminals())('a terminal is asked twice, and shows no password', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
-    onTestFinished(() => rmSync(folder, { recursive: true }))
-    const line = [
-      process.execPath,
-      builtProgram('main'),
-      ...toArguments('user add bob --user root'),
-    ]
-    const terminal = startProgram('script', ['-qec', line.join(' '), join(folder, 'typescript')])
-    for (const [prompt, typed] of [
-      ['Password of bob: ', 'hidden'],
-      ['Type password of bob again for confirmation: ', 'hidden'],
-      ['Password: ', 'secret'],
-    ] as const) {
-      await terminal.printed(prompt)
-      terminal.child.stdin.write(`${typed}\r`)
-    }
-    expect((await terminal.ended).stdout).toMatch(/^(?:.*: \r\n){3}User bob created\r\n$/)
-  })
+  test.runIf(hasTerminals())(
+    'prompts twice for a password on a terminal without echoing it',
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
+      onTestFinished(() => rmSync(folder, { recursive: true }))
+      const line = [
+        process.execPath,
+        builtProgram('main'),
+        ...toArguments('user add bob --user root'),
+      ]
+      const terminal = startProgram('script', ['-qec', line.join(' '), join(folder, 'typescript')])
+      for (const [prompt, typed] of [
+        ['Password of bob: ', 'hidden'],
+        ['Type password of bob again for confirmation: ', 'hidden'],
+        ['Password: ', 'secret'],
+      ] as const) {
+        await terminal.printed(prompt)
+        terminal.child.stdin.write(`${typed}\r`)
+      }
+      expect((await terminal.ended).stdout).toMatch(/^(?:.*: \r\n){3}User bob created\r\n$/)
+    },
+  )
 })
 
-test('every command has a help', async () => {
+test('every command has help text', async () => {
   for (const [name, { mayFollowFlags }] of COMMANDS)
     if (mayFollowFlags && name !== 'snapshot')
       expect((await runInProcess(['help', name])).stdout).toContain(`coracle ${name}`)

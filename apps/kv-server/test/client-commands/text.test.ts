@@ -9,12 +9,12 @@ test.each([
   ['\n\t\r\0', '\n\t\\x0d\\x00', String.raw`"\n\t\r\x00"`],
   ['\u009b\u202e', String.raw`\xc2\x9b\xe2\x80\xae`, String.raw`"\u009b\u202e"`],
   [Uint8Array.of(0xff, 0xc3, 0x41), String.raw`\xff\xc3A`, String.raw`"\xff\xc3A"`],
-])('bytes for a terminal, and as Go quotes them: %#', (bytes, shown, quoted) => {
+])('escapes bytes for terminals and Go string literals: %#', (bytes, shown, quoted) => {
   expect([printable(bytes), goQuoted(bytes)]).toEqual([shown, quoted])
   expect(parseGoQuoted(Buffer.from(quoted).toString('latin1'))).toEqual(Buffer.from(bytes))
 })
 
-test('sizes and times, as Go writes them', () => {
+test('formats sizes and durations as Go does', () => {
   expect([0, 999, 1_000, 9_960, 20_480, 21_500, 2 ** 31].map(formatDecimalBytes).join()).toBe(
     '0 B,999 B,1.0 kB,10 kB,20 kB,22 kB,2.1 GB',
   )
@@ -30,6 +30,6 @@ test.each([
   ['-wjson status', 'status'],
   ['--name get', ''],
   ['--force-new-cluster -data-dir member', ''],
-])('the command of %s is "%s"', (line, word) => {
+])('parses %s as the command "%s"', (line, word) => {
   expect(splitCommand(line.split(' ')).word).toBe(word)
 })

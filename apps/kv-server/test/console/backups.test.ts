@@ -34,10 +34,10 @@ async function download(digest: Uint8Array): Promise<Buffer> {
   }
 }
 
-test('a backup that matches its digest arrives whole', async () => {
+test('completes the download if the digest matches', async () => {
   expect(await download(DIGEST)).toEqual(Buffer.concat([CONTENT, DIGEST]))
 })
 
-test('a backup that does not match its digest breaks off', async () => {
+test('aborts the download on a digest mismatch', async () => {
   await expect(download(Buffer.alloc(32))).rejects.toThrow(/terminated|fetch failed/)
 })

@@ -11,11 +11,11 @@ test.each([
       ['', '9007199254740993'],
     ],
   ],
-])('the cells of %s are its text', (json, cells) => {
+])('preserves the source text in the cells of %s', (json, cells) => {
   expect(toCells(json)).toEqual(cells)
 })
 
-test('a row has a bounded number of cells, of a bounded length', () => {
+test('limits the number and length of cells in a row', () => {
   const row = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [at, 'x'.repeat(500)]))
   expect(JSON.stringify(toCells(JSON.stringify(row))).length).toBeLessThan(25_000)
 })

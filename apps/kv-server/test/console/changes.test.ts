@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { streamChanges } from '../../src/console/changes.ts'
 import type { Response } from '../../src/console/http.ts'
 
-test('a stream without changes is never silent for so long that a proxy would end it', async () => {
+test('sends heartbeats on an idle stream to prevent proxy timeouts', async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const responses = [Promise.resolve({ created: true }), new Promise(() => {})]

@@ -26,7 +26,7 @@ const consoleOf = ({ address } = cluster.members[0]!): string => `http://${addre
 const connect = (): EtcdClient => etcdClient({ endpoints: cluster.members[0]!.address })
 
 for (const target of ['a member', 'etcd'])
-  describe.runIf(target !== 'etcd' || isInstalled('etcd'))(`the console of ${target}`, () => {
+  describe.runIf(target !== 'etcd' || isInstalled('etcd'))(`console for ${target}`, () => {
     let url: string
     let etcd: EtcdClient
     beforeAll(async () => {
@@ -43,7 +43,7 @@ for (const target of ['a member', 'etcd'])
       return () => Promise.all([local, etcd, real].map((each) => each[Symbol.asyncDispose]()))
     })
 
-    test('opens read-only, moves the leader, disarms an alarm and downloads a backup', async () => {
+    test('opens read-only, transfers leadership, disarms an alarm and downloads a backup', async () => {
       const page = await open(url)
       await sees(page, '3 of 3')
       expect(await page.getByRole('button', { name: 'Make leader', disabled: false }).count()).toBe(
@@ -70,7 +70,7 @@ for (const target of ['a member', 'etcd'])
       )
     })
 
-    test('of two editors of one key, the second sees the change of the first and keeps its draft', async () => {
+    test('shows a conflicting edit and preserves the draft', async () => {
       const lease = await etcd.leases.grant(600)
       await etcd.put('shared', 'original', { lease })
       const edit = async (text: string): Promise<Page> => {
@@ -89,7 +89,7 @@ for (const target of ['a member', 'etcd'])
       expect(await etcd.get('shared')).toMatchObject({ text: 'second', lease: lease.id })
     })
 
-    test('markup stays text, and bytes that are not UTF-8 survive the address and an edit', async () => {
+    test('escapes HTML and preserves non-UTF-8 bytes in URLs and edits', async () => {
       const markup = '<img src=x onerror=alert(1)>&#?%'
       const binary = Buffer.from('odd/\xff\0\\', 'latin1')
       const page = await openToEdit(`${url}#/keys?search=odd/`)
@@ -106,7 +106,7 @@ for (const target of ['a member', 'etcd'])
       expect((await etcd.get(binary))?.value).toEqual(Uint8Array.of(0xfe, 13))
     })
 
-    test('puts back a version, and a deleted prefix', async () => {
+    test('restores an earlier version and a deleted prefix', async () => {
       const old = await etcd.put('app/a', '{"id":9007199254740993}')
       await etcd.put('app/a', '{"id":2}')
       const page = await openToEdit(`${url}#/keys?key=app/a&tab=history`)
@@ -132,7 +132,7 @@ for (const target of ['a member', 'etcd'])
       ])
     })
 
-    test('finds a database, and adds a row with its entry', async () => {
+    test('finds a database and inserts a row with its index entry', async () => {
       const tables = { users: table({ indexes: { byName: { on: ['name'] } } }) }
       await using db = database(etcd, { prefix: 'apps/crm/', tables })
       await db.ready()
@@ -145,7 +145,7 @@ for (const target of ['a member', 'etcd'])
       expect((await db.read(({ users }) => users.byName.get('Ada')))?.key).toBe('ada')
     })
 
-    test('shows what fills the database, and who holds a lock', async () => {
+    test('shows storage usage and lock holders', async () => {
       await writeSample(etcd, 0.02)
       const page = await open(`${url}#/usage`)
       if (target === 'etcd') await press(page, 'Read the values')
@@ -161,7 +161,7 @@ for (const target of ['a member', 'etcd'])
       await sees(page, target === 'etcd' ? 'keeps no statistics' : '/registry/events/production/')
     })
 
-    test('a user with a prefix and a range is led to them, and sees nothing else', async () => {
+    test('shows a restricted user only the permitted prefix and range', async () => {
       await etcd.put('/ann/mine', 'hers')
       await etcd.put('/secret', 'hidden')
       for (const name of ['root', 'ann']) {
@@ -208,7 +208,7 @@ for (const target of ['a member', 'etcd'])
     })
   })
 
-test('keys that were deleted one by one are put back together, and an old version is shown whole', async () => {
+test('restores individually deleted keys in bulk, and shows an old version in full', async () => {
   await using etcd = connect()
   const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`).join('\n')
   for (const key of ['one/a', 'one/b', 'one/c']) await etcd.put(key, lines)
@@ -225,7 +225,7 @@ test('keys that were deleted one by one are put back together, and an old versio
   expect((await etcd.range({ prefix: 'one/' })).count).toBe(3)
 })
 
-test('the alarm of a move is not disarmed without a word of what follows', async () => {
+test('warns before disarming a migration alarm', async () => {
   await using etcd = connect()
   const memberID = fromBigInt(0xc0ac_1234_5678_0003n)
   await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID, alarm: 2 })
@@ -239,19 +239,16 @@ test('the alarm of a move is not disarmed without a word of what follows', async
 test.each([
   [502, 'Disconnected from'],
   [403, 'This may be out of date'],
-])(
-  'when a proxy answers with %i, the page does not pass old data off as new',
-  async (status, text) => {
-    const page = await open(consoleOf())
-    await sees(page, '3 of 3')
-    await page.route('**/api/*', (route) =>
-      route.fulfill({ status, contentType: 'text/html', body: '<h1>' }),
-    )
-    await sees(page, text)
-  },
-)
+])('marks data as stale when a proxy returns %i', async (status, text) => {
+  const page = await open(consoleOf())
+  await sees(page, '3 of 3')
+  await page.route('**/api/*', (route) =>
+    route.fulfill({ status, contentType: 'text/html', body: '<h1>' }),
+  )
+  await sees(page, text)
+})
 
-test('the keyboard alone finds a key', async () => {
+test('supports keyboard-only navigation to a key', async () => {
   await using etcd = connect()
   for (const key of ['kb/a/1', 'kb/b/wanted']) await etcd.put(key, `value of ${key}`)
   const page = await open(`${consoleOf()}#/keys`)
@@ -268,7 +265,7 @@ test.each([
   ['light', 1280],
   ['dark', 375],
 ] as const)(
-  'every view is accessible and fits, %s at %i pixels',
+  'every view is accessible and fits the viewport: %s, %i px',
   { timeout: 180_000 },
   async (colorScheme, width) => {
     await using etcd = connect()
@@ -294,7 +291,7 @@ test.each([
   },
 )
 
-describe.runIf(isInstalled('nginx'))('behind nginx, under a name and below a path', () => {
+describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and path prefix', () => {
   const LOCATIONS = {
     plain: '',
     named: 'proxy_set_header Host $host:1;',
@@ -332,7 +329,7 @@ describe.runIf(isInstalled('nginx'))('behind nginx, under a name and below a pat
     }
   })
 
-  test.each(['plain', 'named'] as const)('the page follows a key: %s', async (location) => {
+  test.each(['plain', 'named'] as const)('shows live updates to a key: %s', async (location) => {
     await using etcd = connect()
     await etcd.put('proxied', 'before')
     const page = await openKeys(location, '?key=proxied')
@@ -341,14 +338,14 @@ describe.runIf(isInstalled('nginx'))('behind nginx, under a name and below a pat
     await sees(page, 'afterwards')
   })
 
-  test('a refusal shows its cause', async () => {
+  test('shows why a request was rejected', async () => {
     await sees(await openKeys('filtering'), 'a proxy removes that header')
     const page = await openKeys('small', `?key=${'k'.repeat(200)}`)
     await sees(page, 'HTTP 413: Request Entity Too Large')
   })
 })
 
-test('when the leader is killed, its page says so, another page says what it means, and both recover', async () => {
+test('consoles on the leader and a follower report a leader crash and then recover', async () => {
   const leader = await cluster.leader()
   const survivor = cluster.members.find((member) => member !== leader)!
   const [ofLeader, ofSurvivor] = [await open(consoleOf(leader)), await open(consoleOf(survivor))]

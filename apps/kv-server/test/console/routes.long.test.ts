@@ -58,7 +58,7 @@ async function statusAsOtherHost(url: string): Promise<number | undefined> {
   return (response as IncomingMessage).resume().statusCode
 }
 
-test('every key survives as text', () => {
+test('any key round-trips through the text encoding', () => {
   const part = fc.oneof(
     fc.uint8Array({ maxLength: 3 }),
     fc.constantFrom('\\', 'x41', 'é', '\u202e'),
@@ -71,7 +71,7 @@ test('every key survives as text', () => {
   fc.assert(survives, { seed: 1, numRuns: 1_000 })
 })
 
-test('the page is served with a strict policy, unless it or the gateway is turned off', async () => {
+test('serves the page with a strict CSP unless the console or gateway is disabled', async () => {
   const responses = await Promise.all([0, 1, 2].map((place) => fetch(urlOf(place).slice(0, -1))))
   expect(responses.map((response) => response.status)).toEqual([200, 404, 404])
   expect(responses[0]!.headers.get('content-security-policy')).toContain("default-src 'none'")
@@ -97,7 +97,7 @@ test.each([
   expect(await response.json()).toMatchObject({ reason: 'refused' })
 })
 
-test('the page may ask through a proxy that replaces the host, and no other origin may do as it does', async () => {
+test('accepts same-origin requests through a Host-rewriting proxy, but rejects other origins', async () => {
   const origin = 'http://console.example'
   const url = `${urlOf(0)}api/cluster`
   expect((await post(url, {}, { origin, 'x-coracle-console': '1' })).status).toBe(200)
@@ -111,7 +111,7 @@ test('the page may ask through a proxy that replaces the host, and no other orig
   ])
 })
 
-test('the pages of a prefix have every child once, with its count', async () => {
+test('pagination returns each child of a prefix once, with its key count', async () => {
   const wanted = Array.from({ length: 130 }, (_, i) => [
     { key: `t/${100 + i}`, count: null },
     { key: `t/${100 + i}/`, count: i % 64 === 1 ? 120 : 1 + (i % 3) },
@@ -143,7 +143,7 @@ test('a range limits the children and their counts', async () => {
   expect(await within({ from: 's' })).toEqual([])
 })
 
-test('no operation tells or changes more than the roles of its user allow', async () => {
+test('every operation enforces role permissions', async () => {
   await using own = await startCluster({ size: 1, flags: ['--bcrypt-cost=4'] })
   const { address } = own.members[0]!
   await using admin = etcdClient({ endpoints: address, timeoutMs: 30_000 })
@@ -203,7 +203,7 @@ test('no operation tells or changes more than the roles of its user allow', asyn
   expect((await post(`${base}api/cluster`, {}, { 'x-etcd-token': token })).status).toBe(200)
 })
 
-test('databases are found at any depth, but not within each other', async () => {
+test('finds databases at any depth, except inside other databases', async () => {
   const keys = ['a/x', 'b/c/.catalog', 'b/c/t/.catalog', 'd/.deleted/t', 'e/f/g/.sessions/1']
   for (const key of keys) await etcd.put(`found/${key}`, '')
   expect(await ask('databases', { prefix: 'found/' })).toEqual({
@@ -214,7 +214,7 @@ test('databases are found at any depth, but not within each other', async () => 
   expect(await ask('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
 })
 
-test('a prefix is deleted only as it was shown, and putting it back overwrites nothing', async () => {
+test('deletes a prefix only if unchanged since the preview, and restores it without overwriting keys', async () => {
   await etcd.put('d/1', 'old')
   const shown = await ask('previewDelete', { prefix: 'd/' })
   const { revision } = await etcd.put('d/2', 'old')
@@ -231,7 +231,7 @@ test('a prefix is deleted only as it was shown, and putting it back overwrites n
   expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
 })
 
-test('the changes of a busy prefix do not crowd out those that the page lists', async () => {
+test('changes under a busy prefix do not displace changes to the listed keys', async () => {
   const { body } = await post(`${urlOf(0)}api/changes`, { prefix: 'c/', listed: 'c/quiet/' })
   const busy = Array.from({ length: 100 }, (_, i) => `c/busy/${i}`)
   const { revision } = await etcd.txn({
@@ -263,7 +263,7 @@ test('a lease is listed with its first keys, and locks are found among many leas
   expect((await ask('locks', {})).locks).toHaveLength(40)
 })
 
-test('the link of a backup works once, and tells its length', async () => {
+test('a backup link is single-use and reports the content length', async () => {
   const link = urlOf(0) + (await ask('backup', {})).url
   const response = await fetch(link)
   const { byteLength } = await response.arrayBuffer()
@@ -272,7 +272,7 @@ test('the link of a backup works once, and tells its length', async () => {
   expect((await fetch(link)).status).toBe(404)
 })
 
-test('activity names the writer and the watcher that lags on another member', async () => {
+test('activity identifies a writer and a lagging watcher on another member', async () => {
   await using other = etcdClient({ endpoints: cluster.members[1]!.address, timeoutMs: 30_000 })
   using unread = await other.raw.open('etcdserverpb.Watch/Watch')
   for (let i = 0; i < 20; i++) unread.send({ create_request: { key: Buffer.from('big/key') } })
@@ -296,7 +296,7 @@ test('activity names the writer and the watcher that lags on another member', as
   ])
 })
 
-test('coracle du lists the largest children, and sums up the others', async () => {
+test('coracle du lists the largest children and aggregates the rest', async () => {
   for (const key of ['du/a/1', 'du/a/1', 'du/a/2', 'du/b'])
     await etcd.put(key, Buffer.alloc(100 << 10))
   const args = ['du', 'du/', '--limit=1', `--endpoints=${cluster.members[0]!.address}`]
@@ -309,7 +309,7 @@ test('coracle du lists the largest children, and sums up the others', async () =
 `)
 })
 
-test('coracle console connects with a client certificate, and answers only at its secret address', async () => {
+test('coracle console connects with a client certificate and serves only its secret URL', async () => {
   using authority = new Authority()
   const { certFile, keyFile } = authority.issue()
   const flags = [
@@ -331,7 +331,7 @@ test('coracle console connects with a client certificate, and answers only at it
   expect(await statusAsOtherHost(local.url)).toBe(421)
 })
 
-test('coracle status knows what the page knows of elections, disks and versions', async () => {
+test('coracle status reports the same election, disk and version data as the console', async () => {
   for (let moves = 0; moves < 5; moves++) {
     const { members, leaderId } = await ask('cluster', {})
     await ask('moveLeader', { id: members.find(({ id }) => id !== leaderId)!.id })
@@ -343,7 +343,7 @@ test('coracle status knows what the page knows of elections, disks and versions'
   expect(stdout).toContain(`"version":"${(await ask('cluster', {})).members[0]?.status?.version}"`)
 })
 
-test('coracle status tells members that it cannot reach from members that are down', async () => {
+test('coracle status distinguishes unreachable members from failed members', async () => {
   const ports = await freePorts(3)
   await using hidden = await startCluster({
     options: (place) => ({ flags: [`--advertise-client-urls=http://127.0.0.1:${ports[place]}`] }),
@@ -354,7 +354,7 @@ test('coracle status tells members that it cannot reach from members that are do
   expect(await status(leader)).toMatch(/CRITICAL: .* needs 2 of its 3 voting members/)
 })
 
-test('a member is silent since the leader last heard of it, not since somebody first looked', async () => {
+test('measures member downtime from the last leader contact, not the first status request', async () => {
   await cluster.members[2]!.kill()
   const sentence = /infra3 has not answered for \d+ s. The cluster works/
   await using local = await startLocalConsole([`--endpoints=${cluster.members[0]!.address}`])
@@ -362,7 +362,7 @@ test('a member is silent since the leader last heard of it, not since somebody f
   expect((await ask('cluster', {}, local.url)).findings[0]?.text).toMatch(sentence)
 })
 
-test('a member without a quorum says so, and still shows its keys', async () => {
+test('a member reports quorum loss and still lists its keys', async () => {
   await etcd.put('last', 'v')
   await Promise.all(cluster.members.slice(1).map((member) => member.kill()))
   expect((await ask('cluster', {})).findings[0]?.text).toContain('needs 2 of its 3 voting members')

@@ -42,7 +42,7 @@ async function editRow(page: Page, key: string, from: string, to: string): Promi
   await draft.fill((await draft.inputValue()).replace(from, to))
 }
 
-test('pages through a table, and finds rows by their key and by an index', async () => {
+test('paginates a table and looks up rows by primary key and index', async () => {
   const page = await open(`${url}#/tables?name=tickets`)
   await sees(page, `1–50 ${ofAll(TICKETS)}`)
   await press(page, 'Next')
@@ -61,7 +61,7 @@ test('pages through a table, and finds rows by their key and by an index', async
   await sees(page, ofAll(TICKETS / 5))
 })
 
-test('an edit keeps the index, the markup and the digits, and notices a duplicate and a rival', async () => {
+test('editing a row preserves indexes, markup and precision, and detects duplicates and conflicts', async () => {
   const markup = '<img src=x onerror=alert(1)>'
   await server.client.put('desk/users/eve', `{"${markup}":"${markup}","id":9007199254740993,"x":0}`)
   const page = await openToEdit(`${url}#/tables?name=users`)
@@ -87,7 +87,7 @@ test('an edit keeps the index, the markup and the digits, and notices a duplicat
   expect(await db.checkIndex('users.byEmail')).toMatchObject({ missing: 0, stale: 0 })
 })
 
-test('the editor of keys warns in a database, and the activity has the writes of the service', async () => {
+test('the key editor warns about database keys, and the activity view shows in-process writes', async () => {
   const page = await openToEdit(`${url}#/keys?key=desk/users/ada`)
   await press(page, 'Edit')
   await page.getByRole('dialog').getByRole('link', { name: 'Tables' }).click()
@@ -99,23 +99,26 @@ test('the editor of keys warns in a database, and the activity has the writes of
 test.each([
   ['light', 1280],
   ['dark', 375],
-] as const)('both views are accessible and fit, %s at %i pixels', async (colorScheme, width) => {
-  const page = await open(url, { colorScheme, viewport: { width, height: 800 } })
-  for (const [view, text] of Object.entries({
-    'queues?name=webhooks&tab=dead': 'caused by getaddrinfo ENOTFOUND',
-    'tables?name=tickets&tab=indexes': 'each of tags',
-    'tables?name=users': 'Ada Byron',
-  })) {
-    await page.goto(`${url}#/${view}`)
-    await sees(page, text)
+] as const)(
+  'both views are accessible and fit the viewport: %s, %i px',
+  async (colorScheme, width) => {
+    const page = await open(url, { colorScheme, viewport: { width, height: 800 } })
+    for (const [view, text] of Object.entries({
+      'queues?name=webhooks&tab=dead': 'caused by getaddrinfo ENOTFOUND',
+      'tables?name=tickets&tab=indexes': 'each of tags',
+      'tables?name=users': 'Ada Byron',
+    })) {
+      await page.goto(`${url}#/${view}`)
+      await sees(page, text)
+      await expectAccessible(page)
+    }
+    await press(page, 'ada')
+    await sees(page, '"Ada Byron"')
     await expectAccessible(page)
-  }
-  await press(page, 'ada')
-  await sees(page, '"Ada Byron"')
-  await expectAccessible(page)
-})
+  },
+)
 
-test('jobs are shown by their state, and are retried and discarded', async () => {
+test('lists jobs by state, and retries and discards them', async () => {
   const page = await openToEdit(`${url}#/queues?name=webhooks`)
   await sees(page, '1–50 of 63')
   await sees(page, 'since it was due')
@@ -141,7 +144,7 @@ test('jobs are shown by their state, and are retried and discarded', async () =>
 })
 
 // Must run last, because it leaves authentication enabled.
-test('a row is changed with the rights of the user who has signed in', async () => {
+test('row edits use the permissions of the signed-in user', async () => {
   await Promise.all([db.close(), desk[Symbol.asyncDispose]()])
   const { users, roles, auth } = server.client
   for (const name of ['root', 'read', 'readwrite'] as const) {

@@ -28,7 +28,7 @@ test.each([
   { count: 300, bytes: MIB, largestPage: 16 },
   { count: 5_000, bytes: 10, largestPage: 1_000 },
 ])(
-  'etcd is read at one revision, $largestPage values of $bytes bytes at a time',
+  'scans etcd at a fixed revision in pages of up to $largestPage values of $bytes bytes',
   async ({ count, bytes, largestPage }) => {
     const { etcd, pages, revisions } = etcdWith(count, new Uint8Array(bytes))
     const { total } = await usage({ prefix: 'k/', mayReadValues: true }, { etcd, options: {} })

@@ -42,7 +42,7 @@ const greetingAt = (host: number): Promise<string> =>
 
 const hasTools = process.platform === 'linux' && isInstalled('openssl')
 
-describe.runIf(hasTools)('the guide', () => {
+describe.runIf(hasTools)('operations guides', () => {
   const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')
   const [save, stop, restore] = ['snapshot save', 'systemctl stop', 'snapshot restore'].map(
     (text) => blocksOf('operate/backup').find((block) => block.includes(text)),
@@ -66,13 +66,13 @@ describe.runIf(hasTools)('the guide', () => {
     await own.run(connect)
   })
 
-  test('to three machines confines a user to its prefix', async () => {
+  test('deployment: restricts a user to a prefix', async () => {
     await own.run(addUsers)
     expect(await own.run(putAsApp)).toBe('OK\n')
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
   })
 
-  test('to three machines renews the certificates without a restart', async () => {
+  test('deployment: renews certificates without a restart', async () => {
     const served = (host: number): Promise<string> =>
       own.run(`openssl s_client -connect 10.0.0.${host}:2379 -cert root.crt -key root.key |
         openssl x509 | cmp - ${'abc'[host - 1]}/server.crt`)
@@ -83,7 +83,7 @@ describe.runIf(hasTools)('the guide', () => {
     expect(await greetingAt(1)).toBe('hello\n')
   })
 
-  test('to monitoring and troubleshooting name metrics that a member has', async () => {
+  test('monitoring and troubleshooting: all documented metrics exist', async () => {
     await a.run(`echo ETCD_AUDIT_LOG_PATH=/var/lib/coracle/audit.log >> /etc/coracle.env
 systemctl restart coracle
 `)
@@ -93,7 +93,7 @@ systemctl restart coracle
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
-  test('to disks compacts, and repairs a lost state', async () => {
+  test('disks: compacts history and repairs lost state', async () => {
     const [usage, makeRoom, repair, compare] = blocksOf('operate/disk')
     expect(await own.run(usage)).toContain('app/')
     expect(await own.run(makeRoom)).toContain('compacted revision 2')
@@ -104,14 +104,14 @@ systemctl restart coracle
     expect(await own.run(compare)).toMatch(/, (\d+)\b.*\n.*, \1\b.*\n.*, \1\b/)
   })
 
-  test('to upgrades keeps the data', async () => {
+  test('upgrade: preserves the data', async () => {
     const [prepare, restart] = blocksOf('operate/upgrade')
     await own.run(prepare)
     await c.run(restart)
     expect(await greetingAt(3)).toBe('hello\n')
   })
 
-  test('to Kubernetes raises the quota', async () => {
+  test('Kubernetes: raises the quota', async () => {
     const [configure, usage] = blocksOf('operate/kubernetes').slice(-2)
     await c.run(configure)
     const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
@@ -119,14 +119,14 @@ systemctl restart coracle
     expect(await own.run(`coracle put /registry/pods/a b\n${usage}`)).toContain('/registry/pods/')
   })
 
-  test('to replacing a member ends with three voters', async () => {
+  test('member replacement: results in three voters', async () => {
     await c.kill()
     await repeat(remove)
     await addC()
     expect((await own.run('coracle member list')).match(/, started, .*, false$/gm)).toHaveLength(3)
   })
 
-  test('to a lost quorum saves a backup, and grows again from the survivor', async () => {
+  test('quorum loss: saves a backup and rebuilds the cluster from the surviving member', async () => {
     await Promise.all([b.kill(), c.kill()])
     await own.run(save)
     await a.run(blocksOf('operate/lost-quorum')[0])
@@ -136,7 +136,7 @@ systemctl restart coracle
     expect(await greetingAt(3)).toBe('again\n')
   })
 
-  test('to backups brings back the old value at a later revision', async () => {
+  test('backup: restores the old value at a higher revision', async () => {
     await onEach(stop)
     for (const [, member] of members) await copy('backup.db', member)
     await onEach(restore)
@@ -144,7 +144,7 @@ systemctl restart coracle
     expect(await own.run('coracle get any -w fields')).toMatch(/"Revision" : 10{8}\d/)
   })
 
-  test('to recovery grows a cluster from a damaged directory', async () => {
+  test('recovery: rebuilds a cluster from a corrupt data directory', async () => {
     const [examine, salvage] = blocksOf('operate/recovery')
     await onEach(stop)
     await a.run('rm /var/lib/coracle/data/state/index-*')
@@ -155,7 +155,7 @@ systemctl restart coracle
   })
 })
 
-test('the guide to monitoring explains every alert', () => {
+test('the monitoring guide documents every alert', () => {
   expect(pageOf('operate/monitoring').match(/Coracle[A-Z]\w+/g)).toEqual(rules.match(/Coracle\w+/g))
 })
 

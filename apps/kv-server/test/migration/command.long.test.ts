@@ -95,7 +95,7 @@ async function move(old: Side, next: Side): Promise<string[]> {
   return both
 }
 
-test('a move with authentication is unfinished until the old cluster is stopped', async () => {
+test('a migration with authentication cannot finish until the source is stopped', async () => {
   await using old = await coracle()
   await old.client.users.add({ name: 'root', password: 'secret' })
   await old.client.users.grantRole({ user: 'root', role: 'root' })
@@ -116,7 +116,7 @@ test('a move with authentication is unfinished until the old cluster is stopped'
   await clone.client.put('without --follow', 'a copy accepts writes')
 })
 
-test('a copy that fails leaves no directory', async () => {
+test('a failed copy leaves no directory behind', async () => {
   const [port] = await freePorts(1)
   await expect(
     migrate(`--from=127.0.0.1:${port}`, `--data-dir=${directory}/new`),
@@ -124,8 +124,8 @@ test('a copy that fails leaves no directory', async () => {
   expect(await readdir(directory)).toEqual([])
 })
 
-describe.runIf(isInstalled('etcd'))('with a real etcd, clients move', () => {
-  test('from etcd, also if it is idle and compacted at its last revision', async () => {
+describe.runIf(isInstalled('etcd'))('live migration with a real etcd', () => {
+  test('migrates from an idle etcd that is compacted to its latest revision', async () => {
     await using old = await etcd()
     await old.client.put('key', 'first')
     await old.client.compact((await old.client.put('key', 'last')).revision, { physical: true })
@@ -137,7 +137,7 @@ describe.runIf(isInstalled('etcd'))('with a real etcd, clients move', () => {
     await next.member.logged(({ msg }) => msg.includes('keeps all history as etcd does'))
   })
 
-  test('to etcd, and the old cluster stops renewing their leases', async () => {
+  test('migrates to etcd and stops lease renewals on the source', async () => {
     await using old = await coracle()
     const lease = await old.client.leases.grant(600)
     await using next = await etcd(old)

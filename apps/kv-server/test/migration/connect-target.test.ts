@@ -6,7 +6,7 @@ import { fetchMigrationState } from '../../src/tools/migrate/live/coracle-target
 
 vi.mock('../../src/tools/migrate/live/coracle-target.ts', { spy: true })
 
-test('a member of an earlier release is noticed, even if --to does not name it', async () => {
+test('detects a member running an older release, even if it is not listed in --to', async () => {
   await using cluster = await startCluster({ members: 3, listen: ['127.0.0.1:0'] })
   const [named, , earlier] = cluster.members
   const access = { endpoints: named!.endpoints, tls: undefined, user: undefined }

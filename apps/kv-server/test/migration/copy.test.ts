@@ -10,7 +10,7 @@ import { say } from '../../src/tools/migrate/operator/say.ts'
 
 vi.mock('../../src/tools/migrate/operator/say.ts')
 
-test('a copy reserves its directory, so that its failure removes no result of another', async () => {
+test('a copy locks its data directory against concurrent restores', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(parent, { recursive: true, force: true }))
   const copy = (from: string): Promise<number> =>

@@ -76,14 +76,14 @@ async function writable(): Promise<string[]> {
   return ['old', 'new'].filter((_, at) => outcomes[at]!.status === 'fulfilled')
 }
 
-test('a revision may be far larger than a request', async () => {
+test('replicates a revision that exceeds the request size limit', async () => {
   await putMany(old.client, 8_000, (i) => ({ put: `many/${i}`.padEnd(300, 'x') }))
   await old.client.delete({ prefix: 'many/' })
   await move()
   expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
 })
 
-test('compactions and the end of leases are copied while the cluster follows', async () => {
+test('replicates compactions and lease removals while following', async () => {
   const lease = await old.client.leases.grant(600)
   const { revision } = await old.client.put('lock', '', { lease })
   const end = new AbortController()
@@ -104,7 +104,7 @@ test('compactions and the end of leases are copied while the cluster follows', a
   expect(await writable()).toEqual(['old'])
 })
 
-test('a lease without keys that is granted in the last moment is copied', async () => {
+test('copies a keyless lease granted just before switchover', async () => {
   await move({
     async enter(phase, from) {
       if (phase === 'following') await old.client.leases.grant(600)
@@ -114,7 +114,7 @@ test('a lease without keys that is granted in the last moment is copied', async 
   expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
 })
 
-test('a repeated command does not bring back a lease that has ended at the new cluster', async () => {
+test('rerunning the command does not recreate a lease removed on the target', async () => {
   const lease = await old.client.leases.grant(600)
   await old.client.put('lock', '', { lease })
   await move()
@@ -124,8 +124,8 @@ test('a repeated command does not bring back a lease that has ended at the new c
   expect(await next.client.leases.list()).toEqual([own.id])
 })
 
-describe('clients do not wait', () => {
-  test('for a hash of the old cluster, or behind a large response', async () => {
+describe('impact on client latency', () => {
+  test('avoids hashing the source or requesting large responses', async () => {
     for (const { client } of [old, next]) {
       if (client === next.client) await client.put('key', 'value')
       await putMany(client, 600, (i) => ({ put: `a small/${i}` }))
@@ -140,7 +140,7 @@ describe('clients do not wait', () => {
     expect(Math.max(...sizes)).toBeLessThan(5 << 20)
   })
 
-  test('for a list of all leases after the switch', async () => {
+  test('does not block clients on listing leases after switchover', async () => {
     const lists = [clusters.source, clusters.target].map(({ client }) =>
       vi.spyOn(client.leases, 'list'),
     )
@@ -160,7 +160,7 @@ describe('clients do not wait', () => {
     expect(invocationCallOrder[0]).toBeLessThan(listedAt)
   })
 
-  test('for one entry that renews all copied leases', async () => {
+  test('does not renew all copied leases in a single log entry', async () => {
     await move()
     const granted = Array.from({ length: 3_000 }, (_, i) => ({ id: BigInt(i + 1), ttl: 600 }))
     await clusters.target.apply({ granted }, signal)
@@ -171,13 +171,13 @@ describe('clients do not wait', () => {
   })
 })
 
-describe('a switch', () => {
-  test('succeeds if only its answer is lost', async () => {
+describe('switchover', () => {
+  test('succeeds if only the response is lost', async () => {
     await move(atSwitch((send) => send()))
     expect(await writable()).toEqual(['new'])
   })
 
-  test('is undone if its request is delayed, and the request then has no effect', async () => {
+  test('rolls back and fences a delayed switch request', async () => {
     let late!: () => Promise<unknown>
     await expect(move(atSwitch((send) => Promise.resolve((late = send))))).rejects.toThrow(
       'clients continue at the old',
@@ -186,7 +186,7 @@ describe('a switch', () => {
     expect(await writable()).toEqual(['old'])
   })
 
-  test('is undone if the answer to the alarm is lost', async () => {
+  test('rolls back if the alarm response is lost', async () => {
     const { raw } = clusters.source.client
     const call = raw.call.bind(raw)
     raw.call = async (path, request, options) => {
@@ -201,7 +201,7 @@ describe('a switch', () => {
   test.each([
     ['completed', () => move(), 'new'],
     ['aborted', () => abort(clusters), 'old'],
-  ])('that ends within the pause is %s by the next command', async (_, command, side) => {
+  ])('is %s by the next run if interrupted during the freeze', async (_, command, side) => {
     await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
     expect(await writable()).toEqual([])
     clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
@@ -219,13 +219,13 @@ describe('a switch', () => {
     expect(await writable()).toEqual(['new'])
   })
 
-  test('whose alarm was cleared by hand is reported', async () => {
+  test('reports a manually cleared alarm', async () => {
     await move()
     for (const alarm of await old.client.alarms.list()) await old.client.alarms.disarm(alarm)
     await expect(move()).rejects.toThrow('both clusters accept writes')
   })
 
-  test('needs no old cluster if that is lost', async () => {
+  test('can proceed if the source is lost', async () => {
     await follow(clusters, await clusters.target.state())
     await expect(finish(clusters.target, null)).rejects.toThrow('has not switched')
     await expect(release(clusters.target, accessOf(next))).rejects.toThrow('is not lost')
@@ -236,8 +236,8 @@ describe('a switch', () => {
   })
 })
 
-describe('nothing is changed', () => {
-  test('if the new cluster has other data', async () => {
+describe('fails without making changes', () => {
+  test('if the target has different data', async () => {
     await next.client.put('key', 'other')
     await expect(move()).rejects.toThrow("'key' has another value")
     await next.client.put('key', 'more')
@@ -245,7 +245,7 @@ describe('nothing is changed', () => {
     expect(await writable()).toEqual(['old', 'new'])
   })
 
-  test('if the clusters are swapped, or the same', async () => {
+  test('if the source and target are swapped or identical', async () => {
     await using target = await connectTarget(accessOf(old))
     await expect(fetchMoveStatus({ ...clusters, target })).rejects.toThrow('the same cluster')
     await follow(clusters, await clusters.target.state())
@@ -255,7 +255,7 @@ describe('nothing is changed', () => {
   })
 })
 
-test('a comparison long after the switch does not advise to drop the new cluster', async () => {
+test('a comparison long after switchover does not recommend discarding the target', async () => {
   await move()
   await next.client.compact((await next.client.put('key', 'new')).revision)
   await expect(compareKeys(clusters, signal)).rejects.toThrow('Unless clients have moved')

@@ -17,7 +17,7 @@ test.each([
   ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
 ])(
-  'of %s, %i transactions are in flight, and no order of arrival reorders them',
+  'for %s, pipelines %i transactions and preserves their order however they arrive',
   async (history, length) => {
     await using server = await startServer()
     const { client } = server
