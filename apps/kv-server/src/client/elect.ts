@@ -15,7 +15,7 @@ const TTL = 60
 
 export const elect: ClientCommand<{ readonly listen?: boolean }> = {
   operands: '<name> [proposal]',
-  description: `Waits to become the leader, prints its key and the proposal, and leads until Ctrl-C.
+  description: `Campaigns in an election. Once elected, prints the leader key and proposal, and stays leader until Ctrl-C.
 Exits with 1 if leadership is lost.`,
   formats: ['json', 'fields'],
   options: [toggle('listen', 'observe leader changes without campaigning', 'l')],

@@ -42,7 +42,7 @@ export const get: ClientCommand<Flags> = {
     whole('rev', 'read at this revision'),
     whole('limit', 'maximum number of keys'),
     named('sort-by', 'sort field', { KEY, VERSION, CREATE, MODIFY: MOD, VALUE }),
-    named('order', 'the direction', { ASCEND, DESCEND }),
+    named('order', 'sort order', { ASCEND, DESCEND }),
     toggle('keys-only', 'omit values'),
     toggle('count-only', 'print only the number of keys'),
     toggle('print-value-only', 'print only values'),

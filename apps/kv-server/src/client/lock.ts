@@ -24,8 +24,8 @@ const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
 
 export const lock: ClientCommand<{ readonly ttl: number }> = {
   operands: '<name> [program...]',
-  description: `Waits for the lock, and holds it until Ctrl-C or while the program runs. Put -- before a program with flags.
-It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is lost.`,
+  description: `Acquires a lock and holds it until Ctrl-C or until the program exits. Use -- before a program with flags.
+The program receives the fencing token in ETCD_LOCK_REV and is terminated if the lock is lost.`,
   formats: ['json', 'fields'],
   options: [
     whole(

@@ -28,8 +28,8 @@ interface Operation {
 const COMMANDS: Readonly<Record<string, ClientCommand>> = { get, put, del }
 
 export const txn: ClientCommand<{ readonly interactive?: boolean }> = {
-  description: `Reads a transaction from standard input, and applies it as a whole. It has three parts, each ended by an
-empty line: comparisons, the requests if all of them hold, and the requests otherwise.
+  description: `Reads a transaction from standard input and applies it atomically. The input has three sections, each
+terminated by a blank line: comparisons, success requests and failure requests.
 
   mod("key") > "0"
 

@@ -19,8 +19,8 @@ interface Flags extends RangeFlags {
 
 export const watch: ClientCommand<Flags> = {
   operands: '[key] [range_end] [program...]',
-  description: `Prints every change, across lost connections, until Ctrl-C. A program after -- runs for each, with
-ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION.`,
+  description: `Watches keys until Ctrl-C, reconnecting automatically. A program given after -- runs for each event, with
+ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION set.`,
   formats: ['json'],
   options: [
     toggle('prefix', 'watch all keys with this prefix'),

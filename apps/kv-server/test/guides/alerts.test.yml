@@ -1,4 +1,4 @@
-# For `promtool test rules`: half an hour of health, then everything goes wrong.
+# Input for `promtool test rules`: 30 healthy minutes, followed by every failure condition.
 rule_files: [../../deploy/alerts.yml]
 tests:
   - interval: 1m

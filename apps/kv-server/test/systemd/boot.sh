@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Boots a real systemd as process 1 of its own namespaces, and runs scenes.sh under it with the shipped unit.
-# It sees the machine's files read-only, and none of its units. Needs root, cgroup v2 and a built checkout.
+# Boots systemd as PID 1 in new namespaces, and runs scenes.sh against the shipped unit.
+# Host files are read-only and host units are hidden. Requires root, cgroup v2 and a built checkout.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
@@ -53,7 +53,7 @@ ExecStart=/bin/bash $server/test/systemd/scenes.sh
 StandardOutput=file:/run/work/output
 END
 
-# The member that is started by the boot waits for a second one.
+# The member started at boot waits for a second member.
 mkdir coracle.service.d
 printf '[Service]\nEnvironmentFile=/run/coracle.env\n' >coracle.service.d/environment.conf
 cat >/run/coracle.env <<END

@@ -1,8 +1,8 @@
-# What an operator does with the shipped unit. boot.sh runs it under systemd.
+# Operational scenarios for the shipped unit. Run by boot.sh under systemd.
 set -Eeuo pipefail
 trap 'echo "FAILED in line $LINENO"; journalctl -n 40 --no-pager' ERR
 
-# eventually SENTENCE COMMAND...
+# Usage: eventually DESCRIPTION COMMAND...
 eventually() {
   local sentence=$1
   shift

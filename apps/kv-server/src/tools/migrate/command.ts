@@ -87,13 +87,13 @@ function chooseStep(flags: Flags): Step | 'finish' {
 function commandLine(): Command {
   return addMemberFlags(new Command('coracle migrate'))
     .description(
-      `Moves the data of etcd to this server, or back.
+      `Migrates data from etcd to Coracle, or back.
 
-  coracle migrate --data-dir DIR             takes over the directory of a stopped etcd
-  coracle migrate --from URLS --data-dir DIR creates a member with the data of a running cluster
-  coracle migrate --from URLS --to URLS      follows a running cluster until clients move
+  coracle migrate --data-dir DIR             converts the data directory of a stopped etcd
+  coracle migrate --from URLS --data-dir DIR creates a member from a snapshot of a running cluster
+  coracle migrate --from URLS --to URLS      replicates a running cluster until switchover
 
-The last form asks before it switches; with --follow it never switches. It can be stopped and repeated at any time.`,
+The last form prompts before switching over; with --follow it only replicates. It is safe to interrupt and rerun.`,
     )
     .usage('[flags]')
     .option('--from <urls>', 'source cluster endpoints')

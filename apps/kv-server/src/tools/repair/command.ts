@@ -18,19 +18,19 @@ import { repairState } from './repair-state.ts'
 const OK = 0
 const FAILED = 1
 
-const HELP = `Usage: coracle repair --from PEER_URL --data-dir DIR [flags of the member]
+const HELP = `Usage: coracle repair --from PEER_URL --data-dir DIR [member flags]
 
-Replaces the corrupted or lost state of a stopped member by a copy from a running one. The member keeps its
-identity and its log. The disk needs space for the copy.
+Replaces a stopped member's corrupt or missing state with a copy from a running member. The member's identity
+and log are preserved. Requires enough free disk space for the copy.
 
 Flags:
   --from <url>              a peer URL of another member, as in \`etcdctl member list\`
   --data-dir <dir>          the data directory to repair
-  --user <name[:password]>  a user with the role root, if authentication is enabled and members have no
+  --user <name[:password]>  a user with the root role, if authentication is enabled and members have no
                             certificates (default: $ETCDCTL_USER)
-  --password <password>     its password (default: $ETCDCTL_PASSWORD)
+  --password <password>     the user's password (default: $ETCDCTL_PASSWORD)
 
-With TLS between members, add the --peer-... flags of this member, or its --config-file.
+If peer TLS is enabled, also pass the member's --peer-... flags or --config-file.
 `
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
