@@ -72,7 +72,7 @@ describe('flag combinations', () => {
     })
   })
 
-  test('empty strings allow no origins or hosts, and a snapshot count of 0 selects size-based snapshots', () => {
+  test('accepts empty origin and host lists, and a snapshot count of 0', () => {
     expect(configOf('--cors=', '--host-whitelist=', '--snapshot-count=0')).toMatchObject({
       api: { corsOrigins: [], hostWhitelist: [] },
       snapshotEntries: 0,

@@ -40,7 +40,7 @@ test.runIf(process.platform === 'linux').each(['in the file system', 'with an ab
 )
 
 test.runIf(process.platform === 'linux')(
-  'a removed member completes startup before exiting, so that systemd does not restart it',
+  'a removed member reports readiness before exiting, so that systemd does not restart it',
   async () => {
     await using cluster = await startCluster({ size: 1 })
     const [member] = cluster.members as [TestMember]
@@ -58,7 +58,7 @@ test.runIf(process.platform === 'linux')(
 test.each([
   ['is', /^<2>\{"level":"fatal"/m],
   ['is not', /^\{"level":"fatal"/m],
-])('adds priority prefixes only for journald (stderr %s)', async (is, line) => {
+])('adds priority prefixes only for journald: stderr %s the journal', async (is, line) => {
   await using cluster = await startCluster({ size: 1 })
   const [{ flags }] = cluster.members as [TestMember]
   const path = join(cluster.directory, 'journal')
