@@ -52,7 +52,7 @@ interface Line {
 }
 
 /** Runs discovery for one member and captures its log. */
-class Founder {
+class DiscoveringMember {
   readonly lines: Line[] = []
   readonly settled: Promise<ServerConfig>
   readonly #controller = new AbortController()
@@ -101,8 +101,13 @@ class Founder {
   }
 }
 
-function founder(name: string, port: number, endpoints: string, ...more: string[]): Founder {
-  return new Founder([
+function founder(
+  name: string,
+  port: number,
+  endpoints: string,
+  ...more: string[]
+): DiscoveringMember {
+  return new DiscoveringMember([
     `--name=${name}`,
     `--initial-advertise-peer-urls=http://127.0.0.1:${port}`,
     ...at(endpoints),

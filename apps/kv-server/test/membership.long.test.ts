@@ -20,7 +20,7 @@ function peerUrlOf({ plan }: TestMember): string {
 }
 
 /** A test cluster that supports adding and removing members. */
-class Growing implements AsyncDisposable {
+class ResizableCluster implements AsyncDisposable {
   readonly members: TestMember[]
   readonly #founded: TestCluster
   readonly #all: TestMember[]
@@ -73,8 +73,8 @@ class Growing implements AsyncDisposable {
 const EXISTING = ['--initial-cluster-state=existing', ...SHORT_TIMEOUTS]
 const REMOVED = 'the member has been permanently removed from the cluster'
 
-async function growing(size: number, flags: readonly string[] = []): Promise<Growing> {
-  return new Growing(await startCluster({ size, flags: [...SHORT_TIMEOUTS, ...flags] }))
+async function growing(size: number, flags: readonly string[] = []): Promise<ResizableCluster> {
+  return new ResizableCluster(await startCluster({ size, flags: [...SHORT_TIMEOUTS, ...flags] }))
 }
 
 async function membersOf(member: TestMember): Promise<readonly Member[]> {

@@ -5,7 +5,7 @@ import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { fieldLines, type Style } from './formats.ts'
 import { print } from './output.ts'
-import { formatResponse, respond, type Wording } from './respond.ts'
+import { formatResponse, respond, type FormattedResponse } from './respond.ts'
 
 const { GET, DEACTIVATE } = AlarmRequest_AlarmAction
 const ALARM = 'etcdserverpb.Maintenance/Alarm'
@@ -15,7 +15,7 @@ const list: ClientCommand = {
     'Lists active alarms: NOSPACE (storage quota exceeded) or CORRUPT (members have diverged).',
   formats: ['json', 'fields'],
   run: (context) =>
-    respond(context, ALARM, { action: GET }, ({ alarms }) => wordAlarms(alarms, context.flags)),
+    respond(context, ALARM, { action: GET }, ({ alarms }) => formatAlarms(alarms, context.flags)),
 }
 
 const disarm: ClientCommand = {
@@ -25,14 +25,14 @@ const disarm: ClientCommand = {
     const alarms: AlarmMember[] = []
     for (const { memberID, alarm } of (await etcd.raw.call(ALARM, { action: GET })).alarms)
       alarms.push(...(await etcd.raw.call(ALARM, { action: DEACTIVATE, memberID, alarm })).alarms)
-    const wording = wordAlarms(alarms, flags)
-    await print(formatResponse('etcdserverpb.AlarmResponse', { alarms }, wording, flags))
+    const formatted = formatAlarms(alarms, flags)
+    await print(formatResponse('etcdserverpb.AlarmResponse', { alarms }, formatted, flags))
   },
 }
 
 export const alarm: CommandGroup = { commands: { list, disarm } }
 
-function wordAlarms(alarms: readonly AlarmMember[], { hex }: Style): Wording {
+function formatAlarms(alarms: readonly AlarmMember[], { hex }: Style): FormattedResponse {
   return {
     simple: alarms.map((each) => {
       // etcdctl omits a member ID of 0.

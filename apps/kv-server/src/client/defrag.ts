@@ -1,7 +1,7 @@
 /** `coracle defrag`. */
 import { formatGoDuration } from '../base/text/duration.ts'
 import type { ClientCommand } from './client-command.ts'
-import { askEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
+import { queryEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
 import { printError, printIfRead } from './output.ts'
 
 export const defrag: ClientCommand<ClusterFlag> = {
@@ -12,7 +12,7 @@ export const defrag: ClientCommand<ClusterFlag> = {
     let hasFailed = false
     // Defragment sequentially, because etcd blocks all requests to a member while defragmenting it.
     for (const endpoint of await listEndpoints(context)) {
-      const { error, tookMs } = await askEndpoint(context, endpoint, (one) => one.defragment())
+      const { error, tookMs } = await queryEndpoint(context, endpoint, (one) => one.defragment())
       const what = `etcd member[${endpoint}]. took ${formatGoDuration(tookMs)}`
       if (error === null) await printIfRead([`Finished defragmenting ${what}`])
       else printError(`Failed to defragment ${what}. (${error.message})`)

@@ -13,7 +13,7 @@ export const CLUSTER: Option = toggle(
   'use all cluster members instead of only --endpoints',
 )
 
-export type Answer<Result> = { readonly endpoint: string; readonly tookMs: number } & (
+export type EndpointResult<Result> = { readonly endpoint: string; readonly tookMs: number } & (
   | { readonly result: Result; readonly error: null }
   | { readonly error: ClientError }
 )
@@ -26,11 +26,11 @@ export async function listEndpoints(context: Context<ClusterFlag>): Promise<read
 }
 
 /** Runs `ask` with a client pinned to one endpoint. */
-export async function askEndpoint<Result>(
+export async function queryEndpoint<Result>(
   { clientOptions }: Context<object>,
   endpoint: string,
   ask: (member: EtcdClient) => Promise<Result>,
-): Promise<Answer<Result>> {
+): Promise<EndpointResult<Result>> {
   await using member = etcdClient({ ...clientOptions, endpoints: endpoint })
   const start = performance.now()
   try {
@@ -42,10 +42,10 @@ export async function askEndpoint<Result>(
 }
 
 /** Queries all endpoints concurrently, so that timeouts do not add up. */
-export async function askEach<Result>(
+export async function queryEach<Result>(
   context: Context<ClusterFlag>,
   ask: (member: EtcdClient) => Promise<Result>,
-): Promise<readonly Answer<Result>[]> {
+): Promise<readonly EndpointResult<Result>[]> {
   const endpoints = await listEndpoints(context)
-  return await Promise.all(endpoints.map((endpoint) => askEndpoint(context, endpoint, ask)))
+  return await Promise.all(endpoints.map((endpoint) => queryEndpoint(context, endpoint, ask)))
 }

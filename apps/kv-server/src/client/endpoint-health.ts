@@ -5,7 +5,7 @@ import { formatGoDuration } from '../base/text/duration.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { formatTable } from '../base/text/table.ts'
 import type { ClientCommand } from './client-command.ts'
-import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.ts'
+import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
 import { printError, printIfRead } from './output.ts'
@@ -24,7 +24,7 @@ export const health: ClientCommand<ClusterFlag> = {
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {
-    const all = (await askEach(context, fetchAlarms)).map(toHealth)
+    const all = (await queryEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)
     await printIfRead(formatHealth(all, context.flags))
     if (context.flags.writeOut === 'simple')
@@ -44,7 +44,7 @@ async function fetchAlarms(member: EtcdClient): Promise<readonly string[]> {
   return (await member.alarms.list()).map(({ type }) => type)
 }
 
-function toHealth(answer: Answer<readonly string[]>): Health {
+function toHealth(answer: EndpointResult<readonly string[]>): Health {
   const { endpoint } = answer
   const took = formatGoDuration(answer.tookMs)
   if (answer.error !== null) return { endpoint, health: false, took, error: answer.error.message }

@@ -6,7 +6,7 @@ import { hexId } from '../base/text/ids.ts'
 import { formatTable } from '../base/text/table.ts'
 import { formatDecimalBytes } from '../base/text/units.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
-import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.ts'
+import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { health } from './endpoint-health.ts'
 import { whole } from './flags.ts'
 import { fieldLines, formatJson, headerFields, type Style } from './formats.ts'
@@ -80,7 +80,9 @@ const status: ClientCommand<ClusterFlag> = {
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {
-    const answers = await askEach(context, ({ raw }) => raw.call('etcdserverpb.Maintenance/Status'))
+    const answers = await queryEach(context, ({ raw }) =>
+      raw.call('etcdserverpb.Maintenance/Status'),
+    )
     return await printReport(STATUS, answers, context.flags)
   },
 }
@@ -90,7 +92,7 @@ const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER, whole('rev', 'maximum revision to hash (default: latest)')],
   async run(context) {
-    const answers = await askEach(context, ({ raw }) =>
+    const answers = await queryEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/HashKV', { revision: context.flags.rev ?? 0 }),
     )
     return await printReport(HASH, answers, context.flags)
@@ -102,7 +104,7 @@ export const endpoint: CommandGroup = { commands: { health, status, hashkv } }
 /** Resolves with the exit code. */
 async function printReport<Response extends StatusResponse | HashKVResponse>(
   report: Report<Response>,
-  answers: readonly Answer<Response>[],
+  answers: readonly EndpointResult<Response>[],
   style: Style,
 ): Promise<number> {
   for (const { endpoint: at, error } of answers)

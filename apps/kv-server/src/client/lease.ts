@@ -11,7 +11,7 @@ import { fieldLines, formatJson, joinBytes, type Style } from './formats.ts'
 import { parseId, parseWhole } from './operands.ts'
 import { print } from './output.ts'
 import { renewals } from './renewals.ts'
-import { formatResponse, respond, type Wording } from './respond.ts'
+import { formatResponse, respond, type FormattedResponse } from './respond.ts'
 
 const grant: ClientCommand = {
   operands: '<ttl>',
@@ -46,7 +46,7 @@ const timetolive: ClientCommand<{ readonly keys?: boolean }> = {
   run(context) {
     const request = { ID: parseId('lease', context.operands[0]), keys: context.flags.keys ?? false }
     return respond(context, 'etcdserverpb.Lease/LeaseTimeToLive', request, (response) =>
-      wordTimeToLive(response, context.flags),
+      formatTimeToLive(response, context.flags),
     )
   },
 }
@@ -98,18 +98,18 @@ async function printRenewal(
   if (flags.writeOut === 'simple') return print(simple)
   // `leases.renew` does not return the response header, so fetch it separately.
   const { header } = await etcd.raw.call('etcdserverpb.Lease/LeaseTimeToLive', { ID })
-  const wording = {
+  const formatted = {
     simple,
     fields: fieldLines({ ID: idField(ID, flags), TTL: String(ttl) }),
     json: flatJson(header, `"ID":${toBigInt(ID)},"TTL":${ttl}`),
   }
-  return print(formatResponse('etcdserverpb.LeaseKeepAliveResponse', { header }, wording, flags))
+  return print(formatResponse('etcdserverpb.LeaseKeepAliveResponse', { header }, formatted, flags))
 }
 
-function wordTimeToLive(
+function formatTimeToLive(
   { header, ID, TTL, grantedTTL, keys }: LeaseTimeToLiveResponse,
   style: Style & { readonly keys?: boolean },
-): Wording {
+): FormattedResponse {
   const [left, granted] = [toBigInt(TTL), toBigInt(grantedTTL)]
   const spaced = keys.flatMap((key) => [' ', key]).slice(1)
   const state =

@@ -18,7 +18,7 @@ const POLL_MS = 20
  * Signals forwarded to the child. A terminal already delivers SIGINT to it, and many programs treat
  * a second SIGINT as a forced quit.
  */
-const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
+const FORWARDED_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM', 'SIGHUP']
 
@@ -73,7 +73,7 @@ async function runUnder(
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
   using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
   let isAskedToEnd = false
-  for (const name of PASSED_ON)
+  for (const name of FORWARDED_SIGNALS)
     process.on(name, () => {
       isAskedToEnd ||= name !== 'SIGHUP'
       family.kill(name)

@@ -2,7 +2,7 @@
 import { etcdClient } from '@coracle/etcd-client'
 import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand, Context } from './client-command.ts'
-import { askEndpoint, listEndpoints } from './each-member.ts'
+import { queryEndpoint, listEndpoints } from './each-member.ts'
 import { parseId } from './operands.ts'
 import { respond } from './respond.ts'
 
@@ -23,7 +23,7 @@ export const moveLeader: ClientCommand = {
 async function findLeader(context: Context<object>): Promise<{ endpoint: string; id: bigint }> {
   const others: string[] = []
   for (const endpoint of await listEndpoints(context)) {
-    const answer = await askEndpoint(context, endpoint, (member) =>
+    const answer = await queryEndpoint(context, endpoint, (member) =>
       member.status({ waitForReady: false }),
     )
     if (answer.error === null && answer.result.leader === answer.result.memberId)

@@ -29,12 +29,12 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
 /** Like `print`, but ignores EPIPE so that the command can finish and return its exit code. */
 export async function printIfRead(lines: Iterable<Bytes>): Promise<void> {
   await print(lines).catch((error: unknown) => {
-    if (!hasReaderLeft(error)) throw error
+    if (!isBrokenPipe(error)) throw error
   })
 }
 
 /** Whether the reader closed the pipe early, as `head` does. */
-export function hasReaderLeft(error: unknown): boolean {
+export function isBrokenPipe(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EPIPE'
 }
 

@@ -7,7 +7,7 @@ import { formatJson, headerFields, type Style } from './formats.ts'
 import { print } from './output.ts'
 
 /** A response rendered in each output format. */
-export interface Wording {
+export interface FormattedResponse {
   readonly simple: Iterable<Bytes>
   /** Lines printed after the header fields. Default: none. */
   readonly fields?: Iterable<Bytes>
@@ -23,18 +23,18 @@ export async function respond<Path extends keyof Methods>(
   { etcd, flags }: Context<object>,
   path: Path,
   request: Init<RequestOf<Path>>,
-  word: string | ((response: Methods[Path]['response']) => Wording),
+  word: string | ((response: Methods[Path]['response']) => FormattedResponse),
 ): Promise<void> {
   const response = await etcd.raw.call(path, request)
-  const wording = typeof word === 'string' ? { simple: [word] } : word(response)
+  const formatted = typeof word === 'string' ? { simple: [word] } : word(response)
   const method = METHODS.find((each) => `${each.service}/${each.method}` === path)
-  await print(formatResponse(method?.responseType ?? '', response, wording, flags))
+  await print(formatResponse(method?.responseType ?? '', response, formatted, flags))
 }
 
 export function formatResponse(
   type: string,
   response: object,
-  { simple, fields = [], json }: Wording,
+  { simple, fields = [], json }: FormattedResponse,
   style: Style,
 ): Iterable<Bytes> {
   const { header = null } = response as { readonly header?: ResponseHeader | null }

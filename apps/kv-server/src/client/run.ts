@@ -13,7 +13,7 @@ import {
 import { describeFailure } from './failure.ts'
 import { parseFlags, toggle, withVariable } from './flags.ts'
 import type { Style } from './formats.ts'
-import { hasReaderLeft, print, warn } from './output.ts'
+import { isBrokenPipe, print, warn } from './output.ts'
 
 const OK = 0
 const FAILED = 1
@@ -38,7 +38,7 @@ export async function runClientCommand(
     )
   } catch (error) {
     if (error instanceof UsageError) throw error
-    if (hasReaderLeft(error)) return OK
+    if (isBrokenPipe(error)) return OK
     warn(describeFailure(error))
     return FAILED
   }

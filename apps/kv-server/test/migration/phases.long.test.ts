@@ -8,9 +8,9 @@ import type { Access } from '../../src/tools/migrate/operator/access.ts'
 import { type Cluster, connect } from '../../src/tools/migrate/live/cluster.ts'
 import { compareKeys } from '../../src/tools/migrate/live/compare.ts'
 import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
-import { abort, finish, release } from '../../src/tools/migrate/live/endings.ts'
-import { moveClients } from '../../src/tools/migrate/live/move.ts'
-import { fetchMoveStatus, follow } from '../../src/tools/migrate/live/move-status.ts'
+import { abort, finish, release } from '../../src/tools/migrate/live/completion.ts'
+import { migrateLive } from '../../src/tools/migrate/live/live-migration.ts'
+import { fetchMigrationStatus, follow } from '../../src/tools/migrate/live/migration-status.ts'
 import type { Clusters, Target } from '../../src/tools/migrate/live/target.ts'
 import { contentOf, putMany } from './data.ts'
 
@@ -38,7 +38,7 @@ function accessOf({ addresses }: EmbeddedServer): Access {
 }
 
 function move(changes: Partial<Target> = {}): Promise<void> {
-  return moveClients(
+  return migrateLive(
     { ...clusters, target: { ...clusters.target, ...changes } },
     { mode: 'switch', signal },
   )
@@ -87,7 +87,7 @@ test('replicates compactions and lease removals while following', async () => {
   const lease = await old.client.leases.grant(600)
   const { revision } = await old.client.put('lock', '', { lease })
   const end = new AbortController()
-  const following = moveClients(clusters, { mode: 'follow', signal: end.signal })
+  const following = migrateLive(clusters, { mode: 'follow', signal: end.signal })
   await until('the lock is copied', () => next.client.get('lock'))
   await old.client.leases.revoke(lease)
   await old.client.compact(revision)
@@ -247,11 +247,15 @@ describe('fails without making changes', () => {
 
   test('if the source and target are swapped or identical', async () => {
     await using target = await connectTarget(accessOf(old))
-    await expect(fetchMoveStatus({ ...clusters, target })).rejects.toThrow('the same cluster')
+    await expect(fetchMigrationStatus({ ...clusters, target })).rejects.toThrow('the same cluster')
     await follow(clusters, await clusters.target.state())
-    await expect(fetchMoveStatus({ source: clusters.target, target })).rejects.toThrow('swapped')
+    await expect(fetchMigrationStatus({ source: clusters.target, target })).rejects.toThrow(
+      'swapped',
+    )
     await move()
-    await expect(fetchMoveStatus({ source: clusters.target, target })).rejects.toThrow('swapped')
+    await expect(fetchMigrationStatus({ source: clusters.target, target })).rejects.toThrow(
+      'swapped',
+    )
   })
 })
 

@@ -4,7 +4,7 @@ import { Code, type GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Cluster } from './cluster.ts'
 import { EtcdWriter } from './etcd-writer.ts'
-import { KeepAlives } from './keep-alives.ts'
+import { LeaseRenewer } from './lease-renewer.ts'
 import type { Target, TargetState } from './target.ts'
 
 const STATELESS: TargetState = { phase: 'none', epoch: 0, revision: 0, source: '', sourceUrls: [] }
@@ -12,7 +12,7 @@ const STATELESS: TargetState = { phase: 'none', epoch: 0, revision: 0, source: '
 export function etcdTarget(cluster: Cluster): Target {
   const { client } = cluster
   const writer = new EtcdWriter(client)
-  const keepAlives = new KeepAlives(client)
+  const keepAlives = new LeaseRenewer(client)
   const grant = async ({ id, ttl }: GrantedLease): Promise<void> => {
     // The lease may already exist if an earlier response was lost.
     await client.raw

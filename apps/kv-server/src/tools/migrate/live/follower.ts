@@ -11,7 +11,7 @@ import {
 import { Code } from '@coracle/etcd-client'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { findOldestRevision } from './cluster.ts'
-import { fetchBothRevisions, fetchFollowingState } from './move-status.ts'
+import { fetchBothRevisions, fetchFollowingState } from './migration-status.ts'
 import type { Clusters } from './target.ts'
 
 /**
@@ -19,7 +19,7 @@ import type { Clusters } from './target.ts'
  * diverged.
  */
 const MAX_CONFLICTS = 3
-const MIN_TIDY_INTERVAL_MS = 500
+const MIN_RECONCILE_INTERVAL_MS = 500
 /**
  * Replication lag thresholds for switchover: the goal, and the maximum accepted once lag stops
  * improving.
@@ -60,10 +60,10 @@ export class TargetFollower extends Follower {
     }
   }
 
-  async keepTidy(signal: AbortSignal): Promise<never> {
+  async reconcileForever(signal: AbortSignal): Promise<never> {
     for (;;) {
-      await this.tidy(signal)
-      await sleep(Math.max(MIN_TIDY_INTERVAL_MS, this.surveyPauseMs), signal)
+      await this.reconcile(signal)
+      await sleep(Math.max(MIN_RECONCILE_INTERVAL_MS, this.surveyPauseMs), signal)
     }
   }
 
@@ -71,7 +71,7 @@ export class TargetFollower extends Follower {
    * Replicates changes that watches do not report: keyless leases, expired or revoked leases, and
    * compactions.
    */
-  async tidy(signal: AbortSignal): Promise<void> {
+  async reconcile(signal: AbortSignal): Promise<void> {
     const { source, target } = this.#clusters
     await fetchFollowingState(target)
     await this.surveyLeases(signal)

@@ -6,11 +6,11 @@ import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { connect } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
-import { abort, FINISHED, HOW_TO_FINISH } from './endings.ts'
-import { moveClients, type MoveOptions } from './move.ts'
+import { abort, FINISHED, HOW_TO_FINISH } from './completion.ts'
+import { migrateLive, type MigrationOptions } from './live-migration.ts'
 import type { Clusters, Target } from './target.ts'
 
-export type Step = MoveOptions['mode'] | 'compare' | 'abort'
+export type Step = MigrationOptions['mode'] | 'compare' | 'abort'
 
 export async function runStep(
   step: Step,
@@ -28,7 +28,7 @@ export async function runStep(
   })
   if (step === 'compare') await compare({ source, target }, signal)
   else if (step === 'abort') await abort({ source, target })
-  else await moveClients({ source, target }, { mode: step, signal })
+  else await migrateLive({ source, target }, { mode: step, signal })
 }
 
 async function compare(clusters: Clusters, signal: AbortSignal): Promise<void> {

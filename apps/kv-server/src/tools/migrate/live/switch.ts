@@ -6,7 +6,7 @@ import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import type { TargetFollower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'
-import { fetchBothRevisions, fetchFollowingState, follow } from './move-status.ts'
+import { fetchBothRevisions, fetchFollowingState, follow } from './migration-status.ts'
 import type { Clusters } from './target.ts'
 
 /** Catch-up timeout, after which writes resume on the source. */

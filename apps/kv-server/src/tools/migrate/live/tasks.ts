@@ -6,7 +6,7 @@ import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 const RETRY_MS = 500
 
 /** Wraps a task to report and retry transient cluster errors. */
-export function persistent<Result>(
+export function withRetries<Result>(
   task: Task<Result>,
   report: (problem: string) => void,
 ): Task<Result> {

@@ -5,7 +5,7 @@ import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { unfreeze } from './freeze.ts'
-import { fetchMoveStatus, follow } from './move-status.ts'
+import { fetchMigrationStatus, follow } from './migration-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =
@@ -44,7 +44,7 @@ export async function release(target: Target, to: Access): Promise<void> {
 /** Rolls back a complete or partial switchover, unless a client has written to the target. */
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
-  const { phase, state, freezes } = await fetchMoveStatus(clusters)
+  const { phase, state, freezes } = await fetchMigrationStatus(clusters)
   // Fence the target before unfreezing the source, because a concurrent command may be about to
   // switch over.
   if (phase === 'frozen') await follow(clusters, state)

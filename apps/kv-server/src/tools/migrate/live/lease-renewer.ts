@@ -11,7 +11,7 @@ const CHECK_INTERVAL_MS = 200
 const RENEWALS_PER_TTL = 4
 const RENEWALS_IN_FLIGHT = 1_000
 
-export class KeepAlives {
+export class LeaseRenewer {
   readonly #client: EtcdClient
   /** Next renewal time by lease ID. */
   readonly #due = new Map<bigint, number>()

@@ -10,7 +10,7 @@ import { fetchMigrationState } from './coracle-target.ts'
 import { fetchFreezes, freezeFor } from './freeze.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
-export interface MoveStatus {
+export interface MigrationStatus {
   /**
    * - `apart`: the target is not known to be a copy of the source.
    * - `following`: only the source accepts writes.
@@ -27,7 +27,7 @@ export interface MoveStatus {
 }
 
 /** Rejects with a {@link MigrationError} if the clusters are not a valid source and target pair. */
-export async function fetchMoveStatus(clusters: Clusters): Promise<MoveStatus> {
+export async function fetchMigrationStatus(clusters: Clusters): Promise<MigrationStatus> {
   const { source, target } = clusters
   const ofSource = await fetchMigrationState(source.client).catch(nullIf(Code.UNIMPLEMENTED))
   const isSourceCoracle = ofSource !== null
@@ -63,7 +63,7 @@ async function determinePhase(
   { source, target }: Clusters,
   { phase }: TargetState,
   isFrozen: boolean,
-): Promise<MoveStatus['phase']> {
+): Promise<MigrationStatus['phase']> {
   if (phase === 'following') return isFrozen ? 'frozen' : 'following'
   if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
   if (!isFrozen || target.hasPhases) return 'apart'

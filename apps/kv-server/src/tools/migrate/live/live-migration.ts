@@ -5,18 +5,23 @@ import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { compareKeys, compareUsers } from './compare.ts'
-import { HOW_TO_FINISH } from './endings.ts'
+import { HOW_TO_FINISH } from './completion.ts'
 import { TargetFollower } from './follower.ts'
 import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
 import { fetchFreezeWarning } from './old-etcd.ts'
 import { Progress } from './progress.ts'
-import { fetchBothRevisions, fetchMoveStatus, follow, type MoveStatus } from './move-status.ts'
+import {
+  fetchBothRevisions,
+  fetchMigrationStatus,
+  follow,
+  type MigrationStatus,
+} from './migration-status.ts'
 import { switchOver } from './switch.ts'
 import type { Clusters } from './target.ts'
-import { persistent } from './tasks.ts'
+import { withRetries } from './tasks.ts'
 
-export interface MoveOptions {
+export interface MigrationOptions {
   /**
    * When to switch over: on confirmation (`ask`), as soon as possible (`switch`) or never
    * (`follow`).
@@ -25,9 +30,9 @@ export interface MoveOptions {
   readonly signal: AbortSignal
 }
 
-export async function moveClients(clusters: Clusters, options: MoveOptions): Promise<void> {
+export async function migrateLive(clusters: Clusters, options: MigrationOptions): Promise<void> {
   const { target } = clusters
-  const status = await fetchMoveStatus(clusters)
+  const status = await fetchMigrationStatus(clusters)
   // The clusters may have diverged, so the operator must decide which to keep.
   if (status.phase === 'split')
     throw new MigrationError(
@@ -35,7 +40,7 @@ export async function moveClients(clusters: Clusters, options: MoveOptions): Pro
     )
   const warning = await fetchFreezeWarning(clusters.source)
   if (warning !== null) say(warning)
-  const move = status.phase === 'switched' ? null : new Move(clusters, status, options)
+  const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
     // Repeat the transition, because a target without phases does not record whether an earlier run
@@ -56,20 +61,20 @@ ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
   }
 }
 
-function adviceOnLeases({ isSourceCoracle }: MoveStatus): string {
+function adviceOnLeases({ isSourceCoracle }: MigrationStatus): string {
   return isSourceCoracle
     ? 'The old cluster renews no leases any more: their holders must move within the TTL.'
     : 'Stop the old cluster now: it still renews leases whose copies expire, so a lock can get two holders.'
 }
 
-class Move {
+class LiveMigration {
   readonly #clusters: Clusters
-  readonly #status: MoveStatus
-  readonly #options: MoveOptions
+  readonly #status: MigrationStatus
+  readonly #options: MigrationOptions
   readonly #follower: TargetFollower
   readonly #progress = new Progress()
 
-  constructor(clusters: Clusters, status: MoveStatus, options: MoveOptions) {
+  constructor(clusters: Clusters, status: MigrationStatus, options: MigrationOptions) {
     this.#clusters = clusters
     this.#status = status
     this.#options = options
@@ -85,9 +90,9 @@ class Move {
   async run(): Promise<string> {
     const { source, target } = this.#clusters
     using progress = this.#progress
-    const hold = this.#persistent((signal) => target.holdLeases(signal))
-    const replay = this.#persistent((signal) => this.#follower.run(signal))
-    const show = this.#persistent((signal) => progress.showLag(source, this.#follower, signal))
+    const hold = this.#withRetries((signal) => target.holdLeases(signal))
+    const replay = this.#withRetries((signal) => this.#follower.run(signal))
+    const show = this.#withRetries((signal) => progress.showLag(source, this.#follower, signal))
     // Keep leases alive throughout the comparison and switchover. An expiry on the target would
     // delete keys and put its revisions out of sync with the source.
     return await alongside([hold], this.#options.signal, async (held) => {
@@ -124,23 +129,23 @@ class Move {
   async #switch(signal: AbortSignal): Promise<string> {
     const follower = this.#follower
     const isResumed = this.#status.freezes.length > 0
-    const catchUp = this.#persistent((ended) => follower.caughtUp(ended))
-    const tidy = this.#persistent((ended) => follower.tidy(ended))
-    const keepTidy = this.#persistent((ended) => follower.keepTidy(ended))
+    const catchUp = this.#withRetries((ended) => follower.caughtUp(ended))
+    const reconcile = this.#withRetries((ended) => follower.reconcile(ended))
+    const reconcileForever = this.#withRetries((ended) => follower.reconcileForever(ended))
     if (isResumed)
       this.#progress.say(
         'The old cluster rejects writes since an earlier switch; --abort ends that.',
       )
-    if (this.#options.mode === 'follow') return keepTidy(signal)
+    if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
-      await alongside([keepTidy], signal, (ended) => this.#ask(ended))
+      await alongside([reconcileForever], signal, (ended) => this.#ask(ended))
     // To minimise downtime, run all slow steps before the freeze, then catch up again so that only
     // a few batches remain.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
-    await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
-    await this.#persistent(() => compareUsers(this.#clusters))(signal)
-    await tidy(signal)
+    await this.#withRetries((ended) => compareKeys(this.#clusters, ended))(signal)
+    await this.#withRetries(() => compareUsers(this.#clusters))(signal)
+    await reconcile(signal)
     await catchUp(signal)
     this.#progress.say('stopping writes at the old cluster')
     const pauseMs = await switchOver(this.#clusters, { follower, isResumed, signal })
@@ -169,8 +174,8 @@ class Move {
     )
   }
 
-  #persistent<Result>(task: Task<Result>): Task<Result> {
-    return persistent(task, (problem) => this.#progress.problem(problem))
+  #withRetries<Result>(task: Task<Result>): Task<Result> {
+    return withRetries(task, (problem) => this.#progress.problem(problem))
   }
 }
 
