@@ -110,7 +110,7 @@ function startLoad(members: readonly TestMember[]): Load {
     }
   }
   const writing = Promise.all(Array.from({ length: 4 }, write))
-  // Aborts the clients at the end of the test.
+  // Ignore the rejection when the clients are aborted at the end of the test.
   writing.catch(() => {})
   return {
     async stop() {

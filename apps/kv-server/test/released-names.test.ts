@@ -82,7 +82,7 @@ test('every HTTP route exists', async () => {
   expect(await missing(clientPort)('/v3/no/such')).toBe(true)
   expect(await unknown('clients', missing(clientPort))).toEqual([])
   expect(await unknown('peers', missing(peerPort))).toEqual([])
-  // A GET has no effect: an existing route rejects the method, a missing one returns 404.
+  // GET has no side effects: an existing route rejects the method, and a missing route returns 404.
   expect(await unknown('json', missing(clientPort))).toEqual([])
 })
 

@@ -55,7 +55,8 @@ export function startMember(options: MemberProcessOptions): MemberProcess {
   const [first = process.execPath, ...args] = [...through, process.execPath, program, ...flags]
   const child = spawn(first, args, {
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-    // A separate process group: Ctrl-C reaches only this process, which then stops the member gracefully.
+    // Use a separate process group, so that Ctrl-C reaches only this process, which then stops the
+    // member gracefully.
     detached: true,
     windowsHide: true,
     env: options.env ?? process.env,

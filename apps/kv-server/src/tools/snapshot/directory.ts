@@ -54,7 +54,7 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
     return {
       damage: [...damage, ...lostKeys.map((key) => `the key ${formatKey(key)} is lost`)],
       lacksDigest: false,
-      // Every record has a checksum, and all were verified.
+      // No-op: record checksums were already verified while reading.
       checkDigest: () => Promise.resolve(),
       contents: () => Promise.resolve(contents),
       status: () => computeStatus(contents, stateMachine.keyCount - lostKeys.length),
