@@ -119,7 +119,7 @@ discovery-config:
     expect(config.discovery?.endpoints).toHaveLength(2)
   })
 
-  test('accepts nanoseconds under deprecated names', () => {
+  test('accepts nanosecond durations for deprecated keys', () => {
     const text = 'experimental-watch-progress-notify-interval: 5000000000'
     expect(read(text).config.api.limits?.watchProgressIntervalMs).toBe(5_000)
   })

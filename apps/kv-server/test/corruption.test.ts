@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { differing } from '../src/member/peers/corruption.ts'
 
-describe('members with different data', () => {
+describe('divergent members', () => {
   const holding = (...hashes: number[]) => hashes.map((hash, i) => ({ id: 'abcde'[i] ?? '', hash }))
 
   test.each([

@@ -33,7 +33,7 @@ describe("etcd's flags", () => {
     })
   })
 
-  test('accept a value after a space or an equals sign, and one dash or two', () => {
+  test('accept --flag value, --flag=value and single-dash forms', () => {
     for (const args of [['--name', 'm1'], ['--name=m1'], ['-name', 'm1'], ['-name=m1']])
       expect(parse(args).settings.name).toBe('m1')
   })

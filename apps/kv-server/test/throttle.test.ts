@@ -16,15 +16,18 @@ test.each([
   { load: 0.5, share: 0.11 },
   { load: 0.05, share: 0.5 },
   { load: 0, share: 0.8 },
-])('under a load of $load, bulk work gets $share of the time', async ({ load, share }) => {
-  const { times, throttle } = loopUnder(load)
-  const workMs = 50_000
-  for (let ms = 0; ms < workMs; ms++) {
-    times.active += 1
-    await throttle()
-  }
-  expect(workMs / (times.active + times.idle)).toBeCloseTo(share, 2)
-})
+])(
+  'bulk work gets a time share of $share at an event loop utilisation of $load',
+  async ({ load, share }) => {
+    const { times, throttle } = loopUnder(load)
+    const workMs = 50_000
+    for (let ms = 0; ms < workMs; ms++) {
+      times.active += 1
+      await throttle()
+    }
+    expect(workMs / (times.active + times.idle)).toBeCloseTo(share, 2)
+  },
+)
 
 test('concurrent transfers pause together', () => {
   const { throttle } = loopUnder(1)

@@ -246,7 +246,7 @@ test('changes under a busy prefix do not displace changes to the listed keys', a
   })
 })
 
-test('a lease is listed with its first keys, and locks are found among many leases', async () => {
+test('lists each lease with a preview of its keys, and finds locks among many leases', async () => {
   const leases = await Promise.all(Array.from({ length: 40 }, () => etcd.leases.grant(600)))
   const keys = Array.from({ length: 100 }, (_, i) => `l/${100 + ((37 * i + 50) % 100)}`)
   await etcd.txn({ success: keys.map((put) => ({ put, value: '', lease: leases[0]! })) })
