@@ -1,4 +1,4 @@
-/** Commands of etcdctl and the npm client etcd3, at followers. */
+/** Runs etcdctl and the etcd3 npm client against followers. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ async function followers(): Promise<readonly [TestMember, TestMember]> {
   return cluster.members.filter((each) => each !== leader) as [TestMember, TestMember]
 }
 
-/** Commands of etcdctl that send no request to a server, or that this server does not support, with the reason. */
+/** etcdctl commands that are not tested here, with the reason for each. */
 const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'check datascale': 'fills a server with hundreds of megabytes and reads how much memory it takes',
   'check perf': 'writes for a minute; the benchmarks do so with more care',
@@ -38,7 +38,10 @@ const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'snapshot status': 'reads files of etcd; coracle snapshot status reads ours',
 }
 
-/** Older versions list all commands at once, after a tab; newer ones only the next word, after two spaces. */
+/**
+ * Older etcdctl versions list all subcommands, indented by a tab. Newer versions list one level,
+ * indented by two spaces.
+ */
 async function listCommands(group: readonly string[] = []): Promise<readonly string[]> {
   const help = await etcdctl('', [...group, '--help'])
   const all = /COMMANDS:\n([\s\S]*?)\n\n/.exec(help)?.[1]
@@ -49,7 +52,7 @@ async function listCommands(group: readonly string[] = []): Promise<readonly str
   return words.length === 0 ? [group.join(' ')] : below.flat()
 }
 
-test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test', async () => {
+test.runIf(isInstalled('etcdctl'))('every etcdctl command is covered by a test', async () => {
   const commands = await listCommands()
   expect(commands.length).toBeGreaterThan(40)
   const sources = ['.', '../../../packages/etcd-api/test'].map((path) => {
@@ -67,7 +70,7 @@ test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test
   expect(missing).toEqual([])
 })
 
-describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
+describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
   const run = async (...args: string[]): Promise<string> =>
     etcdctl((await followers())[0].address, args)
 
@@ -124,7 +127,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
     expect(mirror.output).not.toContain('rror:')
   })
 
-  test('users and roles apply at every member', async () => {
+  test('enforces users and roles on every member', async () => {
     const [{ address: at }] = await followers()
     const run = (...args: string[]): Promise<string> => etcdctl(at, args)
     await run('user', 'add', 'root:root')
@@ -149,8 +152,8 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
   })
 })
 
-describe('the npm client etcd3 at followers', () => {
-  test('leases, which keepalives extend', async () => {
+describe('the etcd3 npm client against followers', () => {
+  test('extends leases with keepalives', async () => {
     const [{ address }] = await followers()
     using client = clientOf(`http://${address}`)
     const lease = client.etcd.lease(2)
@@ -162,7 +165,7 @@ describe('the npm client etcd3 at followers', () => {
     expect(await client.etcd.get('kept').string()).toBeNull()
   })
 
-  test('software transactions of two concurrent clients lose no update', async () => {
+  test('concurrent STM transactions do not lose updates', async () => {
     const [one, two] = await followers()
     using first = clientOf(`http://${one.address}`)
     using second = clientOf(`http://${two.address}`)
@@ -180,7 +183,7 @@ describe('the npm client etcd3 at followers', () => {
     using writer = clientOf(`http://${(await cluster.leader()).address}`)
     for (const victim of victims) {
       const others = cluster.members.filter((each) => each !== victim)
-      // The client connects to the first host first.
+      // The client tries the hosts in order.
       using client = clientOf(...[victim, ...others].map(({ address }) => `http://${address}`))
       const seen: string[] = []
       const watcher: Watcher = await client.etcd.watch().prefix('resume/').create()
@@ -205,11 +208,11 @@ function clientOf(...hosts: string[]): Disposable & { readonly etcd: Etcd3 } {
 
 interface Running extends AsyncDisposable {
   readonly output: string
-  /** Resolves when it has printed this. */
+  /** Resolves once the output contains `text`. */
   printed(text: string): Promise<unknown>
 }
 
-/** A command that runs until it is stopped. */
+/** Starts a long-running etcdctl command. */
 function running({ address }: TestMember, args: readonly string[]): Running {
   const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: address }
   const child: ChildProcess = spawn('etcdctl', args, { env })

@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
-describe('members that are killed with SIGKILL', () => {
+describe('crash recovery after SIGKILL', () => {
   test('no acknowledged write is lost when the leader is killed while clients write', async () => {
     const { members } = cluster
     const acknowledged = new Map<string, string>()
@@ -51,12 +51,12 @@ describe('members that are killed with SIGKILL', () => {
     await expectAllHold(members, 'test1/', acknowledged)
   })
 
-  test('without a quorum no write is acknowledged, and with it the cluster recovers', async () => {
+  test('acknowledges no writes without a quorum, and recovers when it is restored', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)
     await Promise.all(followers.map((member) => member.kill()))
-    // The client's time is up, or the member's.
+    // Either the client or the server may time out first.
     const tooLate = /deadline exceeded|request timed out/
     await expect(leader.client.put('lonely', '1', { timeoutMs: 2_500 })).rejects.toThrow(tooLate)
     await expect(listTexts(leader.client, 'lonely', { timeoutMs: 500 })).rejects.toThrow(tooLate)
@@ -69,7 +69,7 @@ describe('members that are killed with SIGKILL', () => {
   })
 })
 
-describe('a leader that is told to stop', () => {
+describe('graceful leader shutdown', () => {
   test('transfers leadership, so that clients do not wait for an election timeout', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
@@ -80,13 +80,13 @@ describe('a leader that is told to stop', () => {
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))
     const elections = since.filter(({ msg }) => msg === 'starting an election')
-    // An election after a timeout starts with a pre-vote; one after a leadership transfer does not.
+    // Only elections triggered by a leadership transfer skip the pre-vote.
     expect(elections.map(({ fields }) => fields['pre-vote'])).toEqual([false])
     await leader.restart()
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))
   })
 
-  test('loses no write of clients at other members', async () => {
+  test('does not lose writes sent to other members', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const others = survivorsOf(members, leader)

@@ -1,4 +1,4 @@
-/** The entry point of the image, with a `coracle` that prints its arguments. */
+/** Tests the container entry point with a `coracle` stub that prints its arguments. */
 import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { COMMANDS } from '../src/commands.ts'
 
 const ENTRY_POINT = fileURLToPath(new URL('../deploy/image/coracle-entrypoint', import.meta.url))
 
-test('flags and all commands reach the server, with or without its name', async () => {
+test('forwards flags and commands, with or without the program name', async () => {
   const bin = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(bin, { recursive: true }))
   await writeFile(join(bin, 'coracle'), '#!/bin/sh\necho "$@"\n', { mode: 0o700 })

@@ -5,7 +5,7 @@ import type { TestCluster } from './members.ts'
 
 type Cluster = () => TestCluster
 
-/** Its own limits are a few seconds. A test that waits for them sets shorter ones, which win. */
+/** Raises etcdctl's short default timeouts. Tests that expect a timeout override these flags. */
 const PATIENT = ['--dial-timeout=30s', '--command-timeout=30s']
 
 /** Resolves with stdout. Rejects with stderr. */
@@ -21,20 +21,20 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
       if (code === 0) resolve(printed)
       else reject(new Error(complained))
     })
-    // Commands that read nothing may be gone by then.
+    // Commands that do not read stdin may already have exited.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })
 }
 
 export function etcdctlTests(cluster: Cluster): void {
-  describe.each([0, 1, 2])('etcdctl at member %i', (place) => {
+  describe.each([0, 1, 2])('etcdctl against member %i', (place) => {
     atEveryMember((...args) => etcdctl(cluster().members[place]?.address ?? '', args), {
       prefix: `m${place}`,
       withInput: (input, ...args) => etcdctl(cluster().members[place]?.address ?? '', args, input),
     })
   })
-  describe.each([0, 1, 2])('etcdctl that asks member %i for all of them', (place) => {
+  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (place) => {
     overTheCluster((...args) => etcdctl(cluster().members[place]?.address ?? '', args), cluster)
   })
 }
@@ -73,7 +73,7 @@ function atEveryMember(
     expect(keys(await get('--consistency=s'))).toEqual(['1', '2', '3'])
     const limited = JSON.parse(await get('--limit=1', '-w', 'json')) as object
     expect(limited).toMatchObject({ count: 3, more: true })
-    // Versions from 3.5 on have an option for the count alone.
+    // --count-only requires etcdctl 3.5 or later.
     if ((await run('get', '--help')).includes('--count-only'))
       expect(await get('--count-only', '--write-out=fields')).toContain('"Count" : 3')
     const above = await run('get', `${prefix}/get/2`, `${prefix}/get/9`)
@@ -81,7 +81,7 @@ function atEveryMember(
     expect(keys(await run('get', `${prefix}/get/3`, '--from-key'))).toContain('3')
   })
 
-  test('get at an old revision, until it is compacted', async () => {
+  test('get reads an old revision until it is compacted', async () => {
     const revisionOf = async (): Promise<number> => {
       const answer = await run('put', `${prefix}/rev`, 'x', '-w', 'json')
       return (JSON.parse(answer) as { header: { revision: number } }).header.revision
@@ -106,7 +106,7 @@ function atEveryMember(
     expect(await withInput(txn, 'txn')).toBe(`FAILURE\n\n${prefix}/txn\ntwo\n`)
   })
 
-  test('endpoint status, health and hashkv of this member', async () => {
+  test('endpoint status, health and hashkv report on a single member', async () => {
     expect(await run('endpoint', 'status')).toMatch(/^127\.0\.0\.1:\d+, [0-9a-f]+, 3\.\d+\.\d+, /)
     expect(await run('endpoint', 'hashkv')).toMatch(/^127\.0\.0\.1:\d+, \d+(, \d+)?\n$/)
     const health = JSON.parse(await run('endpoint', 'health', '-w', 'json')) as object[]
@@ -134,7 +134,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     for (const line of lines) expect(line).toMatch(/^[0-9a-f]+, started, .*, false$/)
   })
 
-  test('endpoint status --cluster: three members, one of them leads', async () => {
+  test('endpoint status --cluster lists three members and one leader', async () => {
     const answers = await ofAll('status')
     expect(endpointsOf(answers)).toEqual(urls())
     const statuses = answers.map(({ Status }) => Status as Record<string, unknown>)
@@ -150,7 +150,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     expect(answers.every(({ health }) => health === true)).toBe(true)
   })
 
-  test('endpoint hashkv --cluster: the same everywhere', async () => {
+  test('endpoint hashkv --cluster returns the same hash for all members', async () => {
     const answers = await ofAll('hashkv')
     expect(endpointsOf(answers)).toEqual(urls())
     expect(new Set(answers.map(({ HashKV }) => (HashKV as { hash: number }).hash)).size).toBe(1)

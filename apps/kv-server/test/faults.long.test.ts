@@ -1,4 +1,4 @@
-/** Members with a failing disk, and invalid protocols on their ports. */
+/** Tests disk failures and connections that use the wrong protocol. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { concurrently } from '@coracle/tooling-test-support'
@@ -6,8 +6,8 @@ import { expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
 import { createCluster, expectAllHold, startCluster, type TestMember } from './members.ts'
 
-test('a member whose writes fail stops with the reason and loses no acknowledged write', async () => {
-  // No file of this process may grow beyond 2 MiB.
+test('a member exits with an error on a disk write failure, without losing acknowledged writes', async () => {
+  // Limit the file size to 2 MiB.
   const through = ['/bin/sh', '-c', 'ulimit -f 4096; exec "$@"', 'sh']
   await using cluster = await startCluster({ size: 1, options: () => ({ through }) })
   const [member] = cluster.members as [TestMember]
@@ -33,13 +33,13 @@ test('a member whose writes fail stops with the reason and loses no acknowledged
   await expectAllHold([member], 'key/', acknowledged)
 })
 
-test('an invalid protocol on the peer port is rejected without affecting others', async () => {
+test('rejects an invalid protocol on the peer port without affecting other connections', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const before = await member.client.status()
   for (const greeting of ['GET / HTTP/1.1\r\nHost: x\r\n\r\n', '\0'.repeat(4_096)]) {
     const socket = connect(member.plan.peerPort, '127.0.0.1')
-    // Without reading, the socket does not notice that it was closed.
+    // A paused socket does not detect that the peer closed it.
     socket.on('error', () => {}).resume()
     socket.write(greeting)
     await once(socket, 'close')
@@ -52,7 +52,7 @@ test('an invalid protocol on the peer port is rejected without affecting others'
   })
 })
 
-test('an invalid protocol on the client port is rejected without affecting others', async () => {
+test('rejects an invalid protocol on the client port without affecting other connections', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   for (const greeting of [
@@ -68,7 +68,7 @@ test('an invalid protocol on the client port is rejected without affecting other
   await member.client.put('a', 'b')
 })
 
-test('a member with another cluster token is rejected, and the others continue', async () => {
+test('rejects a member with a different cluster token without affecting the cluster', async () => {
   const token = (place: number) => ({ flags: place === 2 ? ['--initial-cluster-token=wrong'] : [] })
   await using cluster = await createCluster({ options: token })
   const [one, two, outsider] = cluster.members as [TestMember, TestMember, TestMember]

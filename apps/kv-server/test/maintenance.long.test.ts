@@ -1,4 +1,4 @@
-/** Snapshots and their restore, alarms, and leadership transfers, with members as processes. */
+/** Tests snapshot save and restore, alarms and leadership transfer against member processes. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -42,7 +42,10 @@ function member(place: number): TestMember {
   return cluster.members[place] as TestMember
 }
 
-/** A snapshot and a member list show what one member has, which may lag without this read. */
+/**
+ * Forces a member to catch up with a read, because snapshots and member lists use local state that
+ * may be stale.
+ */
 async function catchUp(place: number): Promise<void> {
   await member(place).client.get('any')
 }
@@ -56,7 +59,7 @@ async function savedSnapshot(): Promise<string> {
 }
 
 describe('a snapshot', () => {
-  test('is restored to a new cluster of three members, at a higher revision, without data loss', async () => {
+  test('is restored to a new three-member cluster at a higher revision without data loss', async () => {
     const wanted = new Map<string, string>()
     await concurrently(100, 10, async (i) => {
       await member(i % 3).client.put(`kept/${i}`, `value ${i}`)
@@ -78,7 +81,7 @@ describe('a snapshot', () => {
       const answer = run('restore', file, ...flags, '--bump-revision=1000000', '--mark-compacted')
       expect(answer).toMatchObject({ status: 0 })
       expect(answer.stderr).toContain('restored snapshot')
-      // A directory that holds something is left alone.
+      // A non-empty directory must not be overwritten.
       expect(run('restore', file, ...flags).stderr).toContain('not empty')
     }
     const members = plan.members.map((each) => new TestMember(plan, each))
@@ -89,7 +92,7 @@ describe('a snapshot', () => {
       expect((await first.client.put('kept/new', 'x')).revision).toBeGreaterThan(
         revision + 1_000_000,
       )
-      // Clients with a revision of the old cluster get an error instead of older data.
+      // Reading at a revision from the old cluster must fail instead of returning stale data.
       using admin = adminOf(first.address)
       await expect(admin.compact(revision + 1)).rejects.toThrow('has been compacted')
       expect((await admin.members()).map(({ name }) => name).sort()).toEqual(
@@ -100,7 +103,7 @@ describe('a snapshot', () => {
     }
   })
 
-  test('that is corrupted, truncated or another file is rejected with the reason', async () => {
+  test('is rejected with a specific error if corrupt, truncated or in the wrong format', async () => {
     const file = await savedSnapshot()
     const good = await readFile(file)
     const target = `--data-dir=${join(directory, 'target')}`
@@ -111,7 +114,7 @@ describe('a snapshot', () => {
       return stderr
     }
     const damaged = Buffer.from(good)
-    // The number of the first page after the two that describe the file.
+    // Corrupt the ID of the first page after the two meta pages.
     damaged[2 * 4_096] = 9
     const found = createHash('sha256').update(damaged.subarray(0, -32)).digest('hex')
     expect(await refusalOf(damaged)).toContain(`got [${found}]`)
@@ -134,7 +137,7 @@ describe('a snapshot', () => {
   })
 })
 
-test('a member above its quota raises NOSPACE for all, until space is freed and the alarm disarmed', async () => {
+test('exceeding the quota raises a cluster-wide NOSPACE alarm until space is freed and it is disarmed', async () => {
   using admin = adminOf(member(0).address)
   const fill = concurrently(1_000, 10, (i) => member(2).client.put(`fill/${i}`, 'x'.repeat(20_000)))
   await expect(fill).rejects.toThrow('etcdserver: mvcc: database space exceeded')
@@ -145,10 +148,10 @@ test('a member above its quota raises NOSPACE for all, until space is freed and 
   expect(alarm?.alarm).toBe(1)
   await expect(member(1).client.put('small', 'x')).rejects.toThrow('database space exceeded')
   await admin.deletePrefix('fill/')
-  // Only the member that has answered is sure to have applied the deletion.
+  // Only the member that handled the delete is guaranteed to have applied it.
   const { revision } = await member(0).client.status()
   await admin.compact(revision)
-  // Each member frees the space at its own pace, and would raise the alarm again until then.
+  // Wait for every member to free the space, or the alarm would be raised again.
   for (const { address } of cluster.members) {
     await using etcd = etcdClient({ endpoints: address })
     await until('the space is free', async () => {
@@ -162,7 +165,7 @@ test('a member above its quota raises NOSPACE for all, until space is freed and 
   await admin.defragment()
 })
 
-test('leadership is transferred to the given member, at the leader only', async () => {
+test('only the leader can transfer leadership to a given member', async () => {
   const leader = await cluster.leader()
   const other = cluster.members.find((each) => each !== leader) as TestMember
   using atLeader = adminOf(leader.address)
@@ -173,7 +176,7 @@ test('leadership is transferred to the given member, at the leader only', async 
   expect(await cluster.leader()).toBe(other)
 })
 
-test('a lock is requested at one member and released at another', async () => {
+test('a lock acquired through one member can be released through another', async () => {
   using first = adminOf(member(0).address)
   using second = adminOf(member(1).address)
   const key = await first.lock('both')
@@ -184,7 +187,7 @@ test('a lock is requested at one member and released at another', async () => {
   await second.unlock(other)
 })
 
-describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
+describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
   let client: Etcd3
   beforeEach(() => {
     client = new Etcd3({ hosts: `http://${member(place).address}` })
@@ -233,7 +236,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     await catchUp(0)
     expect(await at(0, 'member', 'list')).toContain('http://127.0.0.1:10')
     await expect(at(1, 'member', 'promote', id)).rejects.toThrow('in sync with leader')
-    // It prints an id that begins with a zero, as one of sixteen does, without it and as wide.
+    // etcdctl pads IDs with spaces instead of leading zeros.
     const wide = id.padStart(16)
     expect(await at(1, 'member', 'remove', id)).toContain(`Member ${wide} removed from cluster`)
     await expect(at(1, 'member', 'remove', id)).rejects.toThrow('etcdserver: member not found')

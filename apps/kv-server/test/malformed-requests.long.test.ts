@@ -1,4 +1,4 @@
-/** The routes of the console and of the peer port refuse malformed bodies, for little work. */
+/** Console and peer routes must reject malformed request bodies cheaply. */
 import { request } from 'node:http'
 import { Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -19,7 +19,10 @@ import { startServer } from '../src/member/start/server.ts'
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
-/** Carrying a body takes up to ten times its length. Parsing one of many values would add twenty. */
+/**
+ * Transferring a body allocates up to 10 times its size. Parsing a body with many values would add
+ * another 20 times.
+ */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 
 const COSTLY = new Map([
@@ -32,7 +35,7 @@ let ports: { readonly clients: number; readonly peers: number }
 let clusterId: string
 let token: string
 
-/** The member runs in this process, whose allocations are counted. */
+/** Run the member in-process, so that its allocations can be measured. */
 beforeAll(async () => {
   const [clients = 0, peers = 0] = await freePorts(2)
   ports = { clients, peers }
@@ -78,7 +81,7 @@ interface Answer {
   readonly body: string
 }
 
-/** Without a `body`, the request announces one and never sends it. */
+/** If `body` is omitted, the headers declare a body that is never sent. */
 function post(
   port: number,
   path: string,
@@ -150,7 +153,10 @@ describe('the console', () => {
   }))
   const kindOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
 
-  /** A field, or the whole request, with the wrong kind of value or a costly one, which is given by its name. */
+  /**
+   * Generates requests in which a field or the entire body has the wrong type or is expensive to
+   * parse. Expensive values are referenced by name.
+   */
   function malformed(valid: object) {
     const places: [string | null, unknown][] = [[null, valid], ...Object.entries(valid)]
     return fc.constantFrom(...places).chain(([field, right]) => {
@@ -181,24 +187,24 @@ describe('the console', () => {
     })
   }
 
-  test.each(ROUTES)('$name refuses a malformed body', async ({ name, valid, seed }) => {
+  test.each(ROUTES)('$name rejects a malformed body', async ({ name, valid, seed }) => {
     const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
       expectInvalid(name, valid, field, value),
     )
     await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
   })
 
-  test.each([...COSTLY.keys()])('put refuses %s as its value', (what) =>
+  test.each([...COSTLY.keys()])('put rejects %s as a value', (what) =>
     expectInvalid('put', VALID.put, 'value', what),
   )
 
-  test('a refusal names each field that is wrong', async () => {
+  test('the error lists every invalid field', async () => {
     const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
     expect(body).toContain('from must be text; range.to must be text.')
   })
 
   test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(
-    '$name refuses a stranger without waiting for the body',
+    '$name rejects an unauthorised request before reading the body',
     async ({ name }) => {
       for (const as of ['', 'guessed.1'])
         expect(await askConsole(name, undefined, as)).toEqual({
@@ -218,7 +224,7 @@ describe('the peer port', () => {
   const askPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
     post(ports.peers, path, { headers: { [CLUSTER_HEADER]: cluster }, body })
 
-  /** The first byte starts a field of no wire type, or the bytes are many empty fields. */
+  /** Bodies either start with an invalid wire type or contain many empty fields. */
   const bodies = fc.oneof(
     fc.uint8Array({ maxLength: 40 }).map((bytes) => Uint8Array.of(0x0f, ...bytes)),
     fc.constantFrom(
@@ -229,7 +235,7 @@ describe('the peer port', () => {
   )
 
   test.each(PATHS.map((path, at) => ({ path, seed: SEED + at })))(
-    '$path refuses a malformed body',
+    '$path rejects a malformed body',
     async ({ path, seed }) => {
       const isRefused = fc.asyncProperty(bodies, (body) =>
         expectCheap(async () => {
@@ -246,11 +252,11 @@ describe('the peer port', () => {
     },
   )
 
-  test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv takes %j for no revision', async (body) => {
+  test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv rejects %j as a revision', async (body) => {
     expect((await askPeer('/hashkv', body)).body).toContain('not a number')
   })
 
-  test('a long body is refused, and a forwarded one so that its client learns why', async () => {
+  test('rejects an oversized body, with an etcd error for forwarded requests', async () => {
     const body = '1'.repeat(64 * 1024 + 1)
     expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
     expect(await askPeer(FORWARDED[0]!, body)).toEqual({
@@ -259,7 +265,7 @@ describe('the peer port', () => {
     })
   })
 
-  test('a stranger is refused without waiting for the body', async () => {
+  test('rejects an unauthorised request before reading the body', async () => {
     for (const path of PATHS) expect((await askPeer(path, undefined, 'f')).status).toBe(412)
     expect((await askPeer('/state')).status).toBe(401)
     expect((await askPeer('/unknown')).status).toBe(404)

@@ -1,4 +1,4 @@
-/** What a member says and does while its state is not that of the cluster. */
+/** Tests the behaviour of a member whose state is out of date. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ import { directClient } from './direct-client.ts'
 
 const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
 
-/** Three members, whose forwarded proposals are lost while `losesProposals` returns true. */
+/** Starts three members that drop forwarded proposals while `losesProposals` returns true. */
 async function startMembers(losesProposals: () => boolean) {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-state-'))
   onTestFinished(() => rm(directory, { recursive: true }))
@@ -46,7 +46,7 @@ async function startMembers(losesProposals: () => boolean) {
   return Promise.all(plan.members.map(start))
 }
 
-test('a member says that it is catching up until it has applied a proposal of its own', async () => {
+test('a member reports that it is catching up until it applies one of its own proposals', async () => {
   let losesProposals = true
   const members = await startMembers(() => losesProposals)
   await until(() => members.every(({ server }) => server.node.status().leader !== null))
@@ -57,7 +57,7 @@ test('a member says that it is catching up until it has applied a proposal of it
   expect((await client.status()).errors).toEqual([])
 })
 
-test('a member stops at a command of a later release, and says what to do', async () => {
+test('a member stops with recovery advice on a command from a newer release', async () => {
   const members = await startMembers(() => false)
   await Promise.all(members.map(({ server }) => server.ready))
   const { node } = members.find(({ server }) => server.node.status().role === 'leader')!.server

@@ -1,4 +1,4 @@
-/** The commands of the guide "Moving from etcd and back", with a real etcd if it is installed. */
+/** Runs the commands in the etcd migration guide, using a real etcd if installed. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,13 +11,13 @@ import { commandsOf, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 
 test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
-  'every command does what the guide says',
+  'every command works as documented',
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     const ports = await freePorts(8)
     const portOf = (side: string, place: number, peer: boolean): number =>
       ports[(side === 'old' ? 0 : place) * 2 + Number(peer)] as number
-    /** The machines of the guide are ports of this one. */
+    /** Map the hosts in the guide to local ports. */
     const here = (text: string): string =>
       text
         .replaceAll(

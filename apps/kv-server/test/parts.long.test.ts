@@ -1,4 +1,4 @@
-/** Every storage with every transport, end to end: the same server, the same clients. */
+/** End-to-end tests for every combination of storage and transport. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -83,7 +83,7 @@ async function startMembers(
 }
 
 test.each(PAIRS)(
-  'three members on storage $storage and transport $transport agree, also without one of them',
+  'three members with $storage storage and $transport transport stay consistent and tolerate one failure',
   async ({ storage, transport }) => {
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     const running = await startMembers(

@@ -1,11 +1,11 @@
-/** The audit log and the log of slow requests of real members. */
+/** Tests the audit log and slow request log on real members. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startCluster } from './members.ts'
 
-test('only the member that was called logs, also for the console, and before it stops', async () => {
+test('only the receiving member logs API and console requests, and it flushes before exit', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const pathOf = (place: number): string => join(directory, `${place}.log`)

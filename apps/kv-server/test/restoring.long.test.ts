@@ -1,4 +1,7 @@
-/** Snapshots restored as the guides of etcd and Kubernetes describe, and members started with their previous flags. */
+/**
+ * Restores snapshots following the etcd and Kubernetes guides, then starts members with their
+ * previous flags.
+ */
 import { spawnSync } from 'node:child_process'
 import { chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -40,7 +43,7 @@ function coracle(...args: string[]): { status: number | null; stdout: string; st
   return spawnSync(process.execPath, [builtProgram('main'), ...args], { encoding: 'utf8' })
 }
 
-/** Members that are planned, but have no data yet. */
+/** Creates a cluster whose members have no data yet. */
 async function planned(size: number): Promise<TestCluster> {
   const cluster = await createCluster({ size, flags: SHORT_TIMEOUTS })
   await Promise.all(cluster.members.map((member) => member.kill()))
@@ -53,7 +56,7 @@ function restore(dataDir: string, ...flags: string[]): string {
   return stderr
 }
 
-/** Starts every member where a snapshot was restored for it. */
+/** Starts each member from its restored data directory. */
 async function start(cluster: TestCluster, flags: readonly string[] = []): Promise<void> {
   await Promise.all(
     cluster.members.map((member) =>
@@ -66,13 +69,13 @@ function restoredOf({ plan }: TestMember): string {
   return `${plan.dataDir}.restored`
 }
 
-describe('restored with nothing but a directory', () => {
+describe('restore with only --data-dir', () => {
   test('a member starts with its previous flags, and restarts', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
     const { stderr } = coracle('--data-dir', restoredOf(member), 'snapshot', 'restore', file)
     expect(stderr).toContain('restored snapshot')
-    // The manifests of kubeadm have the second flag, if the node joined others.
+    // kubeadm manifests use the `existing` state on nodes that joined a cluster.
     const flags = ['--initial-cluster-state=existing', '--initial-cluster-token=k8s']
     await start(cluster, flags)
     await expectAllHold(cluster.members, 'kept/', DATA)
@@ -86,11 +89,11 @@ describe('restored with nothing but a directory', () => {
     await expectAllHold(cluster.members, 'kept/', new Map([...DATA, ['kept/new', '3']]))
   })
 
-  test('three members with the same snapshot form a cluster by their flags', async () => {
+  test('three members restored from one snapshot form a cluster using their startup flags', async () => {
     await using cluster = await planned(3)
     for (const member of cluster.members) restore(restoredOf(member))
     await start(cluster)
-    // Three clusters would have the old keys as well.
+    // Write a new key to verify that the members form one cluster rather than three.
     await cluster.members[0]?.client.put('kept/new', '3')
     await expectAllHold(cluster.members, 'kept/', new Map([...DATA, ['kept/new', '3']]))
   })
@@ -104,8 +107,8 @@ test('--force-new-cluster starts a one-member cluster from a restored snapshot',
   await expectAllHold([member], 'kept/', DATA)
 })
 
-describe('restored with names and URLs', () => {
-  test("members start with the flags of etcd's guide: names and URLs", async () => {
+describe('restore with member names and URLs', () => {
+  test('members start with the name and URL flags from the etcd guide', async () => {
     await using cluster = await planned(3)
     const initial = /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/
     for (const member of cluster.members) {
@@ -129,7 +132,7 @@ describe('restored with names and URLs', () => {
     }
   })
 
-  test('a one-member cluster may have another name after the restore', async () => {
+  test('the only member of a cluster can be renamed after a restore', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
     const url = 'https://127.0.0.1:2380'
@@ -152,7 +155,7 @@ describe('restored with names and URLs', () => {
     await start(cluster)
   })
 
-  test('one that is known to a running cluster does not start, because it has lost its votes', async () => {
+  test('a restored member cannot rejoin a running cluster, because it lost its votes', async () => {
     await using cluster = await startCluster()
     const [member] = cluster.members as [TestMember]
     await member.kill()
@@ -168,26 +171,23 @@ test.each([
   ['an older snapshot', 'tcp', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
   ['an older snapshot, and no names', 'tcp', /^--name=/],
   ['no snapshot', 'grpc', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
-])(
-  'of three restored members, the one with %s is refused, over %s',
-  async (what, transport, given) => {
-    await using cluster = await planned(3)
-    const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
-    const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
-    for (const member of others) restore(restoredOf(member), ...flagsOf(member))
-    if (what !== 'no snapshot')
-      coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
-    await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
-      /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
-    )
-    await Promise.all(others.map((member) => member.ready()))
-    await expectAllHold(others, 'kept/', DATA)
-    const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
-    expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
-      'at revision 3, but this member',
-    )
-  },
-)
+])('rejects one of three members if restored with %s, over %s', async (what, transport, given) => {
+  await using cluster = await planned(3)
+  const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
+  const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
+  for (const member of others) restore(restoredOf(member), ...flagsOf(member))
+  if (what !== 'no snapshot')
+    coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
+  await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
+    /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
+  )
+  await Promise.all(others.map((member) => member.ready()))
+  await expectAllHold(others, 'kept/', DATA)
+  const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
+  expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
+    'at revision 3, but this member',
+  )
+})
 
 test('a member joins a restored cluster', async () => {
   await using cluster = await planned(2)
@@ -203,7 +203,7 @@ test('a member joins a restored cluster', async () => {
 })
 
 test.runIf(process.getuid?.() === 0)(
-  'what root restores belongs to the owner of the data directory',
+  'restoring as root assigns the files to the data directory owner',
   async () => {
     const dataDir = join(old.directory, 'of-a-service')
     await mkdir(dataDir)
@@ -216,7 +216,7 @@ test.runIf(process.getuid?.() === 0)(
 )
 
 test.runIf(process.getuid?.() === 0 && isInstalled('setpriv'))(
-  'root restores in a container that may not give files away',
+  'restoring as root works in a container that does not permit chown',
   async () => {
     const dataDir = join(old.directory, 'of-a-volume')
     await mkdir(dataDir)
@@ -227,7 +227,7 @@ test.runIf(process.getuid?.() === 0 && isInstalled('setpriv'))(
   },
 )
 
-test('a member does not start from an interrupted restore, which can be repeated', async () => {
+test('an interrupted restore prevents startup and can be retried', async () => {
   await using cluster = await planned(1)
   const [member] = cluster.members as [TestMember]
   const dataDir = restoredOf(member)
@@ -244,7 +244,7 @@ test('a member does not start from an interrupted restore, which can be repeated
   await expectAllHold(cluster.members, 'kept/', DATA)
 })
 
-test('the status is printed in the formats of etcdutl', () => {
+test('prints the status in etcdutl formats', () => {
   const [hash, revision, keys, size] = coracle('snapshot', 'status', file).stdout.trim().split(', ')
   expect(coracle('snapshot', 'status', file, '-w', 'table').stdout.split('\n')[3]).toMatch(
     new RegExp(`^\\| +${hash} \\| +${revision} \\| +${keys} \\| +${size} \\|$`),

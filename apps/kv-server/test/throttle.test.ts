@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createThrottle } from '../src/member/start/throttle.ts'
 
-/** An event loop that clients keep busy for this share of each rest. */
+/** Simulates an event loop with the given utilisation during each pause. */
 function loopUnder(load: number) {
   const times = { active: 0, idle: 0 }
   const sleep = async (ms: number): Promise<void> => {
@@ -16,17 +16,20 @@ test.each([
   { load: 0.5, share: 0.11 },
   { load: 0.05, share: 0.5 },
   { load: 0, share: 0.8 },
-])('under a load of $load, bulk work gets $share of the time', async ({ load, share }) => {
-  const { times, throttle } = loopUnder(load)
-  const workMs = 50_000
-  for (let ms = 0; ms < workMs; ms++) {
-    times.active += 1
-    await throttle()
-  }
-  expect(workMs / (times.active + times.idle)).toBeCloseTo(share, 2)
-})
+])(
+  'bulk work gets a time share of $share at an event loop utilisation of $load',
+  async ({ load, share }) => {
+    const { times, throttle } = loopUnder(load)
+    const workMs = 50_000
+    for (let ms = 0; ms < workMs; ms++) {
+      times.active += 1
+      await throttle()
+    }
+    expect(workMs / (times.active + times.idle)).toBeCloseTo(share, 2)
+  },
+)
 
-test('several transfers rest together', () => {
+test('concurrent transfers pause together', () => {
   const { throttle } = loopUnder(1)
   const rest = throttle()
   expect(rest).toBeInstanceOf(Promise)

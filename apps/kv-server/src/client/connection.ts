@@ -1,4 +1,4 @@
-/** The flags and variables of etcdctl that say how to reach a cluster. */
+/** etcdctl-compatible connection flags and environment variables. */
 import {
   type ClientEvent,
   type ClientTls,
@@ -14,7 +14,7 @@ import { blameFlags, readAuthorities, readPair } from '../base/certificates/file
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
-/** Times are in milliseconds. */
+/** Durations are in milliseconds. */
 export interface ConnectionFlags {
   readonly endpoints: readonly string[]
   readonly cacert?: string
@@ -33,36 +33,41 @@ export interface ConnectionFlags {
 }
 
 const LOCAL: readonly string[] = ['127.0.0.1:2379']
-/** As in etcd's client: servers reject more frequent pings. */
+/** Servers reject more frequent pings. etcd's client has the same minimum. */
 const MIN_KEEPALIVE_MS = 10_000
 
 export function addConnectionFlags(command: Command): Command {
   const options = [
-    new Option('--endpoints <a,b,c>', 'members to try, in this order')
+    new Option('--endpoints <a,b,c>', 'member endpoints, tried in order')
       .default(LOCAL, LOCAL.join())
       .argParser(addEndpoints),
-    new Option('--cacert <file>', 'CA certificates that verify the members'),
+    new Option('--cacert <file>', 'CA bundle for verifying server certificates'),
     new Option('--cert <file>', 'client certificate'),
-    new Option('--key <file>', 'key of the client certificate'),
-    toggle('insecure-transport', 'if =false, endpoints without a scheme use TLS'),
-    toggle('insecure-skip-tls-verify', 'accept any server certificate'),
-    new Option('--user <name[:password]>', 'asks for the password if none is given'),
+    new Option('--key <file>', 'client private key'),
+    toggle('insecure-transport', 'set to false to use TLS for endpoints without a scheme'),
+    toggle('insecure-skip-tls-verify', 'skip server certificate verification'),
+    new Option('--user <name[:password]>', 'user name; prompts for the password if omitted'),
     new Option('--password <password>', 'password of --user'),
-    new Option('--auth-jwt-token <token>', 'a token instead of --user'),
-    duration('dial-timeout', 'time to connect to one endpoint', '2s'),
-    duration('command-timeout', 'time for a request, with all attempts', '5s'),
-    duration('keepalive-time', 'silence before a ping, at least 10s', '10s'),
-    duration('keepalive-timeout', 'time for the answer to a ping', '6s'),
+    new Option('--auth-jwt-token <token>', 'authenticate with a token instead of --user'),
+    duration('dial-timeout', 'connection timeout per endpoint', '2s'),
+    duration('command-timeout', 'request timeout, including retries', '5s'),
+    duration('keepalive-time', 'idle time before a keepalive ping, at least 10s', '10s'),
+    duration('keepalive-timeout', 'keepalive ping timeout', '6s'),
     toggle('debug', 'print every failed attempt'),
   ]
   for (const option of options)
     command.addOption(
-      withVariable(option).helpGroup('Connection (also as variables, such as ETCDCTL_ENDPOINTS):'),
+      withVariable(option).helpGroup(
+        'Connection (also read from the environment, such as ETCDCTL_ENDPOINTS):',
+      ),
     )
   return command
 }
 
-/** Reads the files and asks for the password. Rejects with a UsageError or a CertificateError. */
+/**
+ * Loads the TLS files and prompts for a password if needed. Rejects with a UsageError or a
+ * CertificateError.
+ */
 export async function readClientOptions(
   flags: ConnectionFlags,
   log?: ReloadLog,
@@ -90,13 +95,13 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
 }
 
 function addEndpoints(text: string, before: readonly string[]): readonly string[] {
-  // A list that a script has built in a loop often ends with a comma.
+  // Ignore empty items, because script-generated lists often have a trailing comma.
   const endpoints = text.split(',').filter((endpoint) => endpoint.trim() !== '')
   if (endpoints.length === 0) throw new InvalidArgumentError('It must name a member.')
   return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 
-/** Undefined if no flag enables TLS. */
+/** Returns undefined if no flag enables TLS. */
 async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')

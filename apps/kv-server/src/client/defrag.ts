@@ -1,18 +1,18 @@
 /** `coracle defrag`. */
 import { formatGoDuration } from '../base/text/duration.ts'
 import type { ClientCommand } from './client-command.ts'
-import { askEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
+import { queryEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
 import { printError, printIfRead } from './output.ts'
 
 export const defrag: ClientCommand<ClusterFlag> = {
-  description: 'Returns the space that compaction has freed to the file system, at each endpoint.',
+  description: 'Defragments each endpoint, releasing the disk space freed by compaction.',
   formats: [],
   options: [CLUSTER],
   async run(context) {
     let hasFailed = false
-    // One after the other, because a member of etcd serves nothing meanwhile.
+    // Defragment sequentially, because etcd blocks all requests to a member while defragmenting it.
     for (const endpoint of await listEndpoints(context)) {
-      const { error, tookMs } = await askEndpoint(context, endpoint, (one) => one.defragment())
+      const { error, tookMs } = await queryEndpoint(context, endpoint, (one) => one.defragment())
       const what = `etcd member[${endpoint}]. took ${formatGoDuration(tookMs)}`
       if (error === null) await printIfRead([`Finished defragmenting ${what}`])
       else printError(`Failed to defragment ${what}. (${error.message})`)

@@ -1,4 +1,4 @@
-/** For the commands that concern single members, and so ask each endpoint by itself. */
+/** Helpers for commands that query each endpoint individually. */
 import { ClientError, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Option } from 'commander'
 import type { Context } from './client-command.ts'
@@ -8,26 +8,29 @@ export interface ClusterFlag {
   readonly cluster?: boolean
 }
 
-export const CLUSTER: Option = toggle('cluster', 'all members, and not only those of --endpoints')
+export const CLUSTER: Option = toggle(
+  'cluster',
+  'use all cluster members instead of only --endpoints',
+)
 
-export type Answer<Result> = { readonly endpoint: string; readonly tookMs: number } & (
+export type EndpointResult<Result> = { readonly endpoint: string; readonly tookMs: number } & (
   | { readonly result: Result; readonly error: null }
   | { readonly error: ClientError }
 )
 
 export async function listEndpoints(context: Context<ClusterFlag>): Promise<readonly string[]> {
   if (!context.flags.cluster) return [context.clientOptions.endpoints ?? []].flat()
-  // From what one member knows, so that this also works while the cluster has no quorum.
+  // Use a serializable read, which works without a quorum.
   const { members } = await context.etcd.members.list({ serializable: true })
   return members.flatMap(({ clientUrls }) => clientUrls)
 }
 
-/** Runs `ask` with a client that never turns to another endpoint. */
-export async function askEndpoint<Result>(
+/** Runs `ask` with a client pinned to one endpoint. */
+export async function queryEndpoint<Result>(
   { clientOptions }: Context<object>,
   endpoint: string,
   ask: (member: EtcdClient) => Promise<Result>,
-): Promise<Answer<Result>> {
+): Promise<EndpointResult<Result>> {
   await using member = etcdClient({ ...clientOptions, endpoints: endpoint })
   const start = performance.now()
   try {
@@ -38,11 +41,11 @@ export async function askEndpoint<Result>(
   }
 }
 
-/** Asks all at once, so that members that are down cost one timeout together. */
-export async function askEach<Result>(
+/** Queries all endpoints concurrently, so that timeouts do not add up. */
+export async function queryEach<Result>(
   context: Context<ClusterFlag>,
   ask: (member: EtcdClient) => Promise<Result>,
-): Promise<readonly Answer<Result>[]> {
+): Promise<readonly EndpointResult<Result>[]> {
   const endpoints = await listEndpoints(context)
-  return await Promise.all(endpoints.map((endpoint) => askEndpoint(context, endpoint, ask)))
+  return await Promise.all(endpoints.map((endpoint) => queryEndpoint(context, endpoint, ask)))
 }

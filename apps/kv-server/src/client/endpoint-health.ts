@@ -5,12 +5,12 @@ import { formatGoDuration } from '../base/text/duration.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { formatTable } from '../base/text/table.ts'
 import type { ClientCommand } from './client-command.ts'
-import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.ts'
+import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
 import { printError, printIfRead } from './output.ts'
 
-/** With the names, and in the order, of etcdctl's JSON. */
+/** Field names and order match etcdctl's JSON output. */
 interface Health {
   readonly endpoint: string
   readonly health: boolean
@@ -20,30 +20,31 @@ interface Health {
 
 export const health: ClientCommand<ClusterFlag> = {
   description:
-    'Checks that each endpoint reaches a quorum and knows no alarm. Exits with 1 if one does not.',
+    'Checks that each endpoint has a quorum and no active alarms. Exits with 1 otherwise.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {
-    const all = (await askEach(context, fetchAlarms)).map(toHealth)
+    const all = (await queryEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)
     await printIfRead(formatHealth(all, context.flags))
     if (context.flags.writeOut === 'simple')
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)
     if (unhealthy.length === 0) return 0
-    // Scripts search the output for exactly this.
+    // Scripts match this exact string.
     printError('Error: unhealthy cluster')
     return 1
   },
 }
 
 async function fetchAlarms(member: EtcdClient): Promise<readonly string[]> {
-  // Any user may check: a member that denies the read has answered, and the list needs a quorum too.
+  // Ignore permission errors so that any user can run the check. Listing alarms still verifies the
+  // quorum.
   await member.get('health').catch(ignoring(permissionDenied))
   return (await member.alarms.list()).map(({ type }) => type)
 }
 
-function toHealth(answer: Answer<readonly string[]>): Health {
+function toHealth(answer: EndpointResult<readonly string[]>): Health {
   const { endpoint } = answer
   const took = formatGoDuration(answer.tookMs)
   if (answer.error !== null) return { endpoint, health: false, took, error: answer.error.message }

@@ -1,4 +1,4 @@
-/** `coracle endpoint`: what each member says of itself. */
+/** `coracle endpoint`: per-member health, status and hash. */
 import { toBigInt, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import type { HashKVResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'
@@ -6,18 +6,18 @@ import { hexId } from '../base/text/ids.ts'
 import { formatTable } from '../base/text/table.ts'
 import { formatDecimalBytes } from '../base/text/units.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
-import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.ts'
+import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { health } from './endpoint-health.ts'
 import { whole } from './flags.ts'
 import { fieldLines, formatJson, headerFields, type Style } from './formats.ts'
 import { printError, printIfRead } from './output.ts'
 
-/** How the responses of one method are shown. */
+/** Describes how to format an RPC's responses. */
 interface Report<Response> {
-  /** The method, whose name is also that of the response in JSON. */
+  /** The RPC name, also used as the response key in JSON output. */
   readonly method: 'Status' | 'HashKV'
   readonly subject: string
-  /** By their titles, the cells after that of the endpoint. */
+  /** Formatters for the columns after ENDPOINT, keyed by column title. */
   readonly columns: Readonly<Record<string, (response: Response) => string | bigint | boolean>>
   readonly fields: (response: Response, endpoint: string) => Parameters<typeof fieldLines>[0]
 }
@@ -76,21 +76,23 @@ const HASH: Report<HashKVResponse> = {
 }
 
 const status: ClientCommand<ClusterFlag> = {
-  description: 'Prints the version, the size and the Raft state of each endpoint.',
+  description: 'Prints the version, database size and Raft state of each endpoint.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
   async run(context) {
-    const answers = await askEach(context, ({ raw }) => raw.call('etcdserverpb.Maintenance/Status'))
+    const answers = await queryEach(context, ({ raw }) =>
+      raw.call('etcdserverpb.Maintenance/Status'),
+    )
     return await printReport(STATUS, answers, context.flags)
   },
 }
 
 const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
-  description: 'Prints a hash of the keys and their history at each endpoint, to compare members.',
+  description: 'Prints the key-value history hash of each endpoint, for comparing members.',
   formats: ['json', 'fields', 'table'],
-  options: [CLUSTER, whole('rev', 'hash up to this revision, and not up to the latest')],
+  options: [CLUSTER, whole('rev', 'maximum revision to hash (default: latest)')],
   async run(context) {
-    const answers = await askEach(context, ({ raw }) =>
+    const answers = await queryEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/HashKV', { revision: context.flags.rev ?? 0 }),
     )
     return await printReport(HASH, answers, context.flags)
@@ -102,7 +104,7 @@ export const endpoint: CommandGroup = { commands: { health, status, hashkv } }
 /** Resolves with the exit code. */
 async function printReport<Response extends StatusResponse | HashKVResponse>(
   report: Report<Response>,
-  answers: readonly Answer<Response>[],
+  answers: readonly EndpointResult<Response>[],
   style: Style,
 ): Promise<number> {
   for (const { endpoint: at, error } of answers)

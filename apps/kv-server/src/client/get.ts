@@ -34,22 +34,22 @@ const { KEY, VERSION, CREATE, MOD, VALUE } = wire.RangeRequest_SortTarget
 
 export const get: ClientCommand<Flags> = {
   operands: '<key> [range_end]',
-  description: 'Prints a key and its value, or all from key up to, but without, range_end.',
+  description: 'Gets a key or the range [key, range_end).',
   formats: ['json', 'fields'],
   options: [
-    toggle('prefix', 'all keys that begin with the key'),
-    toggle('from-key', 'the key and all after it'),
+    toggle('prefix', 'get all keys with this prefix'),
+    toggle('from-key', 'get all keys greater than or equal to the key'),
     whole('rev', 'read at this revision'),
-    whole('limit', 'at most so many keys'),
-    named('sort-by', 'what to sort by', { KEY, VERSION, CREATE, MODIFY: MOD, VALUE }),
-    named('order', 'the direction', { ASCEND, DESCEND }),
-    toggle('keys-only', 'leave the values empty'),
+    whole('limit', 'maximum number of keys'),
+    named('sort-by', 'sort field', { KEY, VERSION, CREATE, MODIFY: MOD, VALUE }),
+    named('order', 'sort order', { ASCEND, DESCEND }),
+    toggle('keys-only', 'omit values'),
     toggle('count-only', 'print only the number of keys'),
-    toggle('print-value-only', 'print no keys'),
-    whole('min-create-rev', 'only keys created at this revision or later'),
-    whole('max-create-rev', 'only keys created at this revision or earlier'),
-    whole('min-mod-rev', 'only keys last changed at this revision or later'),
-    whole('max-mod-rev', 'only keys last changed at this revision or earlier'),
+    toggle('print-value-only', 'print only values'),
+    whole('min-create-rev', 'minimum create revision'),
+    whole('max-create-rev', 'maximum create revision'),
+    whole('min-mod-rev', 'minimum modification revision'),
+    whole('max-mod-rev', 'maximum modification revision'),
     consistency(),
   ],
   async run({ etcd, flags, operands }) {
@@ -75,7 +75,7 @@ export function toRangeRequest(operands: readonly Bytes[], flags: Flags): Init<w
   }
 }
 
-/** Prints a key as `get` does. */
+/** Fetches a key and prints it in the same format as `get`. */
 export async function printKey({ etcd, flags }: Context<object>, key: string): Promise<void> {
   const response = await etcd.raw.call('etcdserverpb.KV/Range', toRangeRequest([key], {}))
   await print(formatRange(response, flags))

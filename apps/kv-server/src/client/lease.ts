@@ -11,11 +11,11 @@ import { fieldLines, formatJson, joinBytes, type Style } from './formats.ts'
 import { parseId, parseWhole } from './operands.ts'
 import { print } from './output.ts'
 import { renewals } from './renewals.ts'
-import { formatResponse, respond, type Wording } from './respond.ts'
+import { formatResponse, respond, type FormattedResponse } from './respond.ts'
 
 const grant: ClientCommand = {
   operands: '<ttl>',
-  description: 'Grants a lease that ends after so many seconds, unless it is kept alive.',
+  description: 'Grants a lease with the given TTL in seconds.',
   formats: ['json', 'fields'],
   run(context) {
     const request = { TTL: parseWhole('TTL', context.operands[0]) }
@@ -29,7 +29,7 @@ const grant: ClientCommand = {
 
 const revoke: ClientCommand = {
   operands: '<id>',
-  description: 'Ends a lease, and deletes its keys.',
+  description: 'Revokes a lease and deletes its keys.',
   formats: ['json', 'fields'],
   run(context) {
     const ID = parseId('lease', context.operands[0])
@@ -40,13 +40,13 @@ const revoke: ClientCommand = {
 
 const timetolive: ClientCommand<{ readonly keys?: boolean }> = {
   operands: '<id>',
-  description: 'Prints the seconds that a lease has left.',
+  description: 'Prints the remaining TTL of a lease in seconds.',
   formats: ['json', 'fields'],
-  options: [toggle('keys', 'also print its keys')],
+  options: [toggle('keys', 'list the attached keys')],
   run(context) {
     const request = { ID: parseId('lease', context.operands[0]), keys: context.flags.keys ?? false }
     return respond(context, 'etcdserverpb.Lease/LeaseTimeToLive', request, (response) =>
-      wordTimeToLive(response, context.flags),
+      formatTimeToLive(response, context.flags),
     )
   },
 }
@@ -67,9 +67,9 @@ const list: ClientCommand = {
 
 const keepAlive: ClientCommand<{ readonly once?: boolean }> = {
   operands: '<id>',
-  description: 'Renews a lease after each third of its TTL, until Ctrl-C or until it has ended.',
+  description: 'Renews a lease every TTL/3 until Ctrl-C, or until the lease expires or is revoked.',
   formats: ['json', 'fields'],
-  options: [toggle('once', 'renew it once')],
+  options: [toggle('once', 'renew the lease once and exit')],
   async run(context) {
     const { etcd, flags, operands } = context
     const ID = parseId('lease', operands[0])
@@ -96,20 +96,20 @@ async function printRenewal(
 ): Promise<void> {
   const simple = [`lease ${formatId(ID)} keepalived with TTL(${ttl})`]
   if (flags.writeOut === 'simple') return print(simple)
-  // A renewal by the client does not tell the header.
+  // `leases.renew` does not return the response header, so fetch it separately.
   const { header } = await etcd.raw.call('etcdserverpb.Lease/LeaseTimeToLive', { ID })
-  const wording = {
+  const formatted = {
     simple,
     fields: fieldLines({ ID: idField(ID, flags), TTL: String(ttl) }),
     json: flatJson(header, `"ID":${toBigInt(ID)},"TTL":${ttl}`),
   }
-  return print(formatResponse('etcdserverpb.LeaseKeepAliveResponse', { header }, wording, flags))
+  return print(formatResponse('etcdserverpb.LeaseKeepAliveResponse', { header }, formatted, flags))
 }
 
-function wordTimeToLive(
+function formatTimeToLive(
   { header, ID, TTL, grantedTTL, keys }: LeaseTimeToLiveResponse,
   style: Style & { readonly keys?: boolean },
-): Wording {
+): FormattedResponse {
   const [left, granted] = [toBigInt(TTL), toBigInt(grantedTTL)]
   const spaced = keys.flatMap((key) => [' ', key]).slice(1)
   const state =
@@ -133,7 +133,7 @@ function wordTimeToLive(
   }
 }
 
-/** For leases, etcdctl prints types of its client, in which the header's fields stand among the others. */
+/** Inlines the header fields, as etcdctl does in its JSON output for leases. */
 function flatJson(header: ResponseHeader | null, members: string): string {
   const ofHeader = formatJson('etcdserverpb.ResponseHeader', header ?? {}).slice(1, -1)
   return `{${ofHeader}${ofHeader === '' ? '' : ','}${members}}`

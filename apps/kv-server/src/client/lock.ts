@@ -14,17 +14,25 @@ import { warn } from './output.ts'
 import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
 
 const POLL_MS = 20
-/** A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up". */
-const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
+/**
+ * Signals forwarded to the child. A terminal already delivers SIGINT to it, and many programs treat
+ * a second SIGINT as a forced quit.
+ */
+const FORWARDED_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM', 'SIGHUP']
 
 export const lock: ClientCommand<{ readonly ttl: number }> = {
   operands: '<name> [program...]',
-  description: `Waits for the lock, and holds it until Ctrl-C or while the program runs. Put -- before a program with flags.
-It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is lost.`,
+  description: `Acquires a lock and holds it until Ctrl-C or until the program exits. Use -- before a program with flags.
+The program receives the fencing token in ETCD_LOCK_REV and is terminated if the lock is lost.`,
   formats: ['json', 'fields'],
-  options: [whole('ttl', 'seconds until the lock of a dead holder is free').default(10)],
+  options: [
+    whole(
+      'ttl',
+      "lease TTL in seconds; a crashed holder's lock is released after this time",
+    ).default(10),
+  ],
   async run(context) {
     const { etcd, flags } = context
     const [path, ...program] = context.operands
@@ -52,20 +60,20 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
 }
 
 /**
- * The lock is held until the program has exited, also after a signal. If the program does not end by itself,
- * nothing that it has started may work on beside the next holder.
+ * Holds the lock until the child exits, even after a signal. If the child is terminated, its
+ * descendants are killed too, so that they cannot overlap with the next lock holder.
  */
 async function runUnder(
   { key, token, signal }: Grant,
   program: readonly string[],
 ): Promise<number> {
-  // In a group of its own, a program cannot use the terminal to ask for a password.
+  // Share the process group on a terminal, because a detached child cannot prompt for a password.
   const hasOwnGroup = !IS_ON_TERMINAL && process.platform !== 'win32'
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
   using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
   let isAskedToEnd = false
-  for (const name of PASSED_ON)
+  for (const name of FORWARDED_SIGNALS)
     process.on(name, () => {
       isAskedToEnd ||= name !== 'SIGHUP'
       family.kill(name)

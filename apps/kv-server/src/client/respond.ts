@@ -1,4 +1,4 @@
-/** One request, and its response in the format that the user has chosen. */
+/** Sends a request and prints the response in the selected output format. */
 import type { Bytes } from '@coracle/etcd-client'
 import { type Init, METHODS, type RequestOf } from '@coracle/etcd-protocol'
 import type { Methods, ResponseHeader } from '@coracle/etcd-protocol/wire'
@@ -6,32 +6,35 @@ import type { Context } from './client-command.ts'
 import { formatJson, headerFields, type Style } from './formats.ts'
 import { print } from './output.ts'
 
-/** A response as text. */
-export interface Wording {
+/** A response rendered in each output format. */
+export interface FormattedResponse {
   readonly simple: Iterable<Bytes>
-  /** The lines after those of the header. Default: none. */
+  /** Lines printed after the header fields. Default: none. */
   readonly fields?: Iterable<Bytes>
-  /** Where etcdctl does not print the message as it is. */
+  /** Overrides the JSON output when etcdctl's differs from the protobuf message. */
   readonly json?: string
 }
 
-/** Sends the request and prints the response, of which `simple` says the given line or wording. */
+/**
+ * Sends the request and prints the response. The last argument is a formatter, or a fixed line for
+ * `simple` output.
+ */
 export async function respond<Path extends keyof Methods>(
   { etcd, flags }: Context<object>,
   path: Path,
   request: Init<RequestOf<Path>>,
-  word: string | ((response: Methods[Path]['response']) => Wording),
+  word: string | ((response: Methods[Path]['response']) => FormattedResponse),
 ): Promise<void> {
   const response = await etcd.raw.call(path, request)
-  const wording = typeof word === 'string' ? { simple: [word] } : word(response)
+  const formatted = typeof word === 'string' ? { simple: [word] } : word(response)
   const method = METHODS.find((each) => `${each.service}/${each.method}` === path)
-  await print(formatResponse(method?.responseType ?? '', response, wording, flags))
+  await print(formatResponse(method?.responseType ?? '', response, formatted, flags))
 }
 
 export function formatResponse(
   type: string,
   response: object,
-  { simple, fields = [], json }: Wording,
+  { simple, fields = [], json }: FormattedResponse,
   style: Style,
 ): Iterable<Bytes> {
   const { header = null } = response as { readonly header?: ResponseHeader | null }

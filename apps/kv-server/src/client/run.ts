@@ -1,4 +1,4 @@
-/** Parses and runs the commands that talk to a cluster. */
+/** Parses and runs client commands. */
 import { Command, Option } from 'commander'
 import { expand } from '../base/arguments/abbreviations.ts'
 import { splitCommand } from '../base/arguments/split-command.ts'
@@ -13,7 +13,7 @@ import {
 import { describeFailure } from './failure.ts'
 import { parseFlags, toggle, withVariable } from './flags.ts'
 import type { Style } from './formats.ts'
-import { hasReaderLeft, print, warn } from './output.ts'
+import { isBrokenPipe, print, warn } from './output.ts'
 
 const OK = 0
 const FAILED = 1
@@ -38,7 +38,7 @@ export async function runClientCommand(
     )
   } catch (error) {
     if (error instanceof UsageError) throw error
-    if (hasReaderLeft(error)) return OK
+    if (isBrokenPipe(error)) return OK
     warn(describeFailure(error))
     return FAILED
   }
@@ -74,7 +74,8 @@ function createParser(
   for (const option of options) parser.addOption(option)
   const writeOut = new Option('-w, --write-out <format>', 'output format').default('simple')
   const hex = toggle('hex', 'print keys, values and IDs in hexadecimal')
-  // A command without formats ignores these, so that a script may pass them to all.
+  // Commands without output formats accept and ignore these flags, so that scripts can always pass
+  // them.
   if (formats.length > 0) writeOut.choices(['simple', ...formats])
   for (const option of [writeOut, hex])
     parser.addOption(withVariable(option).hideHelp(formats.length === 0))

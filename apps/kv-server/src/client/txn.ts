@@ -19,15 +19,17 @@ import { parseComparison, splitWords } from './txn-syntax.ts'
 
 interface Operation {
   readonly request: Init<RequestOp>
-  /** Some of them, such as `--print-value-only`, say how to print the response. */
+  /**
+   * The request's flags. Some, such as `--print-value-only`, affect how the response is printed.
+   */
   readonly flags: object
 }
 
 const COMMANDS: Readonly<Record<string, ClientCommand>> = { get, put, del }
 
 export const txn: ClientCommand<{ readonly interactive?: boolean }> = {
-  description: `Reads a transaction from standard input, and applies it as a whole. It has three parts, each ended by an
-empty line: comparisons, the requests if all of them hold, and the requests otherwise.
+  description: `Reads a transaction from standard input and applies it atomically. The input has three sections, each
+terminated by a blank line: comparisons, success requests and failure requests.
 
   mod("key") > "0"
 
@@ -38,7 +40,7 @@ empty line: comparisons, the requests if all of them hold, and the requests othe
 
 Compare value, version, create, mod or lease with =, !=, < or >. Requests are get, put and del, with their flags.`,
   formats: ['json', 'fields'],
-  options: [toggle('interactive', 'ask for each part', 'i')],
+  options: [toggle('interactive', 'prompt for each section', 'i')],
   async run(context) {
     const { flags } = context
     const read = async <Item>(prompt: string, parse: (line: string) => Item | Promise<Item>) => {
@@ -64,12 +66,13 @@ Compare value, version, create, mod or lease with =, !=, < or >. Requests are ge
   },
 }
 
-/** The lines up to the next empty one. */
+/** Reads and parses lines up to the next blank line. */
 async function readPart<Item>(parse: (line: string) => Item | Promise<Item>): Promise<Item[]> {
   const items: Item[] = []
   for (;;) {
     const bytes = await readLine()
-    // A program that fails before the pipe must not have half of its transaction applied.
+    // Reject truncated input, so that a failure earlier in the pipeline cannot commit a partial
+    // transaction.
     if (bytes === null)
       throw new UsageError('the transaction is incomplete: an empty line ends each of its 3 parts')
     const line = bytes.toString('latin1').replaceAll(/^[ \t]+|[ \t\r]+$/g, '')

@@ -19,14 +19,17 @@ interface Flags extends RangeFlags {
 
 export const watch: ClientCommand<Flags> = {
   operands: '[key] [range_end] [program...]',
-  description: `Prints every change, across lost connections, until Ctrl-C. A program after -- runs for each, with
-ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION.`,
+  description: `Watches keys until Ctrl-C, reconnecting automatically. A program given after -- runs for each event, with
+ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION set.`,
   formats: ['json'],
   options: [
-    toggle('prefix', 'all keys that begin with the key'),
-    whole('rev', 'begin at this revision'),
-    toggle('prev-kv', 'also print what was stored before'),
-    toggle('progress-notify', 'print the revision at the start, and when other keys have changed'),
+    toggle('prefix', 'watch all keys with this prefix'),
+    whole('rev', 'start revision'),
+    toggle('prev-kv', 'also print the previous key-value pair'),
+    toggle(
+      'progress-notify',
+      'print the current revision at startup and when unwatched keys change',
+    ),
   ],
   async run({ etcd, flags, operands, afterDashes: program }) {
     const keys = parseKeys(chooseRange(operands.slice(0, operands.length - program.length)), flags)
@@ -48,7 +51,7 @@ function chooseRange(given: readonly string[]): readonly string[] {
 }
 
 async function runFor({ type, pair }: WatchedEvent, program: readonly string[]): Promise<void> {
-  // With the quotes that scripts for etcdctl expect.
+  // Values are quoted for compatibility with etcdctl.
   const variables = {
     ETCD_WATCH_EVENT_TYPE: goQuoted(type.toUpperCase()),
     ETCD_WATCH_KEY: goQuoted(pair.key),

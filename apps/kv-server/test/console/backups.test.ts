@@ -1,4 +1,7 @@
-/** A browser keeps a download that has its announced length, so only a verified backup may reach it. */
+/**
+ * Browsers treat a download as complete at Content-Length, so the final bytes must be withheld
+ * until the backup is verified.
+ */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -10,7 +13,7 @@ import type { Caller } from '../../src/console/operations/operation.ts'
 const CONTENT = Buffer.alloc(1024, 'content')
 const DIGEST = createHash('sha256').update(CONTENT).digest()
 
-/** Downloads the backup of a member that sends {@link CONTENT} and this digest. */
+/** Downloads a backup from a member that sends {@link CONTENT} and the given digest. */
 async function download(digest: Uint8Array): Promise<Buffer> {
   async function* stream() {
     yield { blob: CONTENT.subarray(0, 512), remaining_bytes: 512 }
@@ -31,10 +34,10 @@ async function download(digest: Uint8Array): Promise<Buffer> {
   }
 }
 
-test('a backup that matches its digest arrives whole', async () => {
+test('completes the download if the digest matches', async () => {
   expect(await download(DIGEST)).toEqual(Buffer.concat([CONTENT, DIGEST]))
 })
 
-test('a backup that does not match its digest breaks off', async () => {
+test('aborts the download on a digest mismatch', async () => {
   await expect(download(Buffer.alloc(32))).rejects.toThrow(/terminated|fetch failed/)
 })

@@ -4,7 +4,7 @@ import { usage } from '../../src/console/operations/usage.ts'
 
 const MIB = 1 << 20
 
-/** An etcd with `count` keys of six bytes, which notes the size of each page that it is asked for. */
+/** A fake etcd with `count` six-byte keys that records the requested page sizes. */
 function etcdWith(count: number, value: Uint8Array) {
   const all = Array.from({ length: count }, (_, i) => ({
     key: Buffer.from(`k/${1_000 + i}`),
@@ -28,7 +28,7 @@ test.each([
   { count: 300, bytes: MIB, largestPage: 16 },
   { count: 5_000, bytes: 10, largestPage: 1_000 },
 ])(
-  'etcd is read at one revision, $largestPage values of $bytes bytes at a time',
+  'scans etcd at a fixed revision in pages of up to $largestPage values of $bytes bytes',
   async ({ count, bytes, largestPage }) => {
     const { etcd, pages, revisions } = etcdWith(count, new Uint8Array(bytes))
     const { total } = await usage({ prefix: 'k/', mayReadValues: true }, { etcd, options: {} })

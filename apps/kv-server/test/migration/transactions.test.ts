@@ -10,14 +10,14 @@ function permutations<Item>(items: readonly Item[]): Item[][] {
   )
 }
 
-/** `+a` puts a key, and `-a` deletes it. x and y exist before. */
+/** `+a` puts key `a` and `-a` deletes it. Keys x and y already exist. */
 test.each([
   ['+a +b +a +c', 4],
   ['+a -a +b -b', 2],
   ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
 ])(
-  'of %s, %i transactions are in flight, and no order of arrival reorders them',
+  'for %s, pipelines %i transactions and preserves their order however they arrive',
   async (history, length) => {
     await using server = await startServer()
     const { client } = server

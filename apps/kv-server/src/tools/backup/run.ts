@@ -21,7 +21,7 @@ import { period } from './period.ts'
 import { type ProbeAddress, probeOption, serveProbes } from './probes.ts'
 import { formatTime } from './time.ts'
 
-/** Times are in milliseconds. */
+/** Durations are in milliseconds. */
 interface Flags extends ArchiveFlags, ConnectionFlags {
   readonly to: string
   readonly keep?: number
@@ -31,22 +31,23 @@ interface Flags extends ArchiveFlags, ConnectionFlags {
 }
 
 export const run: BackupCommand<Flags> = {
-  description: 'Saves every write until it is stopped. Of several runners, one works at a time.',
+  description:
+    'Runs a continuous backup agent. If several agents run, only one is active at a time.',
   addFlags: (command) =>
     addConnectionFlags(
       addArchiveFlags(command, 'to')
-        .addOption(period('keep', 'how far back a restore can go, or `forever` (default: 14d)'))
-        .addOption(period('interval', 'time between two files of changes (default: 5s)'))
+        .addOption(period('keep', 'retention period, or `forever` (default: 14d)'))
+        .addOption(period('interval', 'interval between incremental backups (default: 5s)'))
         .addOption(
-          period('full-interval', 'time between two full backups (default: 1d, or half of --keep)'),
+          period('full-interval', 'interval between full backups (default: 1d, or half of --keep)'),
         )
         .addOption(probeOption()),
     ),
   async run(flags) {
     await using etcd = openClient(await readClientOptions(flags, log))
     using _ = flags.listenHealth && (await serveProbes(flags.listenHealth, etcd))
-    // The runner tries everything again, so a user without the role root is refused here. A cluster that is
-    // still starting is waited for.
+    // Fail early if the user lacks the root role, because the agent retries every error. Tolerate
+    // an unavailable cluster, which may still be starting.
     await etcd.users.list().catch(nullIf(Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED))
     const stop = stopSignal()
     await using backup = await startBackup(etcd, {

@@ -1,6 +1,6 @@
 /**
- * `coracle migrate`: takes over the data directory of a stopped etcd, or the data of a running cluster, or
- * follows a running cluster until clients move.
+ * `coracle migrate`: converts a stopped etcd's data directory, copies a running cluster, or
+ * replicates a running cluster until switchover.
  */
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
@@ -10,7 +10,7 @@ import { addMemberFlags } from '../snapshot/member-flags.ts'
 import { copyCluster } from './directory/copy.ts'
 import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
 import { connectTarget } from './live/connect-target.ts'
-import { finish, release } from './live/endings.ts'
+import { finish, release } from './live/completion.ts'
 import { runStep, type Step } from './live/steps.ts'
 import { type Access, type AccessFlags, loadAccess } from './operator/access.ts'
 import { MigrationError } from './operator/error.ts'
@@ -34,7 +34,8 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
     throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
   }
   const interruption = new AbortController()
-  // From then on the command ends in order, so that it leaves no cluster frozen.
+  // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
+  // frozen.
   const interruptible = (): AbortSignal => {
     for (const name of ENDING_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))
@@ -65,7 +66,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
   else await runStep(step, { from, target, signal: interruptible() })
 }
 
-/** Throws a {@link UsageError} unless the flags name one thing to do. */
+/** Throws a {@link UsageError} unless the flags select exactly one operation. */
 function chooseStep(flags: Flags): Step | 'finish' {
   const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
   const { from, to, dataDir } = flags
@@ -86,34 +87,38 @@ function chooseStep(flags: Flags): Step | 'finish' {
 function commandLine(): Command {
   return addMemberFlags(new Command('coracle migrate'))
     .description(
-      `Moves the data of etcd to this server, or back.
+      `Migrates data from etcd to Coracle, or back.
 
-  coracle migrate --data-dir DIR             takes over the directory of a stopped etcd
-  coracle migrate --from URLS --data-dir DIR creates a member with the data of a running cluster
-  coracle migrate --from URLS --to URLS      follows a running cluster until clients move
+  coracle migrate --data-dir DIR             converts the data directory of a stopped etcd
+  coracle migrate --from URLS --data-dir DIR creates a member from a snapshot of a running cluster
+  coracle migrate --from URLS --to URLS      replicates a running cluster until switchover
 
-The last form asks before it switches; with --follow it never switches. It can be stopped and repeated at any time.`,
+The last form prompts before switching over; with --follow it only replicates. It is safe to interrupt and rerun.`,
     )
     .usage('[flags]')
-    .option('--from <urls>', 'endpoints of the old cluster')
-    .option('--to <urls>', 'endpoints of the new cluster')
-    .option('--cacert <file>', 'CA certificates of the old cluster')
-    .option('--cert <file>', 'client certificate for the old cluster')
-    .option('--key <file>', 'key of the client certificate')
+    .option('--from <urls>', 'source cluster endpoints')
+    .option('--to <urls>', 'target cluster endpoints')
+    .option('--cacert <file>', 'CA bundle for the source cluster')
+    .option('--cert <file>', 'client certificate for the source cluster')
+    .option('--key <file>', 'client private key for the source cluster')
     .option(
       '--user <name[:password]>',
-      'user with the role root, at both clusters; also ETCDCTL_USER and ETCDCTL_PASSWORD, or a prompt',
+      'user with the root role on both clusters (env: ETCDCTL_USER, ETCDCTL_PASSWORD); prompts for a missing password',
     )
-    .option('--dest-cacert <file>', 'CA certificates of the new cluster')
-    .option('--dest-cert <file>', 'client certificate for the new cluster')
-    .option('--dest-key <file>', 'key of the client certificate')
-    .option('--switch', 'move clients as soon as the new cluster has caught up', false)
-    .option('--compare', 'compare keys, users and roles, and change nothing')
-    .option('--abort', 'undo a switch, unless clients have written to the new cluster')
-    .option('--finish', 'confirm that the old cluster is stopped: copied leases expire again')
-    .option('--wal-dir <path>', 'the log of a stopped etcd, if it ran with this flag')
-    .option('--force-new-cluster', 'take the directory of one member of several', false)
-    .option('--skip-log-check', 'take a database that may lack the last writes', false)
+    .option('--dest-cacert <file>', 'CA bundle for the target cluster')
+    .option('--dest-cert <file>', 'client certificate for the target cluster')
+    .option('--dest-key <file>', 'client private key for the target cluster')
+    .option('--switch', 'switch over as soon as the target has caught up', false)
+    .option('--compare', 'compare keys, users and roles without making changes')
+    .option('--abort', 'roll back a switchover, unless clients have written to the target')
+    .option('--finish', 'confirm that the source is stopped, and resume expiry of copied leases')
+    .option('--wal-dir <path>', 'WAL directory of the stopped etcd, if it ran with --wal-dir')
+    .option(
+      '--force-new-cluster',
+      'create a new cluster from one member of a multi-member cluster',
+      false,
+    )
+    .option('--skip-log-check', 'accept a database that may be missing recent writes', false)
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {} })
     .exitOverride()

@@ -1,4 +1,4 @@
-/** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
+/** `snapshot status` and `snapshot restore`, with etcdutl-compatible flags and output. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
@@ -13,7 +13,7 @@ const OK = 0
 const FAILED = 1
 
 const COMMANDS = ['restore', 'status']
-/** Flags of etcdctl and etcdutl that guides contain and that have no effect here. */
+/** Common etcdctl and etcdutl flags that are accepted and ignored. */
 const UNUSED = [
   'endpoints',
   'cacert',
@@ -31,7 +31,7 @@ interface StatusFlags {
 }
 
 const ABOUT_FILE =
-  '\n<file> is a snapshot or the backup of an embedded server, also in gzip or zip,\nor the data directory of a stopped member.'
+  '\n<file> is a snapshot or embedded server backup (optionally in gzip or zip format),\nor the data directory of a stopped member.'
 
 interface RestoreFlags extends MemberFlags {
   readonly bumpRevision: number
@@ -75,7 +75,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     process.stderr.write(`coracle: ${explain(error)}\n`)
     return FAILED
   } finally {
-    // The list of lost keys may be longer than a pipe holds, and the process is about to exit.
+    // Flush stderr before exiting, because the list of lost keys may exceed the pipe buffer.
     await new Promise((flushed) => process.stderr.write('', flushed))
   }
 }
@@ -100,9 +100,9 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .configureOutput(quiet)
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addMemberFlags(snapshot.command('restore <file>'))
-    .description('create the data directory of a member of a new cluster')
+    .description('restore a snapshot to a data directory for a new cluster')
     .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
-    .option('--mark-compacted', 'mark revisions before the new one as compacted', false)
+    .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
     .option(
       '--skip-hash-check',
       'accept a file without a valid hash, such as the database of a stopped etcd',
@@ -142,10 +142,10 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
   )
 }
 
-/** In the order of etcdutl: hash, revision, keys, size. */
+/** Prints hash, revision, key count and size, in the same order as etcdutl. */
 async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
   const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
-    // First, because it names the place of a damage.
+    // Read the status before checking the digest, because its errors locate the corruption.
     const read = { ...file, status: await file.status() }
     if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
     return read

@@ -1,43 +1,53 @@
-/** Takes a move from wherever it stands to the switch. */
+/** Drives a migration from its current phase through switchover. */
 import { createInterface } from 'node:readline'
 import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { compareKeys, compareUsers } from './compare.ts'
-import { HOW_TO_FINISH } from './endings.ts'
+import { HOW_TO_FINISH } from './completion.ts'
 import { TargetFollower } from './follower.ts'
 import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
 import { fetchFreezeWarning } from './old-etcd.ts'
 import { Progress } from './progress.ts'
-import { fetchBothRevisions, fetchMoveStatus, follow, type MoveStatus } from './move-status.ts'
+import {
+  fetchBothRevisions,
+  fetchMigrationStatus,
+  follow,
+  type MigrationStatus,
+} from './migration-status.ts'
 import { switchOver } from './switch.ts'
 import type { Clusters } from './target.ts'
-import { persistent } from './tasks.ts'
+import { withRetries } from './tasks.ts'
 
-export interface MoveOptions {
-  /** Whether the command switches when the operator says so, as soon as it can, or only follows. */
+export interface MigrationOptions {
+  /**
+   * When to switch over: on confirmation (`ask`), as soon as possible (`switch`) or never
+   * (`follow`).
+   */
   readonly mode: 'ask' | 'switch' | 'follow'
   readonly signal: AbortSignal
 }
 
-export async function moveClients(clusters: Clusters, options: MoveOptions): Promise<void> {
+export async function migrateLive(clusters: Clusters, options: MigrationOptions): Promise<void> {
   const { target } = clusters
-  const status = await fetchMoveStatus(clusters)
-  // Each cluster may have writes that the other lacks, and only the operator can choose.
+  const status = await fetchMigrationStatus(clusters)
+  // The clusters may have diverged, so the operator must decide which to keep.
   if (status.phase === 'split')
     throw new MigrationError(
       'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
     )
   const warning = await fetchFreezeWarning(clusters.source)
   if (warning !== null) say(warning)
-  const move = status.phase === 'switched' ? null : new Move(clusters, status, options)
+  const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // A target without phases does not tell whether the earlier command came this far.
+    // Repeat the transition, because a target without phases does not record whether an earlier run
+    // completed it.
     if (!target.hasPhases) await target.enter('switched', status.state)
-    // Clients cannot write until they have moved, so this waits for nothing that grows with the leases.
+    // Print the endpoints before the slow lease sync, because clients cannot write until they are
+    // redirected.
     say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
     await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
     say(`The new cluster has everything up to revision ${await fetchRevision(clusters.source)}. ${pause}
@@ -51,20 +61,20 @@ ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
   }
 }
 
-function adviceOnLeases({ isSourceCoracle }: MoveStatus): string {
+function adviceOnLeases({ isSourceCoracle }: MigrationStatus): string {
   return isSourceCoracle
     ? 'The old cluster renews no leases any more: their holders must move within the TTL.'
     : 'Stop the old cluster now: it still renews leases whose copies expire, so a lock can get two holders.'
 }
 
-class Move {
+class LiveMigration {
   readonly #clusters: Clusters
-  readonly #status: MoveStatus
-  readonly #options: MoveOptions
+  readonly #status: MigrationStatus
+  readonly #options: MigrationOptions
   readonly #follower: TargetFollower
   readonly #progress = new Progress()
 
-  constructor(clusters: Clusters, status: MoveStatus, options: MoveOptions) {
+  constructor(clusters: Clusters, status: MigrationStatus, options: MigrationOptions) {
     this.#clusters = clusters
     this.#status = status
     this.#options = options
@@ -76,15 +86,15 @@ class Move {
     return this.#follower.leases
   }
 
-  /** Resolves after the switch, with a sentence about the pause. */
+  /** Resolves after switchover with a message describing the write downtime. */
   async run(): Promise<string> {
     const { source, target } = this.#clusters
     using progress = this.#progress
-    const hold = this.#persistent((signal) => target.holdLeases(signal))
-    const replay = this.#persistent((signal) => this.#follower.run(signal))
-    const show = this.#persistent((signal) => progress.showLag(source, this.#follower, signal))
-    // Leases are held from before the comparison until after the switch: a copy that expired would
-    // delete its keys, and take a revision that belongs to the source.
+    const hold = this.#withRetries((signal) => target.holdLeases(signal))
+    const replay = this.#withRetries((signal) => this.#follower.run(signal))
+    const show = this.#withRetries((signal) => progress.showLag(source, this.#follower, signal))
+    // Keep leases alive throughout the comparison and switchover. An expiry on the target would
+    // delete keys and put its revisions out of sync with the source.
     return await alongside([hold], this.#options.signal, async (held) => {
       await this.#begin(held)
       return alongside([replay, show], held, (signal) =>
@@ -95,14 +105,20 @@ class Move {
     })
   }
 
-  /** Whether the latest attempt to switch has compared the clusters, and frozen the source. */
+  /**
+   * Whether the last switchover attempt was interrupted after comparing the clusters and freezing
+   * the source.
+   */
   get #isInterrupted(): boolean {
     const { phase, state, freezes } = this.#status
     const { attempt } = freezeFor(this.#clusters.target, state)
     return phase === 'frozen' && freezes.some((each) => each.attempt === attempt)
   }
 
-  /** A cluster that was not made to follow may serve clients, so it must prove to be a copy first. */
+  /**
+   * Starts following. A target not created with --follow may be in use, so its keys are verified
+   * first.
+   */
   async #begin(signal: AbortSignal): Promise<void> {
     const { phase, state } = this.#status
     const { copied } = await fetchBothRevisions(this.#clusters)
@@ -113,23 +129,23 @@ class Move {
   async #switch(signal: AbortSignal): Promise<string> {
     const follower = this.#follower
     const isResumed = this.#status.freezes.length > 0
-    const catchUp = this.#persistent((ended) => follower.caughtUp(ended))
-    const tidy = this.#persistent((ended) => follower.tidy(ended))
-    const keepTidy = this.#persistent((ended) => follower.keepTidy(ended))
+    const catchUp = this.#withRetries((ended) => follower.caughtUp(ended))
+    const reconcile = this.#withRetries((ended) => follower.reconcile(ended))
+    const reconcileForever = this.#withRetries((ended) => follower.reconcileForever(ended))
     if (isResumed)
       this.#progress.say(
         'The old cluster rejects writes since an earlier switch; --abort ends that.',
       )
-    if (this.#options.mode === 'follow') return keepTidy(signal)
+    if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
-      await alongside([keepTidy], signal, (ended) => this.#ask(ended))
-    // All that takes long comes before the freeze, while clients can still write. The lag that it
-    // causes is made up again at the end, so the pause has only the last few batches to wait for.
+      await alongside([reconcileForever], signal, (ended) => this.#ask(ended))
+    // To minimise downtime, run all slow steps before the freeze, then catch up again so that only
+    // a few batches remain.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
-    await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
-    await this.#persistent(() => compareUsers(this.#clusters))(signal)
-    await tidy(signal)
+    await this.#withRetries((ended) => compareKeys(this.#clusters, ended))(signal)
+    await this.#withRetries(() => compareUsers(this.#clusters))(signal)
+    await reconcile(signal)
     await catchUp(signal)
     this.#progress.say('stopping writes at the old cluster')
     const pauseMs = await switchOver(this.#clusters, { follower, isResumed, signal })
@@ -137,7 +153,8 @@ class Move {
   }
 
   /**
-   * Skips the comparison: the interrupted attempt has made it, and no client can write meanwhile.
+   * Resumes an interrupted switchover. Skips the comparison, because it already passed and writes
+   * are still blocked.
    */
   async #resume(signal: AbortSignal): Promise<string> {
     this.#progress.say('completing an interrupted switch: no cluster accepts writes')
@@ -157,8 +174,8 @@ class Move {
     )
   }
 
-  #persistent<Result>(task: Task<Result>): Task<Result> {
-    return persistent(task, (problem) => this.#progress.problem(problem))
+  #withRetries<Result>(task: Task<Result>): Task<Result> {
+    return withRetries(task, (problem) => this.#progress.problem(problem))
   }
 }
 
