@@ -34,7 +34,7 @@ import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
 
 export interface RestoreOptions {
   readonly dataDir: string
-  /** The initial members. Null: those of the flags of the first start. */
+  /** The initial members. If null, they are taken from the server flags on first start. */
   readonly beginning: InitialClusterSettings | null
   /**
    * Amount to add to the snapshot's revision, or 0 for no change. All earlier revisions are marked
