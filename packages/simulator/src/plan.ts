@@ -56,7 +56,7 @@ export interface Plan {
  * Fault injection rates. Intervals are mean times between faults in milliseconds; 0 disables the
  * fault.
  */
-export interface FaultRates {
+interface FaultRates {
   readonly crashMs: number
   /** The probability that a node crashes just after a write became durable. */
   readonly crashAtBatch: number

@@ -248,6 +248,6 @@ class SnapshotWriter {
   }
 }
 
-export function snapshotName(number: number): string {
+function snapshotName(number: number): string {
   return `snapshot-${number}`
 }

@@ -22,17 +22,14 @@ import type {
 } from './scans/definition.ts'
 
 /** Maps queue names to payload types. */
-export type Payloads<Tables extends Definitions> = {
+type Payloads<Tables extends Definitions> = {
   [
     Name in keyof Tables as Tables[Name] extends QueueDefinition ? Name : never
   ]: Tables[Name] extends QueueDefinition<infer Payload, unknown> ? Payload : never
 }
 
 /** The union of table names, excluding queues. */
-export type TableName<Tables extends Definitions> = Exclude<
-  keyof Tables & string,
-  keyof Payloads<Tables>
->
+type TableName<Tables extends Definitions> = Exclude<keyof Tables & string, keyof Payloads<Tables>>
 
 /**
  * An open database. Methods can reject with the callback's error, a {@link TablesError}, the
@@ -111,7 +108,7 @@ export interface Database<Tables extends Definitions = Definitions> extends Call
   View<Tables>
 > {}
 
-export interface Calls<Tables extends Definitions, Writable, Readable>
+interface Calls<Tables extends Definitions, Writable, Readable>
   extends AsyncDisposable, MadeFrom<Tables> {
   /**
    * Runs the callback in an atomic, serializable transaction. If the call resolves, its writes were

@@ -24,11 +24,11 @@ function method(name: string): Streaming {
   }
 }
 
-export function toBuffer(bytes: Bytes): Buffer {
+function toBuffer(bytes: Bytes): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /** Converts a Buffer to a plain Uint8Array, because this package never exposes Buffers. */
-export function fromBuffer(buffer: Buffer): Bytes {
+function fromBuffer(buffer: Buffer): Bytes {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength)
 }

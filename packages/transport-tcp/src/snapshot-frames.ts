@@ -11,7 +11,7 @@ import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /** Sender frame types, stored in the first payload byte. */
 export const CHUNK = 1
-export const END = 2
+const END = 2
 const START = 3
 
 /** Receiver frame types, stored in the first payload byte. */

@@ -26,7 +26,7 @@ export interface Service extends AsyncDisposable {
 const PROGRAM = new URL('tables-member.js', import.meta.url)
 const SECRET = randomBytes(32).toString('hex')
 
-export class Member implements AsyncDisposable {
+class Member implements AsyncDisposable {
   readonly #options: EmbeddedOptions
   #child: ChildProcess | null = null
 

@@ -35,7 +35,7 @@ export const chapter = computed(() => {
   return at > timeline.fork ? undefined : timeline.story.chapters.find(({ end }) => at <= end)
 })
 
-export function pause(): void {
+function pause(): void {
   goal.value = 0
 }
 

@@ -44,7 +44,7 @@ export function findAddress(id: NodeId, member: MemberReply | undefined): string
 }
 
 /** Lists current and removed members. */
-export function everyMember({ peers, removed }: Membership): readonly Peer[] {
+function everyMember({ peers, removed }: Membership): readonly Peer[] {
   return [...peers, ...removed]
 }
 

@@ -80,7 +80,7 @@ export type Reply =
   /** Local placeholder for a failed request. */
   | { readonly state: 'unreachable'; readonly why: string; readonly from?: undefined }
 
-export interface EmptyReply {
+interface EmptyReply {
   readonly state: 'empty'
   readonly from?: Sender | undefined
   readonly id: NodeId

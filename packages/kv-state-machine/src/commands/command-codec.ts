@@ -491,12 +491,12 @@ function readLeaseCheckpoint(reader: Reader): LeaseCheckpointRequest {
 }
 
 /** Writes a signed safe integer. Clients may send negative limits and revisions. */
-export function writeInteger(writer: Writer, value: number): void {
+function writeInteger(writer: Writer, value: number): void {
   writer.boolean(value < 0)
   writer.u64(Math.abs(value))
 }
 
-export function readInteger(reader: Reader): number {
+function readInteger(reader: Reader): number {
   const isNegative = reader.boolean()
   const magnitude = reader.u64()
   if (isNegative && magnitude === 0) throw new CodecError('negative zero')

@@ -20,7 +20,7 @@ export interface TxnInit {
   readonly failure: readonly OperationInit[]
 }
 
-export type WriteInit =
+type WriteInit =
   | { readonly type: 'put'; readonly request: PutInit }
   | { readonly type: 'delete-range'; readonly request: DeleteRangeInit }
   | { readonly type: 'txn'; readonly request: TxnInit }

@@ -16,7 +16,7 @@ export interface DiskSuite<Disk, Part> {
 }
 
 /** Test fixture that opens components on one disk. */
-export interface DiskBench<Part> {
+interface DiskBench<Part> {
   /** Opens the component, runs `body`, and disposes the component. */
   session<Value>(body: (part: Part) => Promise<Value>): Promise<Value>
   /** Opens the component. The test must dispose it or simulate a crash. */

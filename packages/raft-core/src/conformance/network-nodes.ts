@@ -26,7 +26,7 @@ export interface SuiteTls extends Certified {
   readonly whenCalling?: Certified
 }
 
-export interface SecureCaller {
+interface SecureCaller {
   getPeerX509Certificate(): { readonly subject: string } | undefined
 }
 
@@ -96,7 +96,7 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
 }
 
 /** Creates the nodes of one test, and disposes them after it. */
-export class NetworkNodes implements AsyncDisposable {
+class NetworkNodes implements AsyncDisposable {
   readonly #open: OpenNetworkTransport
   readonly #nodes: NetworkNode[] = []
 

@@ -198,11 +198,7 @@ async function randomHistory(
 }
 
 /** Applies a random valid operation to the storage and the model. */
-export async function randomStep(
-  random: Random,
-  model: StorageModel,
-  storage: Storage,
-): Promise<void> {
+async function randomStep(random: Random, model: StorageModel, storage: Storage): Promise<void> {
   const kind = random(10)
   if (kind < 7) {
     const batch = randomBatch(random, model)

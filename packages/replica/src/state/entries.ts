@@ -90,7 +90,7 @@ export interface KeyLimits {
 }
 
 /** Closes the session of a removed member. */
-export interface Unregister {
+interface Unregister {
   readonly type: 'unregister'
   readonly member: NodeId
 }
@@ -123,7 +123,7 @@ export interface Batch extends Stamp {
  * Checksums of the outcomes returned to callers, as a flat list of (sequence number, checksum)
  * pairs.
  */
-export type Receipts = readonly number[]
+type Receipts = readonly number[]
 
 /** Carries outcome checksums that were not piggybacked on a batch. */
 export interface Receipt {
@@ -158,7 +158,7 @@ export interface Upgrade {
 }
 
 /** Starts a consistency check. Every replica computes its state digest at this entry. */
-export interface Check {
+interface Check {
   readonly type: 'check'
   readonly voters: readonly NodeId[]
   /** Set if an outcome mismatch triggered the check. */
@@ -182,7 +182,7 @@ export interface TieBreak {
 }
 
 /** Requests a member's snapshot as of this entry, to repair diverged replicas. */
-export interface Transfer {
+interface Transfer {
   readonly type: 'transfer'
   readonly source: NodeId
 }

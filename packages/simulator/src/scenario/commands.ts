@@ -74,9 +74,9 @@ export class Run {
   }
 }
 
-export type Command = (run: Run, words: readonly string[]) => void
+type Command = (run: Run, words: readonly string[]) => void
 
-export const COMMANDS: Readonly<Record<string, Command>> = {
+const COMMANDS: Readonly<Record<string, Command>> = {
   nodes(run, words) {
     run.start(
       words.filter((word) => !word.includes('=')),

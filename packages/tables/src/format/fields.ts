@@ -8,7 +8,7 @@ import type { Scalar } from './keys.ts'
 /** A string names a top-level field, the only kind that format 1 supports. */
 export type StoredField = string | StoredPath
 
-export interface StoredPath {
+interface StoredPath {
   readonly path: readonly string[]
   /** Indexes every element of the arrays along the path. Allowed on at most one field per index. */
   readonly each?: true

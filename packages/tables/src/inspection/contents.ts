@@ -31,7 +31,7 @@ export interface Contents {
   readonly obstacle: string | null
 }
 
-export interface TableSummary {
+interface TableSummary {
   readonly name: string
   /** Row count, including expired rows that have not been deleted yet. */
   readonly rows: number
@@ -42,7 +42,7 @@ export interface TableSummary {
   readonly obstacle: string | null
 }
 
-export interface IndexSummary {
+interface IndexSummary {
   readonly name: string
   readonly fields: readonly { name: string; isEach: boolean; isLowerCase: boolean }[]
   readonly isUnique: boolean
@@ -52,7 +52,7 @@ export interface IndexSummary {
   readonly filledRows: number | null
 }
 
-export interface QueueSummary {
+interface QueueSummary {
   readonly name: string
   /** Number of waiting jobs, including delayed jobs. */
   readonly waiting: number

@@ -21,7 +21,7 @@ export interface IndexUpdate {
  * A duplicate in a unique index. It is a violation only if it remains at the end of the
  * transaction.
  */
-export interface Duplicate {
+interface Duplicate {
   readonly key: Key
   readonly entry: string
   /** The JSON-encoded primary key of the row that already owns the entry. */

@@ -33,7 +33,7 @@ export type Step =
   | { readonly type: 'pause' | 'throw' }
 
 /** Exceeds the threshold up to which range reads are validated per key. */
-export const KEYS = 24
+const KEYS = 24
 /** Page size for `by-item` queries. */
 export const PAGE_ITEMS = 5
 const COLORS = ['red', 'green', 'blue']

@@ -10,7 +10,7 @@ import { startGrpcProxy } from './grpc-proxy.ts'
 import { startNginx } from './nginx.ts'
 import { type Proxy, startProxy } from './proxy.ts'
 
-export type Heal = () => void | Promise<void>
+type Heal = () => void | Promise<void>
 
 export interface Fault {
   readonly name: string

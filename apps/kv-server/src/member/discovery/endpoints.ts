@@ -23,7 +23,7 @@ export interface Endpoints extends AsyncDisposable {
 }
 
 /** A request callback, which may be retried with a different client. */
-export type Request<Answer> = (
+type Request<Answer> = (
   client: EtcdClient,
   options: { readonly signal: AbortSignal },
 ) => Promise<Answer>

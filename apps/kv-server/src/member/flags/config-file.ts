@@ -16,7 +16,7 @@ import { ConfigFileError } from '../../base/arguments/usage.ts'
 import { decodeText } from '../../base/text/text-file.ts'
 
 /** A flag set in the file, with its value converted to command-line syntax. */
-export interface FileEntry {
+interface FileEntry {
   readonly name: string
   readonly text: string
   /** The 1-based line number. */

@@ -16,7 +16,7 @@ import type { TlsConfig } from '../config/tls.ts'
 import { ensureSelfSigned } from './self-signed.ts'
 import { nameCertificate, remarksOn } from './diagnostics.ts'
 
-export interface Material {
+interface Material {
   /** TLS options for incoming connections. */
   readonly listening: SecureContextOptions
   /** TLS options for outgoing connections. */

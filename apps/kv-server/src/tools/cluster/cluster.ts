@@ -12,7 +12,7 @@ import {
   StartError,
 } from '../processes/index.ts'
 
-export interface ClusterEvents {
+interface ClusterEvents {
   onLine(member: MemberPlan, line: LogLine): void
   /** A member exited unexpectedly. It will be restarted. */
   onDied(member: MemberPlan, why: string): void

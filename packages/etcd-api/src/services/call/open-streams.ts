@@ -8,7 +8,7 @@ import type { EtcdError } from '../../protocol/errors.ts'
 import type { Call } from './call.ts'
 import type { Leadership } from './leadership.ts'
 
-export interface OpenStream extends Pick<Call, 'metadata' | 'onceOver'> {
+interface OpenStream extends Pick<Call, 'metadata' | 'onceOver'> {
   end(error: EtcdError): void
 }
 

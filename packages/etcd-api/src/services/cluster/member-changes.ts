@@ -20,7 +20,7 @@ import { type QuorumCheck, quorumCheck, NEW_MEMBER } from './quorum-check.ts'
 export type Admission = 'voter' | 'learner' | 'learner until ready'
 
 /** Each method resolves with the committed membership and rejects with an EtcdError or RaftError. */
-export interface MemberChanges {
+interface MemberChanges {
   add(
     peerUrls: readonly string[],
     admission: Admission,

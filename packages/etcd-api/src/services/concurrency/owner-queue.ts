@@ -11,7 +11,7 @@ import { watchKeys } from './watch-keys.ts'
 import type { KvCalls } from './kv-calls.ts'
 
 /** A queue entry, stored as a key attached to a lease. */
-export interface QueueEntry {
+interface QueueEntry {
   readonly prefix: Uint8Array
   readonly key: Uint8Array
   /** The create revision of the key, which determines the order. */
@@ -41,7 +41,7 @@ export interface OwnerQueue {
   head(name: Uint8Array, call: Call): Promise<QueueHead>
 }
 
-export interface QueueHead {
+interface QueueHead {
   readonly header: wire.ResponseHeader | null
   readonly kv: wire.KeyValue | null
 }
@@ -149,7 +149,7 @@ async function untilDeleted(
 }
 
 /** Returns a non-cancellable call with the same credentials, for cleanup after cancellation. */
-export function ignoringCancellation(call: Call): Call {
+function ignoringCancellation(call: Call): Call {
   return {
     cancelled: false,
     commonName: call.commonName,

@@ -7,7 +7,7 @@ import * as wire from '@coracle/etcd-protocol/wire'
 import type { Auth } from '@coracle/kv-state-machine'
 import { txnWrites } from '../access/method-permissions.ts'
 
-export type Subject = Readonly<Record<string, unknown>>
+type Subject = Readonly<Record<string, unknown>>
 
 export type KeyFormatter = (key: Uint8Array) => string
 

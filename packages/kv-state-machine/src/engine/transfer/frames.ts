@@ -23,7 +23,7 @@ export const FRAME = {
 } as const
 
 /** Equal to the block header size, so the index is the same size on the wire as on disk. */
-export const FRAME_HEADER_BYTES = 8
+const FRAME_HEADER_BYTES = 8
 
 /**
  * Builds a frame. `moreBytes` is the size of any additional payload that the caller sends
