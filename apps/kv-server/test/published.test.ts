@@ -1,12 +1,18 @@
-import { encodeCommand, kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeCommand, encodeMigrationCommand, kvStateMachine } from '@coracle/kv-state-machine'
 import { bootstrapMembership, type Entry, type NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { readPublished } from '../src/member/peers/published.ts'
 
-test('a member counts as started even if its attributes entry is not yet applied', async () => {
+const REPLAY = { type: 'replay', granted: [], after: 0, revisions: [], ended: [] } as const
+
+test.each([
+  ['a no-op', 'no-op', new Uint8Array()],
+  ['a migration command', 'command', Buffer.concat(encodeMigrationCommand(REPLAY, 1_024))],
+  ['a command of a later release', 'command', Uint8Array.of(255)],
+] as const)('finds attributes in the unapplied log after %s', async (_, type, data) => {
   const request = { id: 'a', name: 'first', clientUrls: ['http://localhost:2379'] }
   const log: Entry[] = [
-    { index: 2, term: 2, type: 'no-op', data: new Uint8Array() },
+    { index: 2, term: 2, type, data },
     {
       index: 3,
       term: 2,

@@ -1,10 +1,12 @@
 /** The attributes that members have published, including those in log entries that are not applied yet. */
 import {
   decodeCommand,
+  type KvCommand,
   type KvStateMachine,
   type MemberAttributes,
 } from '@coracle/kv-state-machine'
 import type { RaftNode, Storage } from '@coracle/raft-core'
+import { CodecError } from '@coracle/raft-core/codec'
 
 const BATCH = { maxBytes: 1 << 20 }
 
@@ -29,10 +31,20 @@ export async function readPublished({
   while (next <= durableIndex && membership.peers.some(({ id }) => !published.has(id))) {
     const entries = await storage.entries(next, durableIndex + 1, BATCH)
     for (const { type, data } of entries) {
-      const command = type === 'command' ? decodeCommand(data) : null
+      const command = type === 'command' ? tryDecode(data) : null
       if (command?.type === 'publish-member') published.set(command.request.id, command.request)
     }
     next += entries.length
   }
   return [...published.values()]
+}
+
+/** Returns null for other formats, such as migration commands and commands of a later release. */
+function tryDecode(data: Uint8Array): KvCommand | null {
+  try {
+    return decodeCommand(data)
+  } catch (error) {
+    if (error instanceof CodecError) return null
+    throw error
+  }
 }
