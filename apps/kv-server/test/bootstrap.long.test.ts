@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises'
 import { eventually } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { adminOf } from './admin.ts'
+import { Authority } from './authority.ts'
 import { createCluster, expectAllHold, putSomewhere, type TestMember } from './members.ts'
 
 type Three = [TestMember, TestMember, TestMember]
@@ -99,6 +100,31 @@ describe('--auto-join', () => {
     await logged(emptied, 'no leader responds')
     intact.start(AUTO_JOIN)
     await expectThreeVoters([emptied, lagging, intact])
+  })
+
+  test('a waiting member uses a renewed certificate', async () => {
+    using authority = new Authority()
+    const flagsFor = ({ certFile, keyFile } = authority.issue()): string[] => [
+      `--peer-cert-file=${certFile}`,
+      `--peer-key-file=${keyFile}`,
+      `--peer-trusted-ca-file=${authority.caFile}`,
+      '--peer-client-cert-auth',
+    ]
+    await using cluster = await createCluster({
+      size: 2,
+      secure: { clients: false, peers: true },
+      flags: flagsFor(),
+    })
+    await Promise.all(cluster.members.map(wipe))
+    const [single, added] = cluster.members as [TestMember, TestMember]
+    await startAlone(single)
+    const expired = authority.issue({ as: 'added', notAfter: new Date(Date.now() - 1_000) })
+    added.start({
+      flags: [...flagsFor(expired), '--auto-join', '--initial-cluster-state=existing'],
+    })
+    await logged(added, 'cannot join the cluster yet')
+    authority.issue({ as: 'added' })
+    await logged(added, 'joined the cluster as a learner')
   })
 
   test('a process with a duplicate configuration does not evict a running member', async () => {

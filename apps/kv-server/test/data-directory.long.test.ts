@@ -90,7 +90,7 @@ test('a new member killed before receiving the membership joins after a restart'
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   const { signal } = new AbortController()
   await mkdir(plan.dataDir)
-  await startFirst(resolveConfig(line.settings), { log, signal, tls: null })
+  await startFirst(resolveConfig(line.settings), { log, signal, tls: () => null })
   await using member = new TestMember(both, plan)
   await founder.client.put('a', 'b')
   await until('it has what the others have', async () => {

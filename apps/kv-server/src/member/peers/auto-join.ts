@@ -25,7 +25,9 @@ import type { ClusterView } from './protocol.ts'
 const RETRY_MS = 1_000
 const REQUEST_TIMEOUT_MS = 10_000
 
-interface JoinOptions extends Pick<AskOptions, 'tls'> {
+export interface JoinOptions {
+  /** Called for each attempt, because certificates may be renewed while the member waits. */
+  readonly tls: () => AskOptions['tls']
   readonly log: Log
   readonly signal: AbortSignal
 }
@@ -37,7 +39,7 @@ export async function autoJoin(config: ServerConfig, options: JoinOptions): Prom
   let reported = ''
   for (;;) {
     signal.throwIfAborted()
-    const views = (await fetchPeerViews(config, tls)).filter(isEstablished)
+    const views = (await fetchPeerViews(config, tls())).filter(isEstablished)
     mayBootstrap &&= views.length === 0
     if (mayBootstrap) return config
     try {
@@ -56,8 +58,9 @@ export async function autoJoin(config: ServerConfig, options: JoinOptions): Prom
 async function register(
   config: ServerConfig,
   views: readonly ClusterView[],
-  { tls, log }: JoinOptions,
+  { tls: currentTls, log }: JoinOptions,
 ): Promise<ServerConfig> {
+  const tls = currentTls()
   const [view] = views
   if (view === undefined) throw new Error('no member of an existing cluster responds')
   await checkUnambiguous(config, views, tls)

@@ -14,12 +14,11 @@ import { forgetRestored, readRestored, type Restored } from '../data-dir/restore
 import { systemDns } from '../discovery/dns.ts'
 import { discoverInitialCluster, type DiscoveryOptions } from '../discovery/discover.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
-import { autoJoin } from '../peers/auto-join.ts'
+import { autoJoin, type JoinOptions } from '../peers/auto-join.ts'
 import { bootstrapOrJoin } from '../peers/joining.ts'
-import type { AskOptions } from '../peers/peer-client.ts'
 import { openStorage } from './storage.ts'
 
-export type FirstStartOptions = Omit<DiscoveryOptions, 'dns'> & Pick<AskOptions, 'tls'>
+export type FirstStartOptions = Omit<DiscoveryOptions, 'dns'> & JoinOptions
 
 export interface FirstStart {
   readonly config: ServerConfig
@@ -42,7 +41,7 @@ export async function startFirst(
   const config =
     flags.autoJoin && restored === null
       ? await autoJoin(settled, options)
-      : await bootstrapOrJoin(settled, options.tls)
+      : await bootstrapOrJoin(settled, options.tls())
   await using storage = await openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)

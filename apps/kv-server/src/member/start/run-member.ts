@@ -127,7 +127,7 @@ async function runUntil(
   using security = await openSecurity(flags, log)
   const { config, identity } =
     claimed === null
-      ? await startFirst(flags, { log, signal: stop, tls: security.askingPeers() })
+      ? await startFirst(flags, { log, signal: stop, tls: () => security.askingPeers() })
       : { config: withIdentity(flags, claimed), identity: claimed }
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
