@@ -79,8 +79,17 @@ export default defineConfig({
       provider: 'local',
       options: {
         miniSearch: {
+          options: {
+            // Drops stop words and strips suffixes, so that "retrying" finds "retries". VitePress
+            // serializes this function for the browser, so it cannot use imports.
+            processTerm: (term) =>
+              /^(an?|and|as|for|how|in|of|on|the|to|with)$/i.test(term)
+                ? null
+                : term.toLowerCase().replace(/(?<=...)(ying|ies|ied|y|ing|ed|es|e|(?<!s)s)$/, ''),
+          },
           searchOptions: {
-            combineWith: 'AND',
+            // Short stems would match too many unrelated words.
+            fuzzy: (term) => (term.length > 6 ? 1 : false),
             // Rank guides above design pages, and both above API symbols.
             boostDocument: (id) =>
               /^\/(start|build|operate)\//.test(id)
