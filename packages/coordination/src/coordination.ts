@@ -31,7 +31,7 @@ export interface Coordination {
     <Result>(name: string, callback: Holder<Result>): Promise<Result>
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Result>
   }
-  /** Like `lock`, but skips the callback if the lock is already held or requested. */
+  /** Like `lock`, but skips the callback if the lock is already held or has waiters. */
   readonly tryLock: {
     <Result>(name: string, callback: Holder<Result>): Promise<Attempt<Result>>
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>

@@ -1,4 +1,4 @@
-/** Reads and updates the key that stores a schedule's position. */
+/** Reads and updates a schedule's cursor: the key that records the most recent scheduled run. */
 import type { Condition, Pair } from '@coracle/etcd-client'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
@@ -17,7 +17,8 @@ export class Cursor {
 
   constructor(lock: Lock, grant: Grant) {
     this.#lock = lock
-    // The key must be outside `name/`, where every key is an election candidate.
+    // Store the cursor outside the `name/` prefix, because every key under that prefix counts as an
+    // election candidate.
     this.#key = `${lock.name}.cursor`
     this.#grant = grant
   }
@@ -82,7 +83,8 @@ export class Cursor {
   ): Promise<{ readonly isWritten: boolean; readonly stored: Pair | undefined }> {
     const { etcd, report } = this.#lock
     const key = this.#key
-    // The token lets a retry distinguish its own earlier write from a write by the next leader.
+    // Include the fencing token in the value. A retry can then check whether this process or the
+    // next leader wrote the stored value.
     const value = formatPosition(position, this.#grant.token)
     const txn = {
       compare: [...conditions, { key, modRevision: this.#modRevision }],

@@ -11,7 +11,8 @@ const MAX_WAITERS = 100_000
 
 interface Call {
   /**
-   * Identifies the request parameters. A call can take over a request with identical parameters.
+   * Identifies the request parameters. A call can reuse an aborted call's request if their
+   * signatures match.
    */
   readonly signature: string
   readonly signal?: AbortSignal | undefined
@@ -80,7 +81,10 @@ export async function requestInOrder<Result>(
   }
 }
 
-/** Starts a request outside the caller's async context, because another call may take it over. */
+/**
+ * Starts a request outside the caller's async context, because another caller may reuse the
+ * request.
+ */
 function start(request: (signal: AbortSignal) => Promise<unknown>): PendingRequest {
   const controller = new AbortController()
   const result = detached(() => request(controller.signal))
@@ -103,8 +107,8 @@ export class LocalQueue {
   }
 
   /**
-   * Waits to reach the head of the queue. Returns the request inherited from the previous call, if
-   * any.
+   * Waits to reach the head of the queue. If the previous call was aborted and its request can be
+   * reused, returns that request.
    */
   async wait(name: string, { signature, signal }: Call): Promise<PendingRequest | null> {
     if (this.#waiters.size === this.#limit) {

@@ -6,7 +6,7 @@ import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
 import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 
-/** Waits for the lock and returns the ticket that holds it. */
+/** Waits until the lock is acquired, and returns the holder's queue entry. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   return enqueue(lock, 'wait', options, async (ticket, signal) => {
     // Re-read the queue after each deletion, because the predecessor may have been a cancelled
@@ -22,7 +22,7 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   })
 }
 
-/** Returns null if the lock is already held or requested. */
+/** Returns null if the lock is already held or has waiters. */
 export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
   options.signal?.throwIfAborted()
   if (isRequested(lock)) return null
@@ -33,7 +33,10 @@ export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Tick
   })
 }
 
-/** Runs the callback, then releases the ticket. Lock loss is not reported after `stop` aborts. */
+/**
+ * Runs the callback, then releases the lock. Does not report a lost lock once the `stop` signal has
+ * aborted.
+ */
 export async function hold<Result>(
   ticket: Ticket,
   callback: Holder<Result>,
@@ -58,7 +61,8 @@ async function runConfirmed<Result>(
   try {
     result = await callback(ticket.grant)
   } catch (error) {
-    // Lock loss takes precedence over the callback's error, which is often just a fenced write.
+    // If the lock was lost, throw that error instead of the callback's error. Losing the lock is
+    // often the reason that the callback failed.
     await confirm().catch((loss: LockLostError) => {
       throw isAbortOf(ticket.ended, error)
         ? loss
@@ -71,7 +75,7 @@ async function runConfirmed<Result>(
 }
 
 /**
- * Joins the lock queue. Retries with a new ticket if the ticket is lost before `advance` resolves.
+ * Joins the lock's wait queue. Joins again if the queue entry is lost before `advance` resolves.
  */
 function enqueue<Result>(
   lock: Lock,

@@ -11,9 +11,9 @@ export interface CoordinationOptions {
   /** Key prefix for all names, such as `billing/`. Default: none. */
   readonly prefix?: string
   /**
-   * Called for background errors: a failed campaign, lost leadership, a failed job, an abandoned
-   * tick, a schedule cursor in the future, a full database or a failed lock release. Default:
-   * `process.emitWarning`.
+   * Called for background errors, such as a failed campaign, lost leadership, a failed lock release
+   * or a full database. Also called when a scheduled job fails, uses up `maxAttempts`, or has a
+   * last run time in the future. Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }

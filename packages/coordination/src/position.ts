@@ -8,11 +8,14 @@
  */
 
 export interface Position {
-  /** The most recently started tick, or the schedule's start time if no tick has run. */
+  /**
+   * The scheduled time of the most recently started run. Before the first run, this is the time
+   * when the schedule started.
+   */
   readonly tick: number
-  /** Number of attempts started for the tick, or 0 if the tick needs no retry. */
+  /** Number of times that the run was started, or 0 if the run needs no retry. */
   readonly attempts: number
-  /** The timetable fingerprint, or null if none was stored. */
+  /** Hash of the cron expression and time zone, or null if no hash was stored. */
   readonly timetable: number | null
 }
 

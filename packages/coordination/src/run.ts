@@ -18,14 +18,15 @@ export interface ScheduledRun extends Run {
 }
 
 /**
- * `finished-if-held` means the run is complete only if this process is still leader, because its
- * writes may have been fenced.
+ * `finished-if-held` means that the run counts as complete only if this process is still leader.
+ * Otherwise, the job's writes may have been rejected.
  */
 type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
- * Runs the job and tracks whether it reads `signal`, `held` or `token`. A job that uses them can
- * return normally after being aborted or fenced, and treating that as success would lose the tick.
+ * Runs the job and tracks whether it reads `signal`, `held` or `token`. Such a job may return
+ * without finishing its work after an abort or leadership loss, so returning does not prove
+ * success.
  */
 export async function runJob(
   lock: Lock,

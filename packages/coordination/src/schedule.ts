@@ -18,11 +18,11 @@ export type ScheduleOptions = Timetable &
      * signal aborted, or it read `held` or `token` and leadership was lost.
      */
     readonly runs: 'at-most-once' | 'at-least-once'
-    /** The catch-up policy for missed ticks. Default `latest`. */
+    /** The catch-up policy for missed runs. Default `latest`. */
     readonly missed?: Missed
     /**
-     * Maximum attempts per tick. If all are interrupted, the tick is abandoned and reported to
-     * `onError`. A positive integer or Infinity. Default 5.
+     * Maximum attempts per scheduled run. If every attempt is interrupted, the scheduler skips the
+     * run and calls `onError`. A positive integer or Infinity. Default 5.
      */
     readonly maxAttempts?: number
   }
@@ -84,8 +84,8 @@ function parseRules(options: ScheduleOptions): Rules {
 }
 
 /**
- * Sleeps until `time`. Returns false if the clock jumps backwards, so the next tick must be
- * recomputed.
+ * Sleeps until `time`. Returns false if the clock jumps backwards, in which case the caller must
+ * recompute the next run time.
  */
 async function pauseUntil({ clock }: Lock, time: number, signal: AbortSignal): Promise<boolean> {
   const began = clock.date()

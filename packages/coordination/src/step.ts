@@ -4,7 +4,7 @@ import { dueTick, type Missed, type Ticks } from './ticks.ts'
 
 export interface Rules {
   readonly ticks: Ticks
-  /** The fingerprint of `ticks`. */
+  /** Hash of the cron expression and time zone, used to detect schedule changes. */
   readonly timetable: number
   readonly missed: Missed
   readonly maxAttempts: number
@@ -13,7 +13,7 @@ export interface Rules {
 export type Step =
   /** Updates the cursor without running the job. */
   | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
-  /** Runs the job. `timetable` is the fingerprint of the timetable that produced the tick. */
+  /** Runs the job. `timetable` is the hash of the schedule that this run belongs to. */
   | {
       readonly type: 'run'
       readonly tick: number
@@ -27,7 +27,10 @@ interface Warning {
   readonly reason: string
 }
 
-/** Maximum tolerated clock skew. Within this limit, the leader waits so that no tick runs twice. */
+/**
+ * Maximum tolerated clock skew. If the leader's clock is behind by at most this much, the leader
+ * waits instead of repeating a run.
+ */
 export const MAX_SKEW_MS = 60_000
 
 export function nextStep(last: Position | null, now: number, rules: Rules): Step {
@@ -45,7 +48,7 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
     return { type: 'move', to: { ...last, attempts: 0 }, warning: { consequence, reason } }
   }
-  // Retry an interrupted run first, even if the timetable changed.
+  // Retry an interrupted run first, even if the schedule has changed.
   if (last.attempts > 0)
     return {
       type: 'run',
@@ -54,7 +57,7 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
       timetable: last.timetable ?? timetable,
     }
   if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
-  // Do not backfill past ticks after a timetable change.
+  // After a schedule change, do not catch up on run times that are already in the past.
   if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
   const tick = dueTick(ticks, { last: last.tick, now, missed })
   return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }

@@ -1,4 +1,4 @@
-/** Computes a schedule's next tick. Times are milliseconds since the epoch. */
+/** Computes a schedule's run times ("ticks"), in milliseconds since the epoch. */
 import { crc32 } from 'node:zlib'
 import { Cron } from 'croner'
 import { checkType } from './options.ts'
@@ -19,19 +19,19 @@ export type Timetable =
       readonly next?: never
     }
   | {
-      /** The first tick later than `after`, or null if there is none. */
+      /** Returns the next run time following the given date, or null if there are no more runs. */
       readonly next: (after: Date) => Date | null
       readonly cron?: never
       readonly timeZone?: never
     }
 
 /**
- * The catch-up policy for ticks missed while there was no leader or the previous run was still
- * active.
+ * The catch-up policy for missed runs. A run is missed if there is no leader at its scheduled time,
+ * or if the previous run is still active.
  */
 export type Missed = 'skip' | 'latest' | 'all'
 
-/** The first tick later than `after`; Infinity if there is none. */
+/** Returns the next run time following the given time, or Infinity if there are no more runs. */
 export type Ticks = (after: number) => number
 
 export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
@@ -56,7 +56,7 @@ export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number 
   return crc32([...cron.trim().split(/\s+/), timeZone].join(' ').toLowerCase())
 }
 
-/** The tick to run after `last`. */
+/** Returns the scheduled time of the next run, according to the catch-up policy. */
 export function dueTick(
   ticks: Ticks,
   { last, now, missed }: { readonly last: number; readonly now: number; readonly missed: Missed },

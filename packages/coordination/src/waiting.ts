@@ -11,7 +11,8 @@ const FULL_RETRY_MS = 1_000
 
 /** Whether the request may succeed if retried. */
 export function isTransient(error: unknown): boolean {
-  // Match on the message, because the database-full and client-closed errors use the same codes.
+  // The status code is ambiguous, so check the message. The database-full and client-closed errors
+  // share these codes but are not transient.
   if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
     return true
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)

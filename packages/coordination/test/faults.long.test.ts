@@ -12,8 +12,8 @@ function tolerate(error: unknown): undefined {
 }
 
 /**
- * Opens an unread watch on a lock client's connection. Its backlog exceeds the 16 MiB flow-control
- * window.
+ * Opens a watch on the lock client's connection and never reads from it, so that pending events
+ * exceed the 16 MiB flow-control window.
  */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {

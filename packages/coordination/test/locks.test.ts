@@ -448,7 +448,7 @@ describe('schedule', () => {
     )
   })
 
-  /** Runs the schedule once and returns the tick. */
+  /** Runs the job once and returns its scheduled time. */
   async function firstTick(cron: string): Promise<number> {
     const stop = new AbortController()
     const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
