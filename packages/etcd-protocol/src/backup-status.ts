@@ -7,7 +7,10 @@
 export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
-  /** Followed by a database prefix. Marks a database that an in-place restore may have closed. */
+  /**
+   * Prefix for keys that mark a database as possibly taken offline by an in-place restore. The rest
+   * of each key is the database prefix.
+   */
   putBack: '.coracle/backup/put-back/',
   /** The election name, relative to `prefix`. */
   election: 'runners',
@@ -20,8 +23,8 @@ export const BACKUP_KEYS = {
  */
 export interface BackupStatus {
   /**
-   * A random id inherited by all clusters restored from this cluster. Null until it is recorded in
-   * an archive.
+   * A random id shared by this cluster and all clusters restored from its backups. Null until the
+   * id is recorded in a backup archive.
    */
   readonly lineage: string | null
   /** The timeline id. Null after a restore, until a backup agent starts a new timeline. */
@@ -38,7 +41,10 @@ export interface BackupStatus {
   readonly fullRevision: number
   /** All writes before this time are archived. Unix time in milliseconds. */
   readonly time: number
-  /** The last time that a history gap forced a full backup, or 0 if never. */
+  /**
+   * When a full backup was last required because revisions were missing from the history. 0 if this
+   * never happened.
+   */
   readonly gapTime: number
   /** The backup agent's current error, if any. */
   readonly problem: string | null
@@ -72,16 +78,15 @@ export function parseBackupStatus(text: string): BackupStatus | null {
 }
 
 /**
- * Returns the backup lag in milliseconds. Agents do not update the status of an idle cluster, so
- * the lag is 0 while the status is the latest write. A stopped agent is still detected, because
- * deleting its election key is a newer write.
- *
- * @internal
+ * Returns the backup lag in milliseconds. Backup agents do not update the status while the cluster
+ * is idle, so the lag is 0 if nothing was written after the status. When an agent stops, its
+ * election key is deleted. That deletion counts as a write, so the lag starts to grow.
  */
 export function measureBackupAge(
   { revision, time, problem }: BackupStatus,
   { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
 ): number {
-  // Reserve 0 for healthy backups, even if the agent's clock is ahead.
+  // A lag of 0 means that the backup is up to date. Otherwise return at least 1, even if the
+  // agent's clock is ahead.
   return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
 }

@@ -23,8 +23,8 @@ export class EtcdError extends Error {
 }
 
 /**
- * Creates an immutable error without a stack trace, which would cost more to capture than handling
- * the request.
+ * Creates an immutable error without a stack trace. Capturing a stack trace would take longer than
+ * handling the request.
  */
 export function refusal(code: number, message: string): EtcdError {
   const { stackTraceLimit } = Error

@@ -1,7 +1,7 @@
 /**
- * A migration freezes the source cluster by raising a CORRUPT alarm. The alarm's member id can be
- * any number, so it is used to identify the migration and distinguish the alarm from real
- * corruption.
+ * A migration blocks writes on the source cluster by raising a CORRUPT alarm. etcd accepts any
+ * number as the alarm's member id, so the migration stores its own identifier there. The identifier
+ * distinguishes the alarm from real corruption.
  */
 
 /**
@@ -22,7 +22,7 @@ export interface Freeze {
 const MARK = 0xc0acn
 
 /**
- * Encodes a freeze as an alarm member id.
+ * Encodes a migration's identifier as the member id of a CORRUPT alarm.
  *
  * @internal
  */

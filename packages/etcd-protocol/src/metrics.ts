@@ -11,7 +11,7 @@ export type Labels = Readonly<Record<string, string>>
 export interface Sample {
   readonly labels: Labels
   readonly value: number
-  /** Of a histogram: `_bucket`, `_sum` or `_count`. */
+  /** The name suffix of a histogram series: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string
 }
 
@@ -22,7 +22,10 @@ export interface Family {
   readonly samples: readonly Sample[]
 }
 
-/** What a line is about: the help or the type of a metric, or a series. */
+/**
+ * Matches the part that identifies a line: `# HELP name`, `# TYPE name`, or a series name with its
+ * labels.
+ */
 const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
 const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm
@@ -46,8 +49,9 @@ function formatLabels(labels: Labels): string {
 }
 
 /**
- * Two databases have the same metrics, and prom-client's defaults have some of the server's. The format wants
- * the lines of a metric together, and one for each subject, so the first stays.
+ * Merges Prometheus text from several sources, which may report the same metrics. The format
+ * requires lines to be grouped by metric and forbids duplicates, so only the first occurrence of
+ * each header or series is kept.
  */
 export function mergeMetrics(texts: readonly string[]): string {
   const metrics = new Map<string, Map<string, string>>()
@@ -70,7 +74,10 @@ export function sortAllLabels(text: string): string {
   return text.replaceAll(SEVERAL_LABELS, sortLabels)
 }
 
-/** As Go writes them, since scripts search for whole lines: by name, and the bound of a bucket last. */
+/**
+ * Sorts labels by name, with the histogram label `le` last. The order matches the Go client,
+ * because scripts search for exact lines.
+ */
 function sortLabels(text: string): string {
   const labels = (text.match(LABEL) ?? []).toSorted()
   const isBound = (label: string): boolean => label.startsWith('le=')

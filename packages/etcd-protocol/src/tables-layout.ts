@@ -1,8 +1,9 @@
 /**
  * The key layout under a database prefix. This is part of the storage format.
  *
- * A space is the keys of one table, index or list of a queue: all that share the text up to the first
- * `/` after the prefix. What belongs to the database itself begins with a dot, which no name does.
+ * A keyspace holds the keys of one table, index or queue list. Its name is the text between the
+ * database prefix and the next `/`. Metadata keys start with a dot, which is not allowed at the
+ * start of a keyspace name.
  *
  * @internal
  */
@@ -18,10 +19,13 @@ export class TablesLayout {
   /** Prefix for session keys, which hold each process's latest commit number. */
   readonly sessions: string
   readonly locks: string
-  /** Prefix for the read-set reservations of slow transactions. */
+  /**
+   * Prefix for reservations, which protect the data read by a slow transaction from conflicting
+   * writes.
+   */
   readonly reservations: string
   readonly deletionMarkers: string
-  /** How far new indexes are filled. */
+  /** Prefix for the keys that record index backfill progress. */
   readonly fillCursors: string
 
   constructor(prefix: string) {
@@ -43,18 +47,18 @@ export class TablesLayout {
     return prefixes
   }
 
-  /** The database prefix, if the key is that of a catalog. */
+  /** Returns the database prefix of a catalog key, or undefined for any other key. */
   static parseCatalogKey(key: string): string | undefined {
     return key.endsWith('/.catalog') ? key.slice(0, -'.catalog'.length) : undefined
   }
 
-  /** The database prefix, if the key is that of a session. */
+  /** Returns the database prefix of a session key, or undefined for any other key. */
   static parseSessionKey(key: string): string | undefined {
     const match = /\/\.sessions\/[\da-f]+$/.exec(key)
     return match ? key.slice(0, match.index + 1) : undefined
   }
 
-  /** The name of the space of an index. */
+  /** Returns an index's keyspace name. */
   static indexName(table: string, index: string): string {
     return `${table}.${index}`
   }
@@ -70,7 +74,10 @@ export class TablesLayout {
     return end < 0 ? key : key.slice(0, end + 1)
   }
 
-  /** Whether a database exists here. One without indexes or deletions has no marker while it is idle. */
+  /**
+   * Whether database metadata exists under this prefix. An idle database has no metadata if it has
+   * no indexes and has never deleted a row.
+   */
   isMarked(hasPrefix: (prefix: string) => boolean): boolean {
     // The first lookup rules out most prefixes.
     return (
@@ -79,7 +86,10 @@ export class TablesLayout {
     )
   }
 
-  /** The end of the key that may contain application data: row keys, indexed fields, job keys or groups. */
+  /**
+   * Returns the key suffix that may contain application data, such as row keys, indexed values, job
+   * keys or group names.
+   */
   findUserPart(key: string): string {
     const space = this.findSpace(key)
     const safe = [this.sessions, this.reservations, this.deletionMarkers, this.fillCursors]
@@ -111,7 +121,8 @@ export class TablesLayout {
 }
 
 /**
- * What a put-back writes in place of the catalog of a database of `@coracle/tables`, whose calls then wait.
+ * Placeholder that replaces a `@coracle/tables` catalog during an in-place restore. Database
+ * operations wait while the placeholder is present.
  *
  * @internal
  */

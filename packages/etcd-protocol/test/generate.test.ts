@@ -7,7 +7,7 @@ test('the generated files are what `pnpm schema` writes of the .proto files', as
   expect(files.map(([path]) => path)).toHaveLength(3)
   for (const [path, text] of files) {
     const committed = new URL(`../${path}`, import.meta.url)
-    // Compared as a whole, for a difference of files as long as these takes minutes to print.
+    // Assert on a boolean, because printing a diff of such large files takes minutes.
     expect(readFileSync(committed, 'utf8') === text, `${path}: run \`pnpm schema\``).toBe(true)
   }
 })
