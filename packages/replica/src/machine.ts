@@ -69,8 +69,9 @@ export interface Upgrade<Previous extends object, State> {
 }
 
 /**
- * Compile-time checks for commands. Generic commands cannot be checked and are accepted: the
- * indexed access resolves them to their constraint, which has a string index signature.
+ * Compile-time checks for commands. Commands with a generic type cannot be checked and are always
+ * accepted. TypeScript resolves such a type to its constraint, which is recognised by its string
+ * index signature.
  */
 export type Checked<Own> = {
   readonly generic: unknown
@@ -90,7 +91,8 @@ type Demands<Own> = {
 }
 
 /**
- * Used in an indexed access, because a conditional type would reject commands with generic results.
+ * Lookup type used instead of a conditional type, which would reject commands with a generic return
+ * type.
  */
 type Passes = { readonly yes: unknown }
 

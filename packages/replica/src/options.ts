@@ -15,8 +15,8 @@ export interface ReplicaLimits {
   /** Timeout for a call or read, including retries. Default 30 s. */
   readonly timeoutMs: number
   /**
-   * Maximum number of calls in flight, counted from the oldest pending call. Further calls are
-   * rejected. Default 100000.
+   * Maximum number of calls in flight. The count includes every call made since the oldest pending
+   * call, even if it has completed. Further calls are rejected. Default 100000.
    */
   readonly maxPendingCalls: number
   /** Minimum retention time for idempotency keys. Default 5 min. */

@@ -1,4 +1,4 @@
-/** Each callback must run in the `AsyncLocalStorage` context of the call that received it. */
+/** Each callback must run in the `AsyncLocalStorage` context in which it was passed to the API. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { expect, test } from 'vitest'

@@ -23,7 +23,10 @@ const count = (replica: Pick<Replica<Count, unknown>, 'read'>) => replica.read((
 const THREE = ['a', 'b', 'c']
 
 describe('a single replica restarted with changed code', () => {
-  /** The second call piggybacks the first call's outcome checksum. */
+  /**
+   * Makes two calls, because the checksum of the first result is written to the log with the second
+   * call.
+   */
   async function crashAfterCalls(machine: ReturnType<typeof withAdd>) {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const { commands } = await run('a', machine)

@@ -75,8 +75,8 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
 }
 
 /**
- * Writes the fixture. Version 0.2.0 left the second note in the log, while later versions snapshot
- * on close.
+ * Writes the fixture. In the 0.2.0 fixture, the second note exists only in the log. Later versions
+ * include it in the snapshot taken on close.
  */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)

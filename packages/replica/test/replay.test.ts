@@ -52,7 +52,10 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
   )
 }
 
-/** Restarts member `a` from an idle or shutdown snapshot, and returns the verification result. */
+/**
+ * Restarts member `a` from a snapshot taken while idle or at shutdown, and returns the result of
+ * replay verification.
+ */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]
   await apply(before, 1, BOOTSTRAP)

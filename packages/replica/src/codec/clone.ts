@@ -50,8 +50,8 @@ export function cloneLazily(state: object): object {
   const made = {}
   for (const [key, value] of Object.entries(state)) {
     const settle = (own: unknown): unknown => {
-      // This is a no-op if the object is frozen. Later reads then get the cached copy from
-      // `shards`.
+      // If the object is frozen, the property cannot be redefined. The getter then stays in place
+      // and returns the cached copy.
       Reflect.defineProperty(made, key, { value: own, writable: true })
       return own
     }

@@ -23,7 +23,7 @@ export interface EncodeOptions {
 export interface Encoded {
   readonly chunks: readonly Uint8Array[]
   readonly bytes: number
-  /** Whether any object was frozen or sealed. Decoding does not preserve this. */
+  /** Whether any encoded object was frozen or sealed. Decoded objects are always mutable. */
   readonly hasFrozen: boolean
 }
 

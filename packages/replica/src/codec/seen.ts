@@ -1,8 +1,8 @@
 import { types } from 'node:util'
 
 /**
- * Maximum entries per Set. Rehashing takes a few milliseconds at this size, but 100 ms at a million
- * entries.
+ * Maximum entries per Set, to keep rehashing pauses to a few milliseconds. Rehashing a million
+ * entries takes 100 ms.
  */
 const SET_SIZE = 1 << 16
 const SHARDS = 251

@@ -19,11 +19,11 @@ const CAUSES =
  * suspected.
  */
 export class DivergenceState {
-  /** The reason the state is untrusted, or null if it is trusted. */
+  /** Why the state may have diverged, or null if no divergence is suspected. */
   finding: Finding | null = null
   /** This replica's digest for the latest consistency check. */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
-  /** Whether any consistency check has been resolved since startup. */
+  /** Whether any consistency check has reached a result since startup. */
   wasCompared = false
   /** Members that have the authoritative state. Set once this replica is known to have diverged. */
   sources: readonly NodeId[] = []
@@ -41,7 +41,10 @@ export class DivergenceState {
     this.progressAtMs = settings.environment.now()
   }
 
-  /** The reason for distrust to report with this replica's digest, if any. */
+  /**
+   * Why this replica's state may be wrong, if at all. Sent to other members together with the state
+   * digest.
+   */
   get doubt(): DistrustReason | undefined {
     const doubt = this.finding?.doubt
     return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
@@ -65,7 +68,8 @@ export class DivergenceState {
     const { check, digest } = this.own
     const verdict = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
-    // An unencodable state cannot be transferred, and does not show that other replicas diverged.
+    // If the agreed state cannot be encoded, it cannot be used for repair. Do not treat replicas
+    // with a different state as diverged.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
     if (verdict === 'confirmed') return this.#confirm(comparison)
@@ -103,7 +107,10 @@ export class DivergenceState {
     this.repairs += 1
   }
 
-  /** Creates the startup error for a replay mismatch that no other member can repair. */
+  /**
+   * Creates the error that fails startup when log replay gives different results and no other
+   * member can supply the correct state.
+   */
   refusal({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
       isMissing ? 'VERSION_MISSING' : 'DIVERGED',
@@ -119,7 +126,8 @@ export class DivergenceState {
     this.finding = null
     this.sources = []
     this.wasCompared = true
-    // Keep the alarm if the leader had to break a tie between different trusted states.
+    // Keep the alarm if apparently healthy replicas disagreed and the leader had to choose between
+    // their states.
     if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
       this.#alarms.clear('diverged')
   }

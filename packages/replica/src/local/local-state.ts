@@ -35,13 +35,16 @@ import { DivergenceState } from './divergence-state.ts'
 import { IncomingTransfer, splitChunks, toChunkEntries } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
-/** Null means the batch was applied while the state was untrusted, so the session must retry it. */
+/**
+ * Null means that the state may have diverged when the batch was applied, so the session must retry
+ * the batch.
+ */
 export type LocalResult = Result | null
 
 const CHUNK_BYTES = 256 << 10
-/** Entry bytes to apply before yielding to the event loop. */
+/** Yield to the event loop after applying this many bytes of log entries. */
 const SLICE_BYTES = 128 << 10
-/** Maximum state size for a state checksum, which may be computed on every tick. */
+/** Larger states are not checksummed, because the checksum may be computed on every tick. */
 const MAX_CHECKSUM_BYTES = 64 << 10
 /** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
@@ -63,8 +66,8 @@ export class LocalState implements StateMachine<LocalResult> {
   /** The uptime at which the replicated clock last advanced. */
   tickedAtMs = 0
   /**
-   * Calls whose local outcomes differ from the proposer's. Cleared once a consistency check is
-   * proposed.
+   * Calls that produced a different result here than on the calling replica. Cleared once a
+   * consistency check is proposed.
    */
   mismatch: readonly Call[] | null = null
   /** Set during shutdown, after pending calls have drained. */
@@ -121,8 +124,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Skips the snapshot if the state is untrusted, because it would replace the log and could spread
-   * to other members.
+   * Skips the snapshot if the state may have diverged. A snapshot of a wrong state would replace
+   * the log and could be sent to other members.
    */
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
@@ -167,12 +170,15 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /** Rechecks whether a measurement is due, because an earlier queued task may have taken one. */
+  /**
+   * Measures the state size if a measurement is still due. An earlier task in the queue may have
+   * just measured it.
+   */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
 
-  /** Returns the state checksum, or null if the state is too large or untrusted. */
+  /** Returns the state checksum, or null if the state is too large or may have diverged. */
   seal(): StateChecksum | null {
     const digest =
       this.isTrusted && this.size.bytes <= MAX_CHECKSUM_BYTES ? this.#digestSmall() : null
@@ -213,8 +219,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Yield even after the last entry, because callers resume immediately and often encode
-      // another large call.
+      // Yield to the event loop even after the last entry. Callers resume immediately afterwards,
+      // and often block the loop again by encoding another large argument.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -280,8 +286,8 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.divergence.replayed(finding)
-    // Request a snapshot now. Otherwise the log would mix calls from two releases, and neither
-    // could replay it.
+    // Request a snapshot now. Otherwise, the log would contain calls made under both the old and
+    // the new code, and neither release could replay all of them.
     else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
     this.#replay = null
     this.#member = member
@@ -343,8 +349,9 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Uses the snapshot size as an estimate of the state size. Snapshots include cached outcomes, so
-   * reaching the limit triggers an exact measurement.
+   * Uses the snapshot size to estimate the state size. The estimate is too high because snapshots
+   * also contain cached results, so the state is measured exactly if the estimate reaches the
+   * limit.
    */
   #measuredSnapshot(bytes: number): void {
     const { maxStateBytes } = this.#settings

@@ -8,9 +8,15 @@ interface Computed {
   readonly sum: number
 }
 
-/** Compares locally computed outcomes with the outcomes that were returned to callers. */
+/**
+ * Detects divergence by comparing this replica's command results with the results that callers
+ * received.
+ */
 export class Receipts {
-  /** Batches awaiting the proposer's outcome checksum, by session and sequence number. */
+  /**
+   * Locally applied batches whose results have not yet been compared with the calling replica's
+   * results. Keyed by session and sequence number.
+   */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
   ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
@@ -18,7 +24,10 @@ export class Receipts {
     this.#awaited.set(session, batches.set(sequence, { calls, sum: sumOutcomes(outcomes) }))
   }
 
-  /** Returns the calls of the first batch whose outcomes differ, or null. */
+  /**
+   * Compares the entry's checksums with the local results. Returns the calls in the first
+   * mismatching batch, or null if all batches match.
+   */
   compare(entry: Batch | Receipt): readonly Call[] | null {
     const batches = this.#awaited.get(entry.session)
     if (batches === undefined) return null
@@ -29,7 +38,7 @@ export class Receipts {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // Drop abandoned batches, whose checksums will never arrive.
+    // Drop batches that the caller stopped waiting for, because no checksum will be sent for them.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)
@@ -37,7 +46,7 @@ export class Receipts {
     return differing
   }
 
-  /** Drops the data of all other sessions. */
+  /** Discards the data of every session that is not in `sessions`. */
   retain(sessions: Sessions): void {
     for (const id of this.#awaited.keys()) if (!sessions.has(id)) this.#awaited.delete(id)
   }

@@ -11,7 +11,7 @@ import type { StateSize } from './size.ts'
 
 /** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
 const FILE = '.diverged.cbor'
-/** Size limit for diffing states, which blocks the event loop. */
+/** Larger states are not diffed, because computing the diff blocks the event loop. */
 const MAX_COMPARED_BYTES = 256 << 10
 
 interface Repair {
@@ -41,8 +41,8 @@ function locate({ discarded, state, size }: Repair): string {
     const path = differenceOf([discarded.state, state], 'state')
     return path === null ? '' : `, which differed at ${path}`
   } catch {
-    // A command made the new state unencodable after the transfer. A separate alarm reports the
-    // path.
+    // The repaired state cannot be compared, because a command has since stored an unencodable
+    // value. A separate alarm reports that value.
     return ''
   }
 }

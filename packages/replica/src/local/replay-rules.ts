@@ -5,7 +5,7 @@ import { formatCalls } from './receipts.ts'
 export interface ReplayFacts {
   /** A command that appears in the log but is not defined in this release. */
   readonly missing: string | null
-  /** Calls whose replayed outcomes differ from the originals. */
+  /** Calls that returned a different result during replay than when they first ran. */
   readonly differing: readonly Call[] | null
   /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
   readonly edited: Set<string>
@@ -15,11 +15,15 @@ export interface ReplayFacts {
   readonly wasAcknowledged: boolean
   /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
-  /** Whether members already disagreed, in which case no release can reproduce every outcome. */
+  /**
+   * Whether replicas had already diverged before the restart. If so, no version of the code can
+   * reproduce all logged results.
+   */
   readonly membersDisagreed: boolean
   readonly wasTransferred: boolean
   /**
-   * Whether the state was unencodable, which prevents the previous release from taking a snapshot.
+   * Whether the state contained an unencodable value. If so, rolling back the code to take a
+   * snapshot would not work.
    */
   readonly wasInvalid: boolean
   readonly wasThawed: boolean
@@ -67,8 +71,8 @@ function lacksCommand({ missing }: ReplayFacts): Finding | null {
 }
 
 /**
- * Allows startup if no release could reproduce the outcomes, because the operator would have no way
- * to recover.
+ * Handles result mismatches that a rollback could not fix. Startup is allowed, because the operator
+ * would otherwise have no way to recover.
  */
 function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
   const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
@@ -92,8 +96,9 @@ function runsEditedCode(facts: ReplayFacts): Finding | null {
   if (edited.size === 0 || matchesChecksum === true) return null
   const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
-  // The last member to shut down may leave calls that commit only after restart. Acknowledged calls
-  // are always in their member's final snapshot, unless that member crashed.
+  // After a clean shutdown, the log may contain calls that commit only after the restart. No caller
+  // has seen their results, so changed code can safely replay them. Acknowledged calls are already
+  // in the calling member's shutdown snapshot, unless that member crashed.
   const isLeftOver = wasClosed && !wasAcknowledged
   return {
     doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',

@@ -28,8 +28,8 @@ interface Origin {
 }
 
 /**
- * Verifies log replay at startup, up to this process's registration. A different release may have
- * applied these entries originally and returned their outcomes to callers.
+ * Verifies that replaying the log at startup reproduces the results that callers originally
+ * received, since the code may have changed. Replay ends at this process's registration entry.
  */
 export class ReplayVerifier {
   readonly #versions: Versions
@@ -124,8 +124,8 @@ export class ReplayVerifier {
    */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // Check both signs of a clean shutdown: an idle replica takes no final snapshot, and a replica
-    // without quorum cannot log its shutdown.
+    // A clean shutdown leaves a final snapshot or a shutdown log entry. Accept either, because an
+    // idle replica skips the snapshot and a replica without a quorum cannot commit the entry.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined

@@ -5,7 +5,10 @@ import type { Alarms } from './alarms.ts'
 const MIB = 1 << 20
 /** Conservative estimate of encoding time, used to scale delays. */
 const ENCODING_MS_PER_MIB = 100
-/** Minimum bytes applied between measurements, as a fraction of the size limit. */
+/**
+ * Measure the state again only after applying at least this fraction of the size limit in log
+ * entries.
+ */
 const LEAST_GROWTH = 1 / 32
 /** Measurement interval while below the limit, as a multiple of the encoding time. */
 const PAUSE_FACTOR = 10

@@ -45,9 +45,11 @@ export class ConsistencyChecks {
     const isDue =
       (changeIndex > comparison.index || isContested(comparison)) &&
       this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
-    // Format 1 processes do not request a check at startup, so the leader starts it.
+    // Processes that use log format 1 do not request a consistency check at startup, so the leader
+    // starts a check for them.
     const hasNewSession = format === 1 && Math.max(...sessions.keys()) > comparison.index
-    // Wait for the leader's tie-break, because a new check would supersede the current check.
+    // Do not start a new check while the leader still has to break a tie. Doing so would discard
+    // the current check.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
     if (isUndecided || (!isDue && !hasNewSession)) return
@@ -94,8 +96,8 @@ export class ConsistencyChecks {
   }
 
   /**
-   * Picks the authoritative state. Waits for the remaining voters unless a majority agrees and
-   * includes a trusted replica.
+   * Chooses the state that all replicas must adopt. Waits for more voters to report, unless a
+   * majority agrees and at least one replica in that majority is not suspected of divergence.
    */
   #breakTie(): void {
     const { node, local, tasks } = this.#deps

@@ -3,17 +3,20 @@ import { isContested } from '../state/comparison.ts'
 import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /**
- * Maximum tick interval while timers are active. A full cluster restart delays a timer by at most
- * this plus the downtime.
+ * Maximum interval between updates of the replicated clock while timers are active. A full cluster
+ * restart delays a timer by at most this interval plus the downtime.
  */
 const MAX_TICK_MS = 10_000
-/** Minimum interval between idle snapshots, as a multiple of the encoding time. */
+/**
+ * Minimum interval between snapshots of an idle replica, as a multiple of the time needed to encode
+ * the state.
+ */
 const IDLE_SNAPSHOT_FACTOR = 100
 
 /** Advances the replicated clock, cleans up sessions and compacts the log. */
 export class Maintenance {
   readonly #deps: ReplicaDeps
-  /** The time this leader first observed each closed learner session. */
+  /** When this leader first noticed that each learner had shut down, keyed by session id. */
   #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
@@ -63,8 +66,9 @@ export class Maintenance {
   }
 
   /**
-   * Marks stopped learners as departed after `absenceMs`, because replaced hosts can remain
-   * learners for a long time. A restarting member re-registers before the timeout.
+   * Marks learners that have been stopped for `absenceMs` as `departed`, so that they no longer
+   * block upgrades. A replaced host can stay in the membership for a long time, whereas a
+   * restarting member returns before the timeout.
    */
   #noteDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
@@ -115,7 +119,9 @@ export class Maintenance {
   }
 }
 
-/** Takes a snapshot. Rejects with a `RaftError` if the state is untrusted or cannot be encoded. */
+/**
+ * Takes a snapshot. Rejects with a `RaftError` if the state may have diverged or cannot be encoded.
+ */
 export async function saveState({ node, local }: ReplicaDeps): Promise<void> {
   const { divergence } = local
   const { repairs } = divergence

@@ -6,7 +6,10 @@ import { listInitialFields } from '../state/fields.ts'
 import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
-/** Size limit for the field history: twice the per-release limit. The oldest fields are evicted. */
+/**
+ * Maximum number of `initial` field paths remembered across releases. This is twice the limit for a
+ * single release. The oldest paths are evicted first.
+ */
 const MAX_GIVEN_FIELDS = 2_000
 
 export function createRegistration(deps: ReplicaDeps, versions: Versions): Register {
@@ -41,8 +44,9 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
 }
 
 /**
- * Lists the `initial` fields that were never added to the state, so that fields deleted by a
- * command are not restored. The proposer computes the list to keep it identical across releases.
+ * Lists the fields of `initial` that were never added to the state. Fields that a command deleted
+ * are therefore not restored. The list is stored in the log, so that replicas running different
+ * releases add the same fields.
  */
 function offerFields(
   { local }: ReplicaDeps,

@@ -89,8 +89,8 @@ export interface MemberStatus extends Peer {
   /** The newest machine version that the member supports, or null if it has not started yet. */
   readonly version: number | null
   /**
-   * Replication lag in entries. Like `silentMs`, the time since the last response, it is reported
-   * only by the leader.
+   * Replication lag in log entries. Only the leader reports `lag` and `silentMs` (the time since
+   * the member last responded).
    */
   readonly lag?: number
   readonly silentMs?: number

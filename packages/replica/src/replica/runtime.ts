@@ -115,7 +115,8 @@ export class Runtime {
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
       if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
-      // In format 2, this check happens when the entry is applied.
+      // Check that all members define the command. Log format 2 defers this check until the entry
+      // is applied.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
       if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
     }
@@ -207,8 +208,8 @@ export class Runtime {
    * Shuts down with a final snapshot, so that a new release can start without replaying the log.
    */
   async close(): Promise<void> {
-    // Check up front, because there is briefly no leader while a retiring leader transfers its
-    // vote.
+    // Check for a leader before shutdown starts. If this replica is the leader, stepping down
+    // leaves the cluster briefly leaderless.
     const hasLeader = this.#member.node.status().leader !== null
     const closed = this.shutDown(async () => {
       try {
@@ -243,8 +244,8 @@ export class Runtime {
   }
 
   /**
-   * Builds the migrated view incrementally, then runs the selector before any further entry is
-   * applied.
+   * Runs the selector on the state, migrated to the newest version if necessary. No entry is
+   * applied between the migration and the selector.
    */
   async #withView<Value>(select: () => Value): Promise<Value> {
     const { slicer, interpreter } = this.#local
@@ -297,8 +298,8 @@ export class Runtime {
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slicer.run(local.measure())) === null
-    // If no snapshot is possible, log the outcome checksums so that a fixed release can replay the
-    // log.
+    // If no snapshot is possible, write checksums of the command results to the log. A release that
+    // fixes the bug needs them to verify its replay.
     const saving = isInvalid
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
       : saveState(this.#deps)

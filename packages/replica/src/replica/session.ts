@@ -34,7 +34,7 @@ interface Pending {
 }
 
 const MAX_BATCH_BYTES = 64 << 10
-/** Maximum outcome checksums per entry. */
+/** Maximum number of result checksums in one log entry. */
 const MAX_RECEIPTS = 4_096
 
 /**
@@ -53,7 +53,7 @@ export class Session {
   #nextSequence = 0
   #floor = 0
   #term: Term
-  /** Outcome checksums that have not been proposed yet. */
+  /** Checksums of command results that have not yet been written to the log. */
   #receipts: number[] = []
   /** Flushes in the session's async context, because a batch is shared by several callers. */
   readonly #flush = bindContext(() => this.#sendOpen())
@@ -96,8 +96,8 @@ export class Session {
   }
 
   /**
-   * Proposes outcome checksums that were not piggybacked on a batch, plus a state checksum if the
-   * session is idle. Rejects with a `RaftError` on failure.
+   * Writes any unsent checksums of command results to the log. If the session is idle, also writes
+   * a checksum of the state. Rejects with a `RaftError` on failure.
    */
   async sendReceipts(given?: StateChecksum): Promise<void> {
     const { local } = this.#deps
@@ -115,8 +115,8 @@ export class Session {
   }
 
   /**
-   * Applies backpressure. Counts from the oldest pending call, because replicas must cache all
-   * later outcomes.
+   * Throws if too many calls are in flight. Every call since the oldest pending call counts,
+   * because replicas must still cache all of their results.
    */
   #checkCapacity(): void {
     const { maxPendingCalls, node } = this.#deps.settings

@@ -77,9 +77,7 @@ export class Startup {
     }
   }
 
-  /**
-   * Waits for the startup consistency check. If the state is already trusted, waits only briefly.
-   */
+  /** Waits for the startup consistency check. Waits only briefly if no divergence is suspected. */
   async #awaitCheck(): Promise<void> {
     const { node, local, settings, checks, next } = this.#deps
     const { divergence, interpreter } = local

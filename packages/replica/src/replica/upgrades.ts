@@ -29,7 +29,10 @@ export class Upgrades {
       tasks.start('upgrade', PAUSE_TIMEOUTS * settings.electionMs, () => this.upgrade())
   }
 
-  /** Warns immediately if only stopped members block an upgrade. The alarm has a delay. */
+  /**
+   * Returns a warning for each upgrade that is blocked only by stopped members. Unlike the
+   * `upgrade-waiting` alarm, these warnings appear immediately.
+   */
   listWarnings({ members }: Health): readonly string[] {
     const { node, local, settings } = this.#deps
     if (local.alarms.raised.some(({ type }) => type === 'upgrade-waiting')) return []
@@ -53,7 +56,8 @@ export class Upgrades {
     const isDue = (): boolean => this.#isUpgradeDue(node.status())
     function* tryNext(): Generator<void, number | null, void> {
       const version = interpreter.replicated.version + 1
-      // A dry run keeps a failing migration out of the log, so that it can be corrected.
+      // Dry-run the migration first. If it fails, no upgrade entry is written, and the developer
+      // can still fix the migration.
       return isDue() && (yield* interpreter.tryMigration()) !== null ? version : null
     }
     for (;;) {
@@ -76,8 +80,8 @@ export class Upgrades {
   }
 
   /**
-   * Re-announces this release after every registration, because the new member may have restored a
-   * format 1 snapshot that omits it.
+   * Resends this process's release metadata whenever a member registers. That member may have
+   * restored a format 1 snapshot, which lacks the metadata.
    */
   #announce(): void {
     const { node, local, tasks } = this.#deps
@@ -99,7 +103,10 @@ export class Upgrades {
     return local.isTrusted && local.interpreter.canUpgrade
   }
 
-  /** Lists the members required for an upgrade, which excludes departed learners. */
+  /**
+   * Lists the members that must support an upgrade. Excludes learners that have been stopped for
+   * longer than `absenceMs`.
+   */
   #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
     const { sessions } = this.#deps.local.interpreter.replicated
     return peers.filter(
@@ -114,8 +121,8 @@ export class Upgrades {
   }
 
   /**
-   * Lists pending upgrades and the members blocking them. Checks only locally defined commands,
-   * because others may have been removed deliberately.
+   * Lists pending upgrades and the members that block them. Ignores commands that this release does
+   * not define, because they may have been removed deliberately.
    */
   #listBlockers(status: NodeStatus): readonly Blocker[] {
     const { interpreter, release } = this.#deps.local

@@ -2,9 +2,12 @@
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
-/** After this many accesses, small records are returned unwrapped to reduce proxy overhead. */
+/** After this many accesses, small objects are returned without a proxy to reduce overhead. */
 const MAX_STEPS = 10_000
-/** Maximum number of values, including nested values, in a record returned unwrapped. */
+/**
+ * An object is returned without a proxy only if it contains at most this many values, including
+ * nested values.
+ */
 const RECORD_VALUES = 200
 
 const ARRAY_CHANGES = new Set<unknown>(
@@ -30,8 +33,8 @@ export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * Whether the selector's result is usable. False after a mutation that proxies cannot emulate, or
-   * after a type check on a proxied collection, as in a deep comparison.
+   * False if the proxies may have changed the selector's result. This happens if the selector makes
+   * a mutation that cannot be emulated, or inspects the type of a proxied collection.
    */
   isUsable = true
   readonly #views = new Map<object, object>()
@@ -67,8 +70,8 @@ export class WriteGuard {
   }
 
   /**
-   * Subtracts the number of nested values from the budget. Returns a negative number if any of them
-   * is already proxied, because exposing both forms would break object identity.
+   * Subtracts the number of nested values from the budget. Returns a negative number if a nested
+   * object already has a proxy, because the selector must not see both an object and its proxy.
    */
   #deduct(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
@@ -112,8 +115,8 @@ export class WriteGuard {
   }
 
   /**
-   * Intercepts a mutating method. `sort` and `reverse` are emulated, unless the selector may
-   * already hold unwrapped records.
+   * Intercepts a mutating method. `sort` and `reverse` run on a copy of the array, unless the
+   * selector may already have received objects without a proxy.
    */
   #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {

@@ -33,8 +33,9 @@ const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 export class ReadOnly {
   readonly #log: Log
   /**
-   * Access modes for selectors that need special handling; `view` marks a mutating selector. Keyed
-   * by source code, because most selectors are closures created on each call.
+   * The access mode of each selector that needs special handling. An entry of `view` means that the
+   * selector has tried to mutate the state. Keyed by source code, because most selectors are new
+   * closures on each call.
    */
   readonly #known = new Map<string, Access>()
 

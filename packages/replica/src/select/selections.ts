@@ -29,8 +29,8 @@ export class Selections {
   }
 
   /**
-   * Null while time remains in the current slice. Otherwise resolves on the next event-loop
-   * iteration.
+   * A promise to await once the current time slice is used up, or null if time remains. Resolves on
+   * the next event-loop iteration.
    */
   get pause(): Promise<void> | null {
     const nowMs = this.#environment.now()

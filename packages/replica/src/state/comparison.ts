@@ -41,13 +41,17 @@ export function checkResultFor(own: string, comparison: Comparison): CheckResult
   return listDigests(comparison, undefined).some((digest) => digest !== own) ? 'disputed' : 'open'
 }
 
-/** Returns the authoritative digest, if decided. The decision is final. */
+/**
+ * Returns the digest of the state that all replicas must adopt, or undefined if the check has no
+ * result yet. The result never changes.
+ */
 export function findAgreed(comparison: Comparison): string | undefined {
   return comparison.ruling ?? findMajority(listDigests(comparison, undefined), comparison)
 }
 
 /**
- * Picks a digest from the most trusted states. Prefers the majority's digest, then the leader's.
+ * Chooses among the states that are least likely to have diverged. Prefers the majority's digest,
+ * then the leader's digest.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison
@@ -59,7 +63,7 @@ export function chooseTieBreak(comparison: Comparison, leader: NodeId): string |
   return undefined
 }
 
-/** Whether any reported state is untrusted or the digests disagree. */
+/** Whether the digests differ, or any replica reported that its state may be wrong. */
 export function isContested({ digests, doubts }: Comparison): boolean {
   return doubts !== undefined || new Set(digests.values()).size > 1
 }

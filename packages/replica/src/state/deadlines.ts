@@ -1,6 +1,6 @@
 /**
- * Named deadlines on the replicated clock. The clock advances only on ticks, so a delay starts at
- * the first tick measured after it was set. Deadlines can therefore fire late, but never early.
+ * Named deadlines on the replicated clock. The clock advances only when a tick entry is applied, so
+ * a new delay starts counting at the next tick. Deadlines can therefore fire late, but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
@@ -13,7 +13,9 @@ export interface Deadlines {
   earliestMs: number
 }
 
-/** The time of a tick, and the last entry that its proposer had applied. */
+/**
+ * A reading of the replicated clock, with the leader's applied index at the time of the reading.
+ */
 interface Moment {
   readonly clockMs: number
   readonly seen: LogIndex
@@ -46,7 +48,8 @@ export function nextTickMs({ pending, earliestMs }: Deadlines): number {
 }
 
 /**
- * Starts the delays set at or before entry `seen`, then fires expired deadlines, earliest first.
+ * Starts the countdown for deadlines that were set up to log index `seen`. Then fires the expired
+ * deadlines, earliest first.
  */
 export function advance(
   deadlines: Deadlines,

@@ -44,8 +44,9 @@ export interface Release {
   /** The paths of the fields that `initial` returns in the newest version. */
   readonly fields: readonly string[]
   /**
-   * Field paths from this and earlier releases, carried forward so that they survive a rollback.
-   * Absent if the process has a pending migration or runs 0.3.0.
+   * Paths of the `initial` fields in this release and earlier releases. Each process copies the
+   * list, so that a rollback does not lose it. Absent if the process has a pending migration or
+   * runs 0.3.0.
    */
   readonly givenFields?: readonly string[]
   /** The JavaScript engine version, which can affect rounding in `**` and `Math` functions. */
@@ -67,13 +68,15 @@ export type Addition = readonly [path: string, value: Packed]
 
 export interface NoOp {
   readonly type: 'no-op'
-  /** Re-announces a release, because format 1 members omit releases from their snapshots. */
+  /**
+   * Resends a session's release metadata, which members on log format 1 omit from their snapshots.
+   */
   readonly announces?: readonly [session: LogIndex, release: Release]
 }
 
 /**
- * Switches to format 2, unless the sessions changed. Includes every session's release, because
- * format 1 snapshots may have dropped some.
+ * Switches to log format 2. Ignored if the sessions have changed since the entry was proposed.
+ * Includes each session's release metadata, which may be missing from format 1 snapshots.
  */
 export interface Reformat {
   readonly type: 'reformat'
@@ -125,7 +128,10 @@ export interface Batch extends Stamp {
  */
 export type Receipts = readonly number[]
 
-/** Carries outcome checksums that were not piggybacked on a batch. */
+/**
+ * A log entry with checksums of command results. Used when there is no outgoing batch to attach the
+ * checksums to.
+ */
 export interface Receipt {
   readonly type: 'receipt'
   readonly session: LogIndex
@@ -161,7 +167,7 @@ export interface Upgrade {
 export interface Check {
   readonly type: 'check'
   readonly voters: readonly NodeId[]
-  /** Set if an outcome mismatch triggered the check. */
+  /** Set if the check was started because a command returned different results on two replicas. */
   readonly mismatch?: true
 }
 
@@ -174,7 +180,7 @@ export interface Report {
   readonly doubt?: DistrustReason
 }
 
-/** The leader's tie-break for a consistency check without a majority. */
+/** Records the state that the leader chose when a consistency check found no majority. */
 export interface TieBreak {
   readonly type: 'ruling'
   readonly check: LogIndex

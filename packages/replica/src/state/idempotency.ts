@@ -17,8 +17,8 @@ export interface Keys {
 /** Per-key overhead for the digest and deadline. */
 const OVERHEAD_BYTES = 24
 /**
- * Failures are charged a fixed size, because stack traces and engine messages vary between
- * replicas.
+ * Each cached error counts as this many bytes. Its real size would differ between replicas, because
+ * stack traces and error messages vary.
  */
 const FAILURE_BYTES = 1_024
 

@@ -54,13 +54,15 @@ export interface Replicated {
    */
   clockMs: number
   comparison: Comparison
-  /** Log indexes of the latest tick, upgrade and user code execution, respectively. */
+  /**
+   * Log indexes of the last clock update, the last upgrade and the last entry that ran user code.
+   */
   tickIndex: LogIndex
   upgradeIndex: LogIndex
   changeIndex: LogIndex
   /**
-   * Set if a snapshot contained a frozen object. Restoring unfreezes it, so replay may differ even
-   * with identical code.
+   * Set if the state contained a frozen object (`Object.freeze`) when a snapshot was taken.
+   * Restored objects are mutable, so replay may give different results even with identical code.
    */
   wasThawed?: true
   /** Set only in snapshots taken during shutdown. */
@@ -167,7 +169,7 @@ export class Interpreter {
     return state
   }
 
-  /** Whether all members, except departed learners, support the next version. */
+  /** Whether all members support the next version. Ignores learners that shut down long ago. */
   get canUpgrade(): boolean {
     const { sessions, version } = this.#replicated
     return listPresent(sessions).every((session) => session.version > version)
@@ -278,7 +280,8 @@ export class Interpreter {
       this.#changed(index)
     }
     if (replicated.format === 1) return register(replicated.sessions, entry, index)
-    // Ignore a late registration from a format 1 process, which stopped when the format changed.
+    // Ignore a delayed registration from a process that supports only log format 1. That process
+    // stopped when the cluster switched to format 2.
     if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
     if (entry.version >= replicated.version)
       for (const addition of entry.additions ?? []) {
@@ -303,8 +306,9 @@ export class Interpreter {
   }
 
   /**
-   * Replaces the state with a deep copy on every replica. A transferred state has no frozen objects
-   * or references to module constants, so the other replicas must match to avoid diverging again.
+   * Replaces the state with a deep copy on every replica. A repaired replica decodes its state from
+   * a snapshot, so it has no frozen objects or references to module constants. The other replicas
+   * must drop those too, or they could diverge again.
    */
   *#detach(): Work<boolean> {
     try {
@@ -369,8 +373,8 @@ export class Interpreter {
     // Since the proposal, another leader may have upgraded, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
     const state = yield* this.tryMigration()
-    // Record the index even on failure, because replay with a fixed migration would upgrade at this
-    // entry.
+    // Record the index even if the migration fails. If the migration is fixed later, replaying this
+    // entry performs the upgrade.
     replicated.upgradeIndex = index
     if (state === null) return false
     replicated.state = state

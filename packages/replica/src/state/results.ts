@@ -7,8 +7,9 @@ import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 const SMALL_SHARE = 1 / 64
 
 /**
- * Encodes a batch's results and enforces the size limit. The limit is cumulative per object,
- * because `=> state.map.set(key, value)` would otherwise copy the entire Map for every call.
+ * Encodes a batch's results and enforces the size limit. Calls that return the same object share
+ * one limit. Otherwise, a command that returns `state.map.set(key, value)` would copy the entire
+ * Map on every call.
  */
 export class Results {
   readonly #maxBytes: number

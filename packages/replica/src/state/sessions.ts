@@ -11,11 +11,13 @@ export interface Session extends KeyLimits {
   readonly id: LogIndex
   readonly member: NodeId
   readonly version: number
-  /** All batches below this sequence number were acknowledged or abandoned. */
+  /** The client no longer waits for any batch with a lower sequence number. */
   floor: number
   /** Cached outcomes by sequence number, starting at `floor`. */
   readonly outcomes: Map<number, readonly Outcome[]>
-  /** In format 1, this may be missing on some replicas. */
+  /**
+   * Describes the code that the member runs. In log format 1, some replicas may lack this metadata.
+   */
   release?: Release
   absence?: Absence['absence']
 }

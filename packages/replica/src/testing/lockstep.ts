@@ -11,7 +11,9 @@ import { withWatchedGlobals } from './environment.ts'
 
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
-/** The values that user code can mutate, keyed by their name in error paths. */
+/**
+ * The values that user code can mutate. Each key is the name used for that value in error messages.
+ */
 type Visible = Readonly<Record<string, unknown>>
 
 const OBSERVER: Observer = {
