@@ -9,7 +9,7 @@ import { locksOf } from '../src/options.ts'
 const user = new AsyncLocalStorage<string>()
 const etcd = { txn() {} } as unknown as EtcdClient
 
-test("runs an inherited lock request outside both callers' async contexts", async () => {
+test("a lock request reused by a second caller runs in neither caller's async context", async () => {
   const lock = locksOf(etcd, {})('a')
   const request = () => setImmediate().then(() => user.getStore())
   const left = new AbortController()

@@ -104,7 +104,7 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test("queues a client's waiters in FIFO order behind a single cluster request", async () => {
+  test("serves a client's waiters in FIFO order, with one request to the cluster at a time", async () => {
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
     const client = { ...etcd, lease }
     const release = await take()
@@ -241,7 +241,7 @@ describe('lock', () => {
     await release()
   })
 
-  test('detects a release whose revision was compacted', async () => {
+  test('detects that the lock was released even if the delete event was compacted', async () => {
     const release = await take()
     let compacted: Promise<unknown> | undefined
     const { lock } = over({
@@ -343,14 +343,17 @@ describe('schedule', () => {
   test.each([
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
-  ] as const)('%s runs ticks %j when leadership is lost during tick 2', async (runs, expected) => {
-    const options = await overdue(runs)
-    const ticks: number[] = []
-    const start = () =>
-      locks.schedule('a', options, (run) => ticks.push(+run.tick) === 2 && lose(run))
-    await Promise.all([start(), start(), start()])
-    expect(ticks).toEqual(expected)
-  })
+  ] as const)(
+    'in %s mode, executes runs %j if leadership is lost during run 2',
+    async (runs, expected) => {
+      const options = await overdue(runs)
+      const ticks: number[] = []
+      const start = () =>
+        locks.schedule('a', options, (run) => ticks.push(+run.tick) === 2 && lose(run))
+      await Promise.all([start(), start(), start()])
+      expect(ticks).toEqual(expected)
+    },
+  )
 
   const revoke = async (key: string) => etcd.leases.revoke((await etcd.get(key))!.lease)
 
@@ -394,7 +397,7 @@ describe('schedule', () => {
     ])
   })
 
-  test("a late completion does not overwrite the new leader's progress", async () => {
+  test("an old leader that finishes a run late does not overwrite the new leader's progress", async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
@@ -406,7 +409,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
   })
 
-  test('records a late completion while the new leader is retrying the tick', async () => {
+  test('an old leader can mark a run complete while the new leader is retrying that run', async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     let successor: Promise<void> | undefined
@@ -435,7 +438,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('completed, but may be retried')])
   })
 
-  test('abandons and reports a tick after maxAttempts interruptions', async () => {
+  test('skips a run and reports an error after maxAttempts interruptions', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []
     await locks.schedule('a', options, (run) => {
@@ -457,7 +460,7 @@ describe('schedule', () => {
     return first
   }
 
-  test('does not run past ticks after the cron expression changes', async () => {
+  test('does not catch up on earlier run times after the cron expression changes', async () => {
     await overdue('at-least-once')
     expect(await firstTick('@daily')).toBe(86_400_000)
     expect(await firstTick('@daily')).toBe(2 * 86_400_000)
@@ -465,7 +468,7 @@ describe('schedule', () => {
     expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('reports a cursor in the future and resumes from the current time', async () => {
+  test('reports an error and resumes from now if the stored last run time is in the future', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
     expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
@@ -505,7 +508,7 @@ describe('schedule', () => {
     )
   })
 
-  test('runs each tick once despite lost responses and job errors', async () => {
+  test('executes each scheduled run once despite lost responses and job errors', async () => {
     await droppingResponses().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )

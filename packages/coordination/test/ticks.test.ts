@@ -26,10 +26,13 @@ test.each([
   ['2025-03-29T20:00Z', ['03-30T01:00', '03-30T12:30', '03-31T00:30']],
   ['2025-10-25T20:00Z', ['10-26T00:30', '10-26T13:30', '10-27T01:30']],
   ['2025-10-26T01:10Z', ['10-26T13:30']],
-])('runs each fixed time once across the DST transition near %s', (start, expected) => {
-  const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
-  expect(following(twice, start, expected.length)).toEqual(expected)
-})
+])(
+  'neither repeats nor skips a fixed-time run at the DST transition near %s',
+  (start, expected) => {
+    const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
+    expect(following(twice, start, expected.length)).toEqual(expected)
+  },
+)
 
 test('the fingerprint depends on the expression and time zone, but ignores whitespace', () => {
   const daily = fingerprint({ cron: '0 9 * * *' })
@@ -43,13 +46,16 @@ test.each([
   ['Europe/Berlin', '2025-03-29T23:00Z'],
   ['America/New_York', '2025-11-02T04:00Z'],
   ['America/New_York', '2025-03-09T05:00Z'],
-])('always returns a future tick during a DST transition: %s, %s', (timeZone, start) => {
-  const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
-  for (let minutes = 0; minutes < 240; minutes += 7) {
-    const at = Date.parse(start) + minutes * 60_000
-    expect(ticks(at)).toBeGreaterThan(at)
-  }
-})
+])(
+  'the next run time is always in the future during a DST transition (%s, %s)',
+  (timeZone, start) => {
+    const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
+    for (let minutes = 0; minutes < 240; minutes += 7) {
+      const at = Date.parse(start) + minutes * 60_000
+      expect(ticks(at)).toBeGreaterThan(at)
+    }
+  },
+)
 
 test.each<[Missed, number, number]>([
   ['all', 55, 20],
@@ -60,7 +66,7 @@ test.each<[Missed, number, number]>([
   ['skip', 55, 60],
   ['skip', 15, 20],
   ['skip', 0, 20],
-])('with last tick 10 and missed=%s, the next tick at time %d is %d', (missed, now, due) => {
+])('catch-up policy %s: at time %d, the run that follows run 10 is run %d', (missed, now, due) => {
   const everyTen = (after: number): number => after - (after % 10) + 10
   expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
 })
