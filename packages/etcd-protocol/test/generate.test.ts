@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { generate } from '../generator/generate.js'
 
-test('the generated files are what `pnpm schema` writes of the .proto files', async () => {
+test('the generated files match the output of `pnpm schema`', async () => {
   const files = await generate()
   expect(files.map(([path]) => path)).toHaveLength(3)
   for (const [path, text] of files) {
