@@ -165,7 +165,7 @@ const reformat = (...sessions: number[]): Entry => ({
   releases: new Map(sessions.map((id) => [id, release])),
 })
 
-test('switches to format 2 only if all sessions support it, then rejects older processes', () => {
+test('switches to log format 2 only if all members support it, then rejects older processes', () => {
   const { results } = replay(register('b', 0, 1), reformat(1), reformat(1, 2), register('c', 0, 1))
   expect(results).toEqual([true, false, true, false])
 })
@@ -182,7 +182,7 @@ test('rejects a command until every member supports it', () => {
   expect([results[2], results[4]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('resolves a consistency check only once, by majority or by leader tie-break', () => {
+test('the result of a consistency check does not change once it is decided', () => {
   const check: Entry = { type: 'check', voters: ['a'] }
   const report = (index: number): Entry => ({
     type: 'report',
@@ -195,7 +195,7 @@ test('resolves a consistency check only once, by majority or by leader tie-break
   expect(replay(check, ruling(2), report(2)).results).toEqual([true, true, false])
 })
 
-test('outcome checksums are stable across releases', () => {
+test('checksums of command results are stable across releases', () => {
   const outcomes = [1.5, 'a', Uint8Array.of(0x80), { code: 'COMMAND_THREW', message: '' } as const]
   expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
 })
@@ -220,7 +220,7 @@ test('module constants do not cause divergence after a state transfer', () => {
   expect(received).toEqual(sent)
 })
 
-test('a stopped member blocks a new command until it is marked as departed', () => {
+test('a stopped member blocks a new command until the leader marks the member as long absent', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -233,7 +233,7 @@ test('a stopped member blocks a new command until it is marked as departed', () 
   expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('reuses the migration dry run unless a command or selector ran afterwards', () => {
+test('an upgrade reuses the result of the migration dry run unless user code has run since', () => {
   const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
     let runs = 0
     const migrate = (state: { count: number }) => (++runs, state)

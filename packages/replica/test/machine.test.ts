@@ -128,7 +128,7 @@ test.each<[string, (context: Context<Box>) => unknown]>([
   expect([Date, Math.random]).toEqual(globals)
 })
 
-test('testReplicas detects divergence after a snapshot restore, and mutating selectors', async () => {
+test('testReplicas detects selectors that mutate the state and divergence after a restore', async () => {
   const constant = {}
   const run = running(
     ({ state }) => state.box.get('a') === constant || void state.box.set('a', constant),

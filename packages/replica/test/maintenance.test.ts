@@ -152,7 +152,7 @@ test('does not start a size measurement while another is in progress', async () 
   expect(encodings).toBe(1)
 })
 
-test('a leader with a replay mismatch fires no timers until its state is repaired', async () => {
+test('a leader whose state diverged during replay fires no timers until it is repaired', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   local.divergence.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
@@ -237,7 +237,7 @@ describe('upgrade-waiting alarm', () => {
     )
   })
 
-  test('reports a blocked command only on members that define it', async () => {
+  test('only members that define a new command report that its rollout is blocked', async () => {
     expect(await warningsOf(added, { b: added, c: counter })).toMatch(
       /^the command reset is waiting for c \(c\): .*remove\(id\)/,
     )

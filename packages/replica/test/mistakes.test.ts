@@ -43,7 +43,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', renamed))).toBe(100)
   })
 
-  test('keeps its state if it crashed after an idle snapshot', async () => {
+  test('keeps its state after a crash if it had taken a snapshot while idle', async () => {
     let snapshots = 0
     const run = clusterOf(['a'], {
       electionTicks: 2,
@@ -68,14 +68,14 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', scaling(1)))).toBe(100)
   })
 
-  test("accepts changed outcomes after one start with onDivergence: 'alarm'", async () => {
+  test("accepts different replay results when started once with onDivergence: 'alarm'", async () => {
     const run = await crashAfterCalls(scaling(1))
     const accepted = await count(await run('a', scaling(2), { onDivergence: 'alarm' }))
     run.crash('a')
     expect([accepted, await count(await run('a', scaling(2)))]).toEqual([200, 200])
   })
 
-  test('fails to start if it crashed before logging an outcome checksum', async () => {
+  test('fails to start if it crashed before logging the checksum of a command result', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(100)
     run.crash('a')
@@ -149,7 +149,7 @@ describe('a single replica restarted with changed code', () => {
     expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
-  test('starts even if restoring a snapshot unfroze a frozen object', async () => {
+  test('starts even if an object is no longer frozen after a snapshot restore', async () => {
     const constant = Object.freeze({ count: 0 })
     const machine = defineMachine({
       initial: () => ({ box: { count: 0 } }),
@@ -281,7 +281,7 @@ test('warns and limits copying when a command returns a large Map', async () => 
   expect(await read(({ map }) => map.size)).toBe(2_100)
 })
 
-test('a member with a replay mismatch recovers its state from its peers', async () => {
+test('a member whose state diverged during replay recovers the state from its peers', async () => {
   const run = clusterOf(THREE)
   const [a] = await Promise.all(THREE.map((address) => run(address, counter)))
   await a!.commands.add(100)
@@ -341,7 +341,7 @@ test('yields to the event loop after applying a command with a large argument', 
   expect(hasTurned).toBe(true)
 })
 
-test('accepts only shrinking calls above maxStateBytes, even after a restart', async () => {
+test('above maxStateBytes, accepts only calls with `shrinks: true`, even after a restart', async () => {
   const list = defineMachine({
     initial: () => ({ items: [] as string[] }),
     commands: {

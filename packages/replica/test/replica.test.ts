@@ -46,7 +46,7 @@ test('copies arguments, command results and selector results', async () => {
   expect(await read((state) => state.value)).toEqual([1])
 })
 
-test('an invalid, oversized, aborted or over-limit call does not affect other calls', async () => {
+test('a rejected or aborted call does not affect other calls', async () => {
   const { commands } = await start(box, { storage: memoryStorage(), maxPendingCalls: 4 })
   const stop = new AbortController()
   const calls = [
@@ -161,7 +161,7 @@ test('keeps serving the old version until all members are upgraded', async () =>
 })
 
 test.each(['closed', 'crashed'])(
-  'health warns without delay if only a %s member blocks an upgrade',
+  'the health report warns immediately if the only member blocking an upgrade is %s',
   async (how) => {
     const run = clusterOf(['a', 'b', 'c'], { checkIntervalMs: 1e9 })
     const [, , c] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))

@@ -115,7 +115,7 @@ test('runs a selector only once, even if it reads many values or throws', () => 
   expect(seen).toHaveLength(40_001)
 })
 
-test('retries a proxy-incompatible selector only on first use', () => {
+test('a selector that fails on a proxy is retried once, and later runs without a proxy', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   let runs = 0
   for (let read = 0; read < 3; read++)
@@ -171,7 +171,7 @@ test('gives each watcher its own copy of a shared result', async () => {
   expect([new Set(values).size, values[49]]).toEqual([50, ['a', 'b']])
 })
 
-test('isolates an in-place sort from other reads without re-running the selector', async () => {
+test('a selector that sorts in place runs once and does not affect other reads', async () => {
   const machine = defineMachine({ initial: () => ({ scores: [2, 1] }), commands: {} })
   const run = clusterOf(['a'], { electionTicks: 2 })
   const { read } = await run('a', machine)
