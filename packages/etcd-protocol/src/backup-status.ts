@@ -81,6 +81,8 @@ export function parseBackupStatus(text: string): BackupStatus | null {
  * Returns the backup lag in milliseconds. Backup agents do not update the status while the cluster
  * is idle, so the lag is 0 if nothing was written after the status. When an agent stops, its
  * election key is deleted. That deletion counts as a write, so the lag starts to grow.
+ *
+ * @internal
  */
 export function measureBackupAge(
   { revision, time, problem }: BackupStatus,

@@ -161,7 +161,7 @@ test('keeps serving the old version until all members are upgraded', async () =>
 })
 
 test.each(['closed', 'crashed'])(
-  'the health report warns immediately if the only member blocking an upgrade is %s',
+  'the health report warns immediately if the only member blocking an upgrade has %s',
   async (how) => {
     const run = clusterOf(['a', 'b', 'c'], { checkIntervalMs: 1e9 })
     const [, , c] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))

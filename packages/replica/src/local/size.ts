@@ -5,10 +5,7 @@ import type { Alarms } from './alarms.ts'
 const MIB = 1 << 20
 /** Conservative estimate of encoding time, used to scale delays. */
 const ENCODING_MS_PER_MIB = 100
-/**
- * Measure the state again only after applying at least this fraction of the size limit in log
- * entries.
- */
+/** Minimum growth that triggers an early measurement, as a fraction of the size limit. */
 const LEAST_GROWTH = 1 / 32
 /** Measurement interval while below the limit, as a multiple of the encoding time. */
 const PAUSE_FACTOR = 10
