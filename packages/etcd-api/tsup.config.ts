@@ -5,7 +5,7 @@ export default library(
   { index: 'src/index.ts', protocol: 'src/protocol/index.ts' },
   {
     platform: 'node',
-    // Programs load the schema from this package's folder, too.
+    // Copy the .proto files, because some users load them from this package.
     onSuccess: () => cp('../etcd-protocol/proto', 'proto', { recursive: true }),
   },
 )

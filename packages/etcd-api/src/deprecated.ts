@@ -1,6 +1,7 @@
 /**
- * Deprecated exports. The client types are not aliases, because the extra members in
- * `@coracle/etcd-client` would break existing implementations of these interfaces.
+ * Deprecated exports. The client types are declared here instead of aliasing those in
+ * `@coracle/etcd-client`. That package's interfaces have more members, which would break existing
+ * implementations.
  */
 import type * as current from '@coracle/etcd-client'
 import type { Bytes, Comparison, Keys } from '@coracle/etcd-client'

@@ -25,7 +25,9 @@ const forUsers = (method: string, request: object = {}): Row => [
 ]
 const forRoot = (method: string, request: object = {}): Row => [method, request, NOBODY, DENIED]
 
-/** Keys with read and write, read, write, and no permission for `ann`. */
+/**
+ * Keys for which the user `ann` has read-write, read-only, write-only and no access, respectively.
+ */
 const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), text('z')]
 const OPEN = Uint8Array.of(0)
 /** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */

@@ -8,7 +8,8 @@ import { stagedTime } from './staged-time.ts'
 
 function recording() {
   let draws = 0
-  // Multiples of the golden ratio are evenly spread.
+  // A deterministic replacement for random numbers. Multiples of the golden ratio, modulo 1, are
+  // evenly distributed.
   const time = { ...stagedTime(), random: () => (++draws * 0.618_033_988_7) % 1 }
   const activity = new Activity(time, ({ peer }) => peer!)
   const schema = METHODS.find(({ method }) => method === 'Put')!

@@ -12,7 +12,7 @@ test('runs server timers in the async context in which the server was started', 
   const environment: Environment = {
     ...system,
     every(intervalMs, beat) {
-      // Longer timers are client deadlines.
+      // Ignore timers of a second or more, which belong to the client's deadlines.
       if (intervalMs < 1_000) seen.add(user.getStore())
       return system.every(intervalMs, beat)
     },

@@ -178,7 +178,7 @@ describe('the npm client etcd3', () => {
     await start()
     const ann = as('ann')
     await ann.put('k1').value('before')
-    // The change revokes the user's tokens and sets the same password again.
+    // Setting the password, even to the same value, revokes the user's tokens.
     await manage(cluster.leader.client, 'Auth/UserChangePassword', { name: 'ann', password: 'ann' })
     await ann.put('k1').value('after')
     expect(await ann.get('k1').string()).toBe('after')

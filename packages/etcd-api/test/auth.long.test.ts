@@ -216,7 +216,7 @@ describe('authorization', () => {
     await node.holding(1)
     change(stateMachine, { type: 'user-revoke-role', user: 'ann', role: 'ann' })
     node.release()
-    // It was authenticated before the change, so it is authorized again, with the current permissions.
+    // The write started before the permission change, but is checked against the new permissions.
     expect(await waiting).toEqual(DENIED)
     expect(stateMachine.keyCount).toBe(0)
   })

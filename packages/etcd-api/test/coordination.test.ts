@@ -134,10 +134,10 @@ describe('a lock', () => {
     await harness.node.holding(1)
     calls[0]?.cancel()
     await expect(second).rejects.toMatchObject({ code: 1 })
-    // Acts as a barrier, because messages on a connection arrive in order.
+    // A round trip ensures that the server has received all earlier messages on this connection.
     await harness.client.call('Health/Check')
     harness.node.release()
-    // Any cleanup is proposed before this grant.
+    // Wait for another write, so that any cleanup after the cancellation has been applied.
     await grant(2)
     expect(await keys(1)).toEqual(['l/1'])
   })

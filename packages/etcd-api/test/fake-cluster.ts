@@ -27,9 +27,12 @@ export interface FakeCluster extends AsyncDisposable {
   elect(id: string | null): void
   /** Advances the time and runs all timers that are due. */
   pass(ms: number): Promise<void>
-  /** Simulates a pause: no timer runs until it is over. */
+  /** Simulates a process pause of `ms` milliseconds, during which no timers fire. */
   freeze(ms: number): Promise<void>
-  /** Advances the clock without running timers until the next advance. */
+  /**
+   * Advances the clock without firing timers. Overdue timers fire the next time that the clock
+   * advances.
+   */
   jump(ms: number): void
   /** Holds proposals until they are released. */
   hold(): void
@@ -47,7 +50,7 @@ export interface FakeMember {
   renew(id: number): Promise<number>
   /** Makes read barriers fail or wait. */
   onRead: (() => Promise<void>) | null
-  /** A member that has not noticed the new leader. */
+  /** Whether this member is unaware of the latest leader change. */
   isStale: boolean
 }
 
@@ -266,7 +269,7 @@ class Member implements FakeMember, AsyncDisposable {
     return (await method.handle(asked, { cancelled: false } as never)) as Record<string, unknown>
   }
 
-  /** A single request on its own stream. */
+  /** Sends one keep-alive request on a new stream. */
   async renew(id: number): Promise<number> {
     const method = this.#service.methods['LeaseKeepAlive']
     if (method?.kind !== 'duplex') throw new Error('no stream')

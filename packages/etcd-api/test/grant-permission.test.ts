@@ -5,7 +5,10 @@ import { type Harness, startHarness, text } from './harness.ts'
 const TYPES = ['read', 'write', 'readwrite'] as const
 type Type = (typeof TYPES)[number]
 
-/** The role may read the key `app`, and has a permission of this type for the prefix. */
+/**
+ * Starts a server with a role that can read the key `app` and has `type` access to the prefix
+ * `app`.
+ */
 async function withRole(type: Type): Promise<Harness> {
   const harness = await startHarness()
   await harness.client.call('Auth/RoleAdd', { name: 'r' })

@@ -13,11 +13,17 @@ import { randomRequests } from './random-requests.ts'
 /** `.ci/nightly` uses a higher count. */
 const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 4_000)
 const AT_ONCE = 32
-/** The retention of auto-compaction, so that stored data does not count as a leak. */
+/**
+ * Also used as the auto-compaction retention, so that a growing history is not mistaken for a
+ * memory leak.
+ */
 const BATCH = 1_000
 const MEBIBYTE = 2 ** 20
 
-/** Excluded: methods that hash passwords, wait for others, or change the membership or end all writes. */
+/**
+ * Methods that are not fuzzed, because they hash passwords, block, change the membership or make
+ * later writes fail.
+ */
 const LEFT_OUT = /Authenticate|UserAdd|UserChangePassword|AuthEnable|Lock|Campaign|MemberAdd|Follow/
 
 const TRIED = METHODS.filter(({ method }) => !LEFT_OUT.test(method))
@@ -89,7 +95,7 @@ async function sendOne(
     await client.bytes(`/${to.service}/${to.method}`, bytes, { deadline: Date.now() + 10_000 })
     return true
   } catch (error) {
-    // Not an internal error, a timeout or an unknown outcome.
+    // The error must have one of the expected gRPC status codes.
     expect([3, 5, 6, 7, 8, 9, 11, 12, 13, 16, 2, 14]).toContain((error as { code: number }).code)
     return false
   }

@@ -161,7 +161,8 @@ describe('KV', () => {
     expect(await holds({ result: 0, target: 9 })).toBe(true)
     expect(await holds({ result: 3, target: 9 })).toBe(false)
     expect(await holds({ result: 1, target: 9 })).toBe(false)
-    // The selected union member belongs to another target, so the comparison is with zero.
+    // The request sets `mod_revision` but compares the version, so the expected version defaults to
+    // zero.
     expect(await holds({ result: 0, target: 0, mod_revision: 1 })).toBe(false)
     expect(await holds({ result: 1, target: 0, mod_revision: 1 })).toBe(true)
   })

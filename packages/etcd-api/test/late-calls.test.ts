@@ -6,7 +6,10 @@ import { CLUSTER_ID, type Harness, startHarness, text } from './harness.ts'
 import { type RealMember, startRealCluster } from './real-cluster.ts'
 import { stagedTime } from './staged-time.ts'
 
-/** The statuses after which etcd's own client retries any call before its deadline. */
+/**
+ * The gRPC status codes on which etcd's client retries any call, as long as its deadline has not
+ * passed.
+ */
 const REPEATED = ['1', '4']
 
 const key = text('k')
@@ -116,7 +119,8 @@ describe('a canceled change', () => {
     ]
     for (const { status } of await Promise.allSettled(asked)) expect(status).toBe('rejected')
     cluster.network.heal()
-    // Proposals keep their order.
+    // Proposals are applied in order, so any earlier write would be applied before this put
+    // completes.
     await client.call('KV/Put', { key: text('later') })
     expect(await client.call('KV/Range', { key })).not.toHaveProperty('kvs')
     expect(await client.call('Lease/LeaseLeases')).not.toHaveProperty('leases')
@@ -138,7 +142,7 @@ describe('a canceled change', () => {
     const request = { peerURLs: ['http://d:1'] }
     const given = client.call('Cluster/MemberAdd', request, { onCall })
     const kept = client.call('Cluster/MemberAdd', request)
-    // Acts as a barrier, because messages on a connection arrive in order.
+    // A round trip ensures that the server has received all earlier messages on this connection.
     await client.call('Health/Check')
     cancel()
     await expect(given).rejects.toMatchObject({ code: 1 })

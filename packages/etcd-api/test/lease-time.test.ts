@@ -10,7 +10,7 @@ import { RaftError } from '@coracle/raft-core'
 import { fakeCluster, type FakeCluster } from './fake-cluster.ts'
 import { text } from './harness.ts'
 
-/** The leader checks five times per second. */
+/** The interval at which the leader checks for expired leases. */
 const LOOK_MS = 200
 const ELECTION_MS = 1_000
 
@@ -233,7 +233,7 @@ describe('a leader that was paused', () => {
     old.isStale = true
     cluster.hold()
     await cluster.pass(5_000 + LOOK_MS)
-    // Its revocation is pending, and a renewal is applied first.
+    // The old leader's revoke command is still pending, so the renewal is applied first.
     expect(countOf(cluster, 'lease-revoke')).toBe(0)
     const { stateMachine } = old
     for (const id of ['a', 'b', 'c']) {

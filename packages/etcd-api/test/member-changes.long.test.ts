@@ -22,7 +22,7 @@ async function started(size: number, strictReconfigCheck = true): Promise<RealCl
   return cluster
 }
 
-/** Stops `gone` followers and returns before an election timeout elapses. */
+/** Stops the given number of followers. Returns before an election timeout has passed. */
 async function without(cluster: RealCluster, gone: number): Promise<RealMember> {
   for (const { id } of cluster.followers.slice(0, gone)) await cluster.stop(id)
   return cluster.leader

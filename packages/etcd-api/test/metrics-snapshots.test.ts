@@ -13,7 +13,7 @@ import { type EtcdMetrics, etcdMetrics } from '../src/index.ts'
 import { samplesOf } from './scrape.ts'
 import { type StagedTime, stagedTime } from './staged-time.ts'
 
-/** A transport whose transfers the test completes. */
+/** A fake transport that lets the test decide when each snapshot transfer completes. */
 class Staged implements Transport {
   handlers: TransportHandlers | null = null
   end: (error?: Error) => void = () => {}

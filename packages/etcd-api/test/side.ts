@@ -5,7 +5,9 @@ import { type RawClient, type RawDuplex, text, wireId } from './harness.ts'
 import { refusalIn } from './guarded.ts'
 import { KEEP_ALIVE, LEASES, type Step, WATCH } from './random-requests.ts'
 
-/** Ids of auxiliary watchers, which show the progress of the others. */
+/**
+ * The base id for helper watchers, which are used to detect when the other watchers have caught up.
+ */
 const PROBES = 1_000_000
 const PROBE_KEY = '~probe'
 
@@ -79,8 +81,8 @@ class TheSide implements Side {
   }
 
   /**
-   * etcd syncs lagging watchers in rounds. Two rounds for the newest watcher guarantee one complete
-   * round for all others.
+   * Waits until all watchers have caught up. etcd updates lagging watchers periodically, so waiting
+   * for two updates guarantees that one full update has run.
    */
   async settle(): Promise<void> {
     if (this.#stream === null) return

@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
 
-/** Covers the record header size increases at 128 and 16,384 changes per revision. */
+/** Enough keys to cross 128 and 16,384 changes per revision, where the record header grows. */
 const KEYS = 16_500
 const PAIRS = Array.from({ length: KEYS }, (_, at) => ({
   key: `${10_000 + at}`,
@@ -129,7 +129,7 @@ test('sends a progress response after events that are blocked on disk reads', as
   await stream.next()
   let resume = (): void => {}
   stall = new Promise((resolve) => (resume = resolve))
-  // The fake node would apply it synchronously.
+  // Bypass the fake node, which would apply the delete synchronously.
   const request = { key: text('16000'), rangeEnd: text(''), prevKv: false }
   await stateMachine
     .cooperative(systemEnvironment())

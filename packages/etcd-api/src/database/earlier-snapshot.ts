@@ -55,8 +55,8 @@ function encodeSnapshotInfo({
 }
 
 /**
- * Streams the current state in the legacy format (see {@link decodeSnapshotInfo}). Awaits `turn`
- * periodically while computing the size.
+ * Streams the current state in the legacy format (see {@link decodeSnapshotInfo}). While computing
+ * the size, it periodically awaits the `turn` callback to yield to the event loop.
  */
 export async function* earlierSnapshotPieces(
   stateMachine: KvStateMachine,

@@ -4,9 +4,9 @@ import type { KvChange } from '@coracle/kv-state-machine'
 const latin1 = new TextDecoder('latin1')
 
 /**
- * Counts live keys from an ordered change stream, normally in constant memory. Each key has at most
- * one change up to the compaction revision, and after that, version 1 marks a new key. Keys are
- * tracked individually only if a compaction was interrupted.
+ * Counts the existing keys in an ordered stream of changes. This normally takes constant memory,
+ * because new keys are easy to recognize: a key appears at most once up to the compaction revision,
+ * and a key created later has version 1. Only an interrupted compaction requires a set of keys.
  *
  * @internal
  */

@@ -53,7 +53,7 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),
       )
-      // The bucket is in unsigned order, but lease ids are signed.
+      // Sort again, because the file orders lease ids as unsigned numbers, but they are signed.
       return leases.sort((a, b) => (a.id < b.id ? -1 : 1))
     },
     changes: () => changesIn(keys),

@@ -107,7 +107,10 @@ export function decodeAlarm(key: Uint8Array): readonly Alarm[] {
   return alarm === null ? [] : [alarm]
 }
 
-/** Normalizes the empty start key that `--prefix ''` produced up to etcd 3.5. */
+/**
+ * Up to etcd 3.5, `--prefix ''` stored a permission with an empty start key. Converts such a
+ * permission to the current form.
+ */
 function withKey(permission: wire.Permission): wire.Permission {
   return permission.key.length > 0 ? permission : { ...permission, key: Uint8Array.of(0) }
 }

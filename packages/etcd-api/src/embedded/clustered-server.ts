@@ -28,8 +28,8 @@ const REPUBLISH_MS = 100
 export interface StartedMember extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
   /**
-   * Starts graceful shutdown while the node keeps serving. Disposal waits for this step. Never
-   * rejects.
+   * Starts a graceful shutdown, during which the node keeps serving requests. Disposing the member
+   * waits for the returned promise. Never rejects.
    *
    * @internal
    */
@@ -56,13 +56,16 @@ type MemberParts = Pick<
 > & {
   /** The name shown in the member list. Default: the member id. */
   readonly name: string | undefined
-  /** If false, startup does not wait for the name to be published. */
+  /**
+   * If false, startup does not wait until a quorum has committed this member's name to the member
+   * list.
+   */
   readonly waitForMajority: boolean
 }
 
 /**
- * A server in a multi-process cluster. Omits `reset` and `advanceTime`, which would release other
- * processes' locks.
+ * A server in a multi-process cluster. It has no `reset` or `advanceTime` method, because these
+ * would release locks held by other processes.
  */
 export interface ClusteredServer<Started extends StartedMember>
   extends RunningEtcdServer, Pick<Controls, 'client' | 'connect'> {
@@ -100,7 +103,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   let published: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = started
-    // First, so that the work of the leader ends, and no vote goes to a member that drains.
+    // Start the member's shutdown first, so that its leader-only work stops and it is not elected
+    // while it drains requests.
     await Promise.all([started.retire?.(), server?.close().finally(() => clients.end())])
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))

@@ -26,8 +26,9 @@ export interface Controls {
   reset(): Promise<void>
   /**
    * Advances the clock for leases and in-process clients by `ms` milliseconds, simulating a client
-   * pause. Before resolving, it expires each lease whose total skipped time since renewal reaches
-   * its TTL. Leases kept alive by an in-process client survive steps of up to half their TTL.
+   * pause. A lease expires once the clock has been advanced by its TTL since its last renewal. The
+   * promise resolves after such leases are revoked. A lease that an in-process client keeps alive
+   * survives if `ms` is at most half its TTL.
    */
   advanceTime(ms: number): Promise<void>
 }

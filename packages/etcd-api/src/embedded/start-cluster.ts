@@ -34,8 +34,9 @@ export interface ClusterMember {
 }
 
 /**
- * An in-process cluster. `stop`, `restart`, `partition` and `heal` resolve once any majority has
- * elected a leader and all minority members report no leader. `client` fails over between members.
+ * An in-process cluster. `stop`, `restart`, `partition` and `heal` wait until leadership is stable:
+ * the majority, if there is one, has a leader, and the other members report no leader. `client`
+ * fails over between members.
  */
 export interface EmbeddedCluster extends Controls, AsyncDisposable {
   readonly members: readonly ClusterMember[]

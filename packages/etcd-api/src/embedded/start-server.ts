@@ -103,8 +103,8 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
 }
 
 /**
- * Common option mistakes. Silently ignoring them would leave the server without persistence or a
- * listener.
+ * Option names that users often pass by mistake. They are rejected, because ignoring them would
+ * leave the server without persistence or a listener.
  */
 const MISTAKEN = {
   dataDir: 'storage, or startEmbedded of @coracle/embedded',

@@ -2,7 +2,7 @@ import { fromBigInt, toUnsigned } from '@coracle/etcd-protocol'
 import type { AlarmMember } from '@coracle/etcd-protocol/wire'
 import type { Alarm, AlarmType } from '@coracle/kv-state-machine'
 
-/** Indexed by the wire value; 0 means none, or any. */
+/** Alarm types, indexed by their protobuf enum value. Index 0 is etcd's NONE. */
 const TYPES: readonly (AlarmType | null)[] = [null, 'no-space', 'corrupt']
 
 /** Returns null for NONE and for unknown alarm types. */

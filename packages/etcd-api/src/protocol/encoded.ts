@@ -3,7 +3,7 @@
 /** The bytes of a message, or the parts to concatenate. Parts can be shared between messages. */
 export type Encoded = Uint8Array | readonly Uint8Array[]
 
-/** A decoded message is neither a Uint8Array nor an array. */
+/** Whether the message is already serialized to bytes. */
 export function isEncoded(message: object): message is Encoded {
   return message instanceof Uint8Array || Array.isArray(message)
 }

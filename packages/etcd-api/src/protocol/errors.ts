@@ -84,7 +84,7 @@ export function proposalError(error: unknown, context: FailureContext): EtcdErro
   if (code === 'STOPPED') return etcd.stopped
   if (code !== 'PROPOSAL_DROPPED' && code !== 'NOT_LEADER') return unexpected(error)
   // The write was not applied: there was no leader, the entry was overwritten, or the leader is
-  // overloaded. Avoid "leader changed", which etcd clients expect only for reads.
+  // overloaded. Do not return the "leader changed" error, which etcd clients expect only for reads.
   return context.hasLeader && !context.leaderChanged ? etcd.tooManyRequests : timeoutError(context)
 }
 

@@ -21,7 +21,7 @@ export function bytes(value: Uint8Array | null): Uint8Array {
 const SORT_ORDERS: readonly kv.SortOrder[] = ['none', 'ascend', 'descend']
 const SORT_TARGETS: readonly kv.SortTarget[] = ['key', 'version', 'create', 'mod', 'value']
 
-/** Throws `emptyKey` and `invalidSortOption`. */
+/** Converts a range request. Throws if the key is empty or a sort option is invalid. */
 export function rangeRequest(request: wire.RangeRequest): kv.RangeRequest {
   if (request.key.length === 0) throw errors.emptyKey
   const sortOrder = SORT_ORDERS[request.sort_order]
@@ -43,7 +43,10 @@ export function rangeRequest(request: wire.RangeRequest): kv.RangeRequest {
   }
 }
 
-/** Throws `emptyKey`, `valueProvided` and `leaseProvided`. */
+/**
+ * Converts a put request. Throws if the key is empty, or if a value or lease is combined with
+ * `ignore_value` or `ignore_lease`.
+ */
 export function putRequest(request: wire.PutRequest): kv.PutRequest {
   const converted = {
     key: bytes(request.key),
@@ -57,7 +60,7 @@ export function putRequest(request: wire.PutRequest): kv.PutRequest {
   return converted
 }
 
-/** Throws `emptyKey`. */
+/** Converts a delete request. Throws if the key is empty. */
 export function deleteRangeRequest(request: wire.DeleteRangeRequest): kv.DeleteRangeRequest {
   const { prev_kv: prevKv } = request
   const converted = { key: bytes(request.key), rangeEnd: bytes(request.range_end), prevKv }
@@ -90,7 +93,10 @@ export function isLongTxn({ compare, success, failure }: wire.TxnRequest): boole
   return compare.length + success.length + failure.length > LONG_TXN_OPS
 }
 
-/** Throws `tooManyOperations`, `emptyKey` and the errors of its operations. */
+/**
+ * Converts a transaction. Throws if it has too many operations, an empty key or an invalid
+ * operation.
+ */
 function toTxn(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
   const { compare, success, failure } = request
   const longest = Math.max(compare.length, success.length, failure.length)
@@ -116,9 +122,12 @@ function toOperation(operation: wire.RequestOp, maxOps: number): kv.Operation {
 const OPERATORS: readonly kv.CompareOperator[] = ['equal', 'greater', 'less', 'not-equal']
 
 /**
- * etcd accepts unknown operators and targets. An unknown operator is true for everything but the
- * value of a missing key; an unknown target compares as equal. Comparisons that are always true are
- * omitted, and those that are always false become "version less than 0".
+ * Follows etcd, which accepts unknown operators and targets. A comparison with an unknown operator
+ * succeeds, unless it tests the value of a missing key. With an unknown target, both sides count as
+ * equal.
+ *
+ * Comparisons that are always true are dropped. Comparisons that are always false are replaced with
+ * `version < 0`.
  */
 function toCompares(compare: wire.Compare): kv.Compare[] {
   const interval = { key: compare.key, rangeEnd: bytes(compare.range_end) }
@@ -153,7 +162,7 @@ function toCompareTarget(compare: wire.Compare): kv.CompareTarget | null {
   }
 }
 
-/** Whether both branches contain only ranges: such a transaction is a read and never enters the log. */
+/** Whether both branches contain only range requests. Such a transaction bypasses the Raft log. */
 export function isReadOnly(request: kv.TxnRequest): boolean {
   const isRange = (operation: kv.Operation): boolean => operation.type === 'range'
   return request.success.every(isRange) && request.failure.every(isRange)

@@ -10,7 +10,7 @@ import { keyValue } from './key-value.ts'
 /** Responses within these limits are encoded synchronously. */
 const MAX_SHORT_PAIRS = 1_000
 const MAX_SHORT_BYTES = 128 * 1024
-/** Pairs to process before yielding to the event loop. */
+/** The number of key-value pairs to process before yielding to the event loop. */
 export const PAIRS_PER_TURN = 2_000
 
 export function isShort(pairs: Pairs): pairs is readonly KeyValue[] {

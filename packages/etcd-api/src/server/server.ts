@@ -44,9 +44,9 @@ export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
    */
   readonly tls?: TlsOptions
   /**
-   * Called for every accepted connection; false closes it, for example to limit their number. Not
-   * called for `listenMetrics`, so that monitoring works when clients use up all connections.
-   * Default: accept all.
+   * Called for every new connection. Return false to close it, for example to enforce a connection
+   * limit. Not called for `listenMetrics`, so that monitoring still works at the limit. Default:
+   * accept all.
    */
   readonly admit?: (socket: Socket) => boolean
   /** Called after a TLS handshake; throws to reject the client. Default: accept all. */
@@ -193,7 +193,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
           listen,
           services: handlers,
           limits,
-          // etcd's own client retries calls after DEADLINE_EXCEEDED, even writes.
+          // Return etcd's timeout error instead of DEADLINE_EXCEEDED, which would make etcd's
+          // client retry the call, even if it is a write.
           deadlineStatus: timeout,
           ...(listenHttp.length === 0 ? { onHttp1: http.serve, onHttp2: http.handle } : {}),
         }),

@@ -20,7 +20,7 @@ import { toDigits, isString } from './json-text.ts'
 /** Throws a {@link JsonError} for JSON that does not match the schema. */
 export type JsonDecoder<Message> = (json: unknown) => Message
 
-/** The nesting limit of the binary codec. */
+/** Maximum message nesting depth, the same as in the protobuf codec. */
 const MAX_DEPTH = 100
 
 /** The decoder for the message with this full name. */

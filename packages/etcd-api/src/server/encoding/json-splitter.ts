@@ -44,8 +44,8 @@ export function checkJsonLimits(text: string, limits: JsonLimits): void {
 }
 
 /**
- * Splits a stream of JSON objects, with or without white space between them. Text outside of objects
- * is included up to the next brace, so that the parser rejects it.
+ * Splits a stream of JSON objects, which may be separated by whitespace. Any other text between
+ * objects is passed on, so that the JSON parser rejects it.
  */
 export class JsonSplitter {
   /** Buffered input that does not yet form a complete value. */

@@ -1,9 +1,9 @@
 /**
  * Parses JSON without loss of precision.
  *
- * JSON.parse converts numbers to doubles, which cannot represent the ids of leases and members
- * exactly. Integers with too many digits are therefore converted to marked strings first, which
- * {@link toDigits} distinguishes from the client's strings.
+ * JSON.parse converts numbers to doubles, which cannot represent 64-bit ids exactly. Large integers
+ * are therefore rewritten as strings before parsing. A sentinel prefix lets {@link toDigits}
+ * distinguish them from real strings.
  */
 import { JsonError, type JsonLimits, JsonSplitter } from './json-splitter.ts'
 
@@ -41,7 +41,10 @@ export function isString(value: unknown): value is string {
   return !value.startsWith(MARK) || !WHOLE_NUMBER.test(value.slice(1))
 }
 
-/** `text` is valid JSON within the limits, which bounds the number of its tokens. */
+/**
+ * Rewrites large integers as strings with a sentinel prefix. `text` must be valid JSON that has
+ * passed the limit checks.
+ */
 function markLongNumbers(text: string): string {
   let marked = ''
   let from = 0

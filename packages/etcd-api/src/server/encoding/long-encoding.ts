@@ -44,8 +44,8 @@ export function* encodeProtobuf(response: LongResponse): Task<LongMessage> {
   const next = (): IteratorResult<Uint8Array> => {
     const step = peeked
     if (step === null) {
-      // If the caller did not await `ready`, the read is retried synchronously and throws any
-      // error.
+      // The rejection can be ignored. If the data is not loaded when it is needed, a synchronous
+      // read runs and throws any error.
       ready()?.catch(() => {})
       return next()
     }
@@ -121,7 +121,7 @@ function joined(parts: readonly Part[]): LongPart {
 /** The maximum number of pairs per JSON chunk. */
 const PAIRS_PER_PIECE = 200
 
-/** Encodes JSON with the long list as the last field. */
+/** Encodes a large response as JSON chunks. The large repeated field comes last. */
 export function* encodeJson(response: LongResponse): Pieces<string> {
   const { type, rest, list } = response.parts
   const fields = jsonEncoder(type)(rest).slice(0, -1)

@@ -75,7 +75,7 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
     .finally(() => stopDeadline())
 }
 
-/** Streams a long message with backpressure. */
+/** Sends a large message in chunks, with backpressure. */
 async function sendPieces(
   call: HttpCall,
   pieces: AsyncIterable<string>,

@@ -58,7 +58,8 @@ export function readMetadata({ headers }: HttpRequest, name: string): string | u
 }
 
 /**
- * Returns metadata that attributes the console's calls to the original HTTP client in request logs.
+ * Returns metadata that identifies the web console's user, so that request logs show the original
+ * HTTP client.
  *
  * @internal
  */
@@ -128,8 +129,8 @@ export class HttpCall implements Call {
 }
 
 /**
- * The request body is a sequence of JSON objects, the response one JSON object per line. The end of
- * the body half-closes the stream.
+ * A bidirectional stream over HTTP. The request body is a sequence of JSON objects, and the
+ * response is newline-delimited JSON. Ending the request body half-closes the stream.
  */
 export class HttpDuplexCall extends HttpCall implements TextCall {
   readonly #codec: JsonCodec

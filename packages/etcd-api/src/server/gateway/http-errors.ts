@@ -13,7 +13,9 @@ export function toHttpStatus({ code }: EtcdError): number {
   return HTTP_STATUS[code] ?? 500
 }
 
-/** The body of an error response, for clients of etcd 3.5 (`error`) and of later versions. */
+/**
+ * Formats the body of an error response. Includes the `error` field that etcd 3.5 clients expect.
+ */
 export function errorBody({ code, message }: EtcdError): string {
   return JSON.stringify({ error: message, code, message })
 }

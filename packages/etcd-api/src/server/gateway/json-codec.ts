@@ -15,7 +15,10 @@ import { parseJson } from '../encoding/json-text.ts'
 export interface JsonCodecOptions {
   /** Counts the bytes of requests and responses. */
   readonly traffic: Traffic
-  /** The largest request as protobuf, in bytes: etcd's gateway forwards requests over gRPC. */
+  /**
+   * Maximum request size in bytes, measured as protobuf. This matches etcd, whose gateway forwards
+   * requests over gRPC.
+   */
   readonly maxMessageBytes: number
   /** Maximum operations per transaction. Used to derive the JSON value limit. */
   readonly maxTxnOps: number
@@ -54,8 +57,8 @@ export function textBytesFor(maxMessageBytes: number): number {
 }
 
 /**
- * JSON below this fraction of the limit always fits as protobuf. In the worst case, `-1,` expands
- * to ten bytes.
+ * A JSON request smaller than this fraction of the size limit cannot exceed the limit as protobuf.
+ * In the worst case, the three characters `-1,` become ten bytes.
  */
 const MIN_JSON_RATIO = 1 / 4
 
@@ -71,7 +74,10 @@ const ANONYMOUS_LENGTH = 16 * 1024
  */
 const MAX_DEPTH = 256
 const MIN_VALUES = 100_000
-/** Enough for one comparison and two operations with every field set. */
+/**
+ * The number of JSON values allowed per transaction operation. Covers one comparison and two
+ * operations with every field set.
+ */
 const VALUES_PER_TXN_OP = 50
 
 /** Creates a method's JSON codec. An empty body decodes as an empty request. */

@@ -121,7 +121,7 @@ export class WebSocketCall implements TextCall {
   }
 
   end(error?: EtcdError): void {
-    // An incomplete message cannot be followed by an error message.
+    // An error cannot be sent in the middle of a fragmented message, so drop the connection.
     if (this.#isFragmented) return this.#open.webSocket.terminate()
     if (error !== undefined) this.#send(this.#hasResponded ? errorLine(error) : errorBody(error))
     this.#close(NORMAL_CLOSURE)

@@ -111,7 +111,7 @@ async function sendAll(messages: AsyncIterable<object>, call: WebSocketCall): Pr
   call.end()
 }
 
-/** Streams a long message with backpressure. */
+/** Sends a large message in chunks, with backpressure. */
 async function sendPieces(
   response: LongResponse,
   call: WebSocketCall,

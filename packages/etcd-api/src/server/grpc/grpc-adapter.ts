@@ -18,10 +18,13 @@ import { LongResponse } from '../../protocol/long-response.ts'
 
 /** A method codec that also records traffic metrics. */
 interface MethodCodec {
-  /** Returns an EtcdError for malformed bytes; the method's interceptors reject it. */
+  /**
+   * Decodes a request. For malformed input, returns an EtcdError, which the interceptors then
+   * throw.
+   */
   decode(bytes: Uint8Array): object
   encode(message: object): Uint8Array
-  /** Encodes a long response while it is being sent. */
+  /** Encodes a large response incrementally while it is being sent. */
   encodeLong(message: LongResponse): Promise<LongMessage>
   /** Accepts a message object or pre-encoded bytes. */
   outgoing(message: object): Encoded
@@ -56,7 +59,7 @@ function methodCodec({ schema }: Rpc, { traffic, scheduler }: AdapterOptions): M
 interface AdapterOptions {
   /** Counters for bytes sent and received. */
   readonly traffic: Traffic
-  /** Encodes long responses in steps, so that the event loop is not blocked. */
+  /** Encodes large responses incrementally, so that the event loop is not blocked. */
   readonly scheduler: TaskScheduler
 }
 

@@ -1,4 +1,4 @@
-/** The policy for origins (CORS) and host names on all HTTP listeners for clients. */
+/** CORS and `Host` header checks for all client-facing HTTP listeners. */
 import { isIP } from 'node:net'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import { checkArray, checkString } from '@coracle/raft-core/checks'
@@ -19,8 +19,8 @@ export interface AccessOptions {
    */
   readonly browserHosts?: readonly string[]
   /**
-   * Accepted names in the `Host` header of requests without TLS, as etcd's `--host-whitelist`. It applies
-   * to all HTTP clients, and replaces `browserHosts`. Default: any (`*`).
+   * Allowed `Host` header values for requests without TLS, like etcd's `--host-whitelist`. Applies
+   * to all HTTP clients and overrides `browserHosts`. Default: any (`*`).
    */
   readonly hostWhitelist?: readonly string[]
 }
@@ -57,7 +57,10 @@ export function checkAccessOptions(options: AccessOptions): void {
   }
 }
 
-/** Embedded servers reject web pages unless the options allow them, whereas etcd's default accepts all. */
+/**
+ * Applies the defaults for embedded servers. Unlike etcd, they reject cross-origin browser requests
+ * by default.
+ */
 export function embeddedAccess(options: AccessOptions): AccessOptions {
   const corsOrigins = [SELF, ...(options.corsOrigins ?? [])]
   const isOpen = corsOrigins.includes(ANY) || options.hostWhitelist?.includes(ANY) === true
@@ -134,13 +137,14 @@ function isCrossOrigin({ method, headers, socket }: HttpRequest): boolean {
   const { origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination } = headers
   // Allow navigation, which has no side effects and exposes nothing to the linking page.
   if (method === 'GET' && destination === 'document') return false
-  // Unlike `Host`, this header survives a proxy, but browsers send it only over HTTPS and to loopback.
+  // Prefer `Sec-Fetch-Site`, because proxies may rewrite `Host`. Browsers send it only over HTTPS
+  // or to loopback addresses.
   if (site !== undefined) return site !== 'same-origin'
   if (origin === undefined || origin === `https://${host}`) return false
   return isEncrypted(socket) || origin !== `http://${host}`
 }
 
-/** Whether a browser resolves the host without DNS, so that it cannot be rebound. */
+/** Whether browsers resolve this host without DNS, which rules out DNS rebinding. */
 function bypassesDns(host: string): boolean {
   return host === 'localhost' || isIP(host.replace(/^\[(.*)\]$/, '$1')) !== 0
 }

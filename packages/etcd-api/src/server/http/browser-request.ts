@@ -5,8 +5,9 @@ import type { HttpRequest } from '@coracle/grpc-server'
 const BROWSER_ENGINE = /\b(?:AppleWebKit|Gecko)\//
 
 /**
- * Whether a web browser sent the request. A page cannot disguise a POST or a WebSocket handshake. It can
- * disguise a same-origin GET without TLS, if the browser lets scripts replace `User-Agent`.
+ * Whether a web browser sent the request. Detection is reliable for POSTs and WebSocket handshakes.
+ * A same-origin GET without TLS can go undetected if the browser lets scripts override
+ * `User-Agent`.
  */
 export function isBrowserRequest(request: Pick<HttpRequest, 'method' | 'headers'>): boolean {
   const { headers } = request

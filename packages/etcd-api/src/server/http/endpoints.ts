@@ -2,7 +2,7 @@
 import { type Endpoint, type EndpointResponse, text } from '../../services/endpoints/endpoint.ts'
 import { HttpCall, type Exchange } from '../gateway/http-call.ts'
 
-/** The endpoints that accept HEAD, as in Prometheus's handler for Go. etcd's own endpoints reject it. */
+/** Paths that accept HEAD requests. As in etcd, only the metrics endpoint does. */
 const WITH_HEAD: ReadonlySet<string> = new Set(['/metrics'])
 
 const NOT_FOUND = text(404, '404 page not found\n')

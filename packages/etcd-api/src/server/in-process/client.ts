@@ -20,7 +20,7 @@ export function inProcessClient(carrier: Carrier, options: CarriedClientOptions)
   }
 }
 
-/** The fields that use all 64 bits. */
+/** Matches the names of id fields, whose 64-bit values do not fit in a JavaScript number. */
 const ID_FIELD = /(?:ID|_id|^lease|^leader)$/
 
 /** Converts a decoded message to a plain object. 64-bit integers other than ids become numbers. */

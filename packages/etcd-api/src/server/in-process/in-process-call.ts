@@ -26,7 +26,7 @@ export class InProcessCall implements Call {
     else this.#listeners.push(listener)
   }
 
-  /** Ends the call: it was completed or canceled. */
+  /** Marks the call as ended, after completion or cancellation. */
   finish(): void {
     if (this.#isOver) return
     this.#isOver = true

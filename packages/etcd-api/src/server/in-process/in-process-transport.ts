@@ -70,7 +70,8 @@ export class InProcessTransport implements Carrier, Connection {
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
     const cancel = (): void => call.finish()
     const response = this.#inServer(respond).catch(rethrow).finally(cancel)
-    // Release only after the response settles, so that shutdown cannot race with its delivery.
+    // Count the call as in flight until its promise settles, so that shutdown waits for the
+    // response to be delivered.
     const release = this.#inFlight.add()
     response.then(release, release)
     return {
@@ -86,8 +87,8 @@ export class InProcessTransport implements Carrier, Connection {
     const rpc = this.#findRpc(method)
     this.#inFlight.checkOpen()
     const stream = new InProcessStream(metadata)
-    // Server streams are released when the client cancels after the last message. Bidirectional
-    // streams never finish, so they are not drained.
+    // Shutdown waits for a server stream until the client closes it after the last message. It does
+    // not wait for bidirectional streams, which stay open indefinitely.
     const release = rpc.kind === 'server-stream' ? this.#inFlight.add() : null
     if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))

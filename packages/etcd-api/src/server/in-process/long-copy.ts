@@ -1,4 +1,4 @@
-/** Copies a long response in steps, so that the event loop is not blocked. */
+/** Copies a large response incrementally, so that the event loop is not blocked. */
 import { codecNamed, codecOf, complete } from '@coracle/etcd-protocol'
 import { type IoTask, waitFor } from '@coracle/kv-state-machine'
 import { keyValue } from '../../protocol/key-value.ts'
@@ -11,7 +11,7 @@ import {
 
 const operations = codecOf('etcdserverpb.ResponseOp')
 
-/** The response as a client would decode it. */
+/** Returns a copy of the response in the form that a network client would receive. */
 export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTask<object> {
   const items: object[] = []
   if ('pairs' in list)

@@ -1,9 +1,9 @@
 /**
  * Authenticates and authorizes calls when authentication is enabled.
  *
- * A lagging member may have stale permissions, so denials are rechecked after a read barrier.
- * Without a leader, unary calls are still denied. Stream requests are not, because clients treat a
- * denial as permanent.
+ * A lagging member may have stale permissions, so it catches up with the leader and checks again
+ * before denying a request. If there is no leader, a unary call is denied anyway. A stream gets a
+ * transient error instead, because clients never retry a denied stream request.
  */
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'

@@ -45,8 +45,8 @@ interface LocalToken {
 }
 
 /**
- * How often token expiry is replicated, as a fraction of the TTL. Also bounds the expiry skew
- * between members.
+ * The interval at which token expiry times are replicated, as a fraction of the TTL. Members
+ * disagree on an expiry time by at most this interval.
  */
 const REPLICATION_FRACTION = 0.1
 const MAX_TOKENS_PER_ENTRY = 1_000
@@ -58,8 +58,8 @@ const FORM = /^[a-zA-Z]{16}\.(\d{1,16})$/
 class SimpleTokens implements Tokens, AuthObserver {
   readonly #options: SimpleTokensOptions
   /**
-   * In LRU order, which is also expiry order. The size is bounded by bcrypt throughput multiplied
-   * by the TTL.
+   * Tokens in LRU order, which is also expiry order. No size limit is needed, because bcrypt limits
+   * how many tokens can be issued within one TTL.
    */
   readonly #localTokens = new Map<string, LocalToken>()
   /**
@@ -109,7 +109,7 @@ class SimpleTokens implements Tokens, AuthObserver {
     const request = { type: 'authenticate', user, revision, secret } as const
     const result = await this.#options.propose(encodeCommand({ type: 'auth', request }), call)
     if (result.type === 'auth') {
-      // If this fails, the token is valid, but not on members that restart.
+      // If replication fails, the token still works, but a member that restarts will reject it.
       await this.#replicateUses().catch(() => {})
       return result.token
     }
@@ -204,7 +204,10 @@ class SimpleTokens implements Tokens, AuthObserver {
     return index > this.#options.node.status().appliedIndex
   }
 
-  /** After the read barrier, this member has applied every token that a client can have received. */
+  /**
+   * Catches up with the leader, then looks up the token. At that point, this member has every token
+   * issued so far.
+   */
   async #findAfterBarrier(token: string, call: Call): Promise<Identity | null> {
     await this.#options.readBarrier(call)
     this.#caughtUp()

@@ -1,9 +1,8 @@
 /**
- * Permissions of long-running streams. A watch was authorized when it was created, but users and
- * roles may have changed since: the permission was revoked, the user or the password was changed, or
- * authentication was still disabled then. Each event is therefore checked against the current
- * permissions, and idle watches are checked soon after a change. As in etcd, token expiry does not
- * end a watch.
+ * Rechecks permissions on long-running streams. A watch can lose access after it is created, for
+ * example when a permission is revoked, a password is changed or authentication is enabled. Each
+ * event is therefore checked against the current permissions, and idle watches are checked soon
+ * after a change. As in etcd, token expiry does not end a watch.
  */
 import type { Auth, Identity, KeyInterval } from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
@@ -68,7 +67,7 @@ export function streamPermissions(context: PermissionsContext): StreamPermission
   }
 }
 
-/** 0 while authentication is disabled. */
+/** Returns the auth revision, or 0 if authentication is disabled. */
 function toAuthVersion({ enabled, revision }: Auth): number {
   return enabled ? revision : 0
 }

@@ -4,8 +4,8 @@ import type { Call, Cancellable } from '../call/call.ts'
 
 export interface Tokens extends Disposable {
   /**
-   * The identity of the token's user, or null if the token is invalid. Synchronous if it is known
-   * already.
+   * Returns the token's user, or null if the token is invalid. The result is synchronous for an
+   * already known token.
    */
   identify(token: string, call: Call): Identity | null | Promise<Identity | null>
   /**

@@ -49,8 +49,8 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
         return { header, enabled, authRevision: revision }
       }),
     ),
-    // Skip the usual initial sync wait. The handler has its own read barrier, whose errors
-    // `retryable` translates.
+    // No need to wait for the initial sync, because the handler itself waits until this member has
+    // caught up. This also lets `retryable` convert a failure of that wait.
     Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
       beforeInitialSync: true,
     }),

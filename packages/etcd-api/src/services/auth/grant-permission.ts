@@ -31,7 +31,8 @@ export async function grantPermission(
   for (let granted = await grant(); ;) {
     const { revision } = outcome(granted, 'auth')
     if (allowsExactly(context.options.stateMachine.auth.role(role), permission)) return revision
-    // Propose both together so that they are adjacent in the log and no write is denied in between.
+    // Propose the revoke and the grant together, so that they are adjacent in the log. A write
+    // between them would be denied.
     granted = (await Promise.all([revoke(), grant()]))[1]
   }
 }

@@ -28,7 +28,10 @@ export function passwords(options: PasswordsOptions): Passwords {
 /** bcrypt truncates longer passwords. */
 const MAX_PASSWORD_BYTES = 72
 
-/** Inline, because a separate file would have different paths in the sources and in the build. */
+/**
+ * The worker's source code. It is inlined, because a separate file would have different paths
+ * before and after the build.
+ */
 const THREAD = `
   const { parentPort, workerData } = require('node:worker_threads')
   const bcrypt = require(workerData)
@@ -44,7 +47,7 @@ const THREAD = `
 
 interface Job {
   readonly password: string
-  /** Null to create a hash. */
+  /** The hash to verify the password against. If null, the password is hashed instead. */
   readonly hash: string | null
   readonly call: Cancellable
   readonly resolve: (answer: string | boolean) => void

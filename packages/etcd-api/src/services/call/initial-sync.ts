@@ -13,8 +13,8 @@ export interface InitialSync {
   /** Waits for the initial sync. Rejects with an EtcdError on timeout. */
   wait(call: Cancellable): Promise<void>
   /**
-   * Marks the sync as complete after the member applies its own proposal, so that the first request
-   * does not need a quorum.
+   * Marks the sync as complete. Call it once the member has applied one of its own proposals, which
+   * proves that it has caught up. The first request then needs no quorum.
    */
   end(): void
 }

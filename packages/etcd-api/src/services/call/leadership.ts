@@ -5,7 +5,10 @@ import type { EtcdNode } from '../options/node.ts'
 export interface Leadership extends AsyncDisposable {
   readonly term: Term
   readonly leader: NodeId | null
-  /** Whether there is no leader and the election grace period has passed. */
+  /**
+   * Whether there is no leader. Stays false for a short grace period while an election is in
+   * progress.
+   */
   readonly isLeaderless: boolean
   /** This member is a learner. */
   readonly learner: boolean
@@ -29,8 +32,8 @@ type Clock = Pick<Environment, 'now'>
 const MAX_RECENT_CHANGES = 20
 
 /**
- * Tracks leadership until disposed or the node stops. `electionTimeoutMs` is the election grace
- * period, since it already accounts for network and disk latency.
+ * Tracks the current leader until disposal or until the node stops. During an election, a missing
+ * leader is reported only after `electionTimeoutMs`, which allows for network and disk latency.
  */
 export function followLeadership(
   node: EtcdNode,
@@ -65,7 +68,8 @@ class LeadershipCache implements Leadership {
 
   observe(status: NodeStatus): void {
     if (status.term < this.term) return
-    // A partitioned member times out without seeing a new term, so it gets no grace period.
+    // Assume an election only if the leader is known to be down or the term has increased. A
+    // partitioned member sees neither, so it reports "no leader" immediately.
     const isElecting = status.isLeaderDown === true || status.term > this.term
     if (this.leader !== null && status.leader === null)
       this.#electingUntil = isElecting ? this.#clock.now() + this.#electionTimeoutMs : -Infinity
@@ -80,7 +84,7 @@ class LeadershipCache implements Leadership {
     this.changes += 1
   }
 
-  /** The watch ends or fails when the node stops. Requests to the node then fail with the reason. */
+  /** Applies status updates until the node stops. */
   async #follow(node: EtcdNode): Promise<void> {
     try {
       for await (const status of node.watch({ signal: this.#stop.signal })) this.observe(status)

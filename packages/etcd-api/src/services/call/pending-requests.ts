@@ -66,7 +66,7 @@ export function zeroCounts(): RequestCounts {
   return { pending: 0, failed: 0, timedOut: 0 }
 }
 
-/** Timeouts are late by at most 5%. */
+/** Checking 20 times per timeout period detects a timeout at most 5% late. */
 const CHECKS_PER_TIMEOUT = 20
 
 class Pending implements PendingRequests {

@@ -1,6 +1,7 @@
 /**
- * Automatic learner promotion. The opt-in marker is stored in the low bits of the member id, so it
- * is committed atomically with the member and preserved by leaders running older releases.
+ * Automatic learner promotion. The low bits of a member id indicate whether the learner should be
+ * promoted. Storing the flag in the id commits it atomically with the new member, and older
+ * releases preserve it.
  */
 import type { NodeId } from '@coracle/raft-core'
 import type { EtcdId } from '../../protocol/ids.ts'

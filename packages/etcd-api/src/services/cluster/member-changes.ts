@@ -31,8 +31,8 @@ export interface MemberChanges {
 }
 
 /**
- * Binds membership operations to a call, so that nothing is proposed if the client cancels during
- * the checks.
+ * Creates the membership operations for one call. If the client cancels during the safety checks,
+ * no change is proposed.
  */
 export type MemberChangesFor = (isWanted: () => boolean) => MemberChanges
 
@@ -136,7 +136,10 @@ class Changes implements MemberChanges {
     }
   }
 
-  /** Polls the local log for the outcome, for a leader that was deposed or removed itself. */
+  /**
+   * Polls the local log to find out whether the change took effect. Used when this member lost
+   * leadership or removed itself.
+   */
   async #awaitOutcome(change: MembershipChange, error: RaftError): Promise<Membership> {
     const { node, environment, electionTimeoutMs } = this.#context.options
     const deadline = environment.now() + 2 * electionTimeoutMs

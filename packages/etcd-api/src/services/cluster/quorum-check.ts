@@ -10,8 +10,8 @@ import * as errors from '../../protocol/errors.ts'
 
 export interface QuorumCheck {
   /**
-   * Throws unless a quorum of these voters has started, that is, has published its attributes.
-   * `running` counts as started in any case.
+   * Throws unless a quorum of `voters` has started. A member counts as started once it has
+   * published its name and client URLs. The member passed as `running` always counts.
    */
   checkStarted(voters: readonly NodeId[], running?: NodeId): void
   /** Rejects unless a quorum of these voters is active now and keeps up with the log. */

@@ -98,8 +98,8 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
       return { prefix, key, revision, lease: owned, isNew: succeeded, value: stored, header }
     },
     async untilOwner(entry, call) {
-      // Another call with the same lease may already have returned as the owner. A canceled call must not
-      // delete that owner's key.
+      // Delete the key on cancellation only if this call created it. An existing key may belong to
+      // another call that uses the same lease and already holds the lock.
       let mayDelete = entry.isNew
       try {
         for (;;) {

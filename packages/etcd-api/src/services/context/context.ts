@@ -26,9 +26,9 @@ import type { ResolvedOptions } from '../options/options.ts'
 export interface ServiceContext extends AsyncDisposable {
   readonly options: ResolvedOptions
   readonly leadership: Leadership
-  /** Whether etcd's learner restrictions apply to this member. */
+  /** Whether this member is a learner that must reject most requests, as in etcd. */
   readonly isRestricted: boolean
-  /** Whether this member has caught up for the first time. */
+  /** Tracks whether this member has completed its first catch-up with the leader. */
   readonly initialSync: InitialSync
   /** Open long-lived streams. */
   readonly streams: OpenStreams

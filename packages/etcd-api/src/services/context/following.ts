@@ -21,7 +21,10 @@ export function checkWritable({ options, authorizer }: ServiceContext, call: Cal
     throw refusal === 'PERMISSION_DENIED' ? errors.following : errors.kvError(refusal)
 }
 
-/** Rejects renewals if the leases were migrated to a cluster that cannot suspend their expiry. */
+/**
+ * Rejects lease renewals after the leases were migrated to a cluster that cannot pause lease
+ * expiry.
+ */
 export function checkRenewable(stateMachine: KvStateMachine): void {
   for (const { type, memberId } of stateMachine.alarms())
     if (type === 'corrupt' && freezeOf(BigInt(`0x${memberId}`))?.attempt === 0)

@@ -60,8 +60,8 @@ export function leaderCalls(context: ServiceContext): LeaderCalls {
         const entry = entries.get(path)
         if (entry === undefined) throw errors.notLeader
         const request = entry.requests.decode(bytes) as never
-        // The forwarding member retries on "not leader" instead of passing it on, because clients
-        // would treat it as an unknown outcome.
+        // If this fails with "not leader", the member that forwarded the call retries it. The error
+        // is not returned to the client, which would treat the outcome as unknown.
         const response = await context.wait(
           (isWanted) => executeLocally(entry, request, isWanted),
           {
@@ -134,8 +134,8 @@ async function forwardToLeader(
     if (answer.message === errors.notLeader.message) return null
     throw new EtcdError(answer.code, answer.message)
   }
-  // Read-your-writes: this member applies the change before the client gets the response. The wait is
-  // bounded, because a member that was removed receives nothing more.
+  // Wait until this member has applied the change, so that the client can read its own write. The
+  // timeout is needed because a removed member receives no more log entries.
   await Promise.race([node.read().catch(() => 0), sleep(environment, electionTimeoutMs)])
   return { ...entry.responses.decode(answer.response), header: context.header(0) }
 }

@@ -74,7 +74,10 @@ export function serverStream<Request, Response extends object>(
   return { kind: 'server-stream', handle: untyped, onLearner, beforeInitialSync }
 }
 
-/** etcd's learners never serve duplex methods. The handler may write encoded messages. */
+/**
+ * Defines a bidirectional streaming method. As in etcd, learners reject such methods. The handler
+ * may write pre-encoded messages.
+ */
 export function duplex<Request, Response extends object>(
   handle: DuplexHandler<Request, Response>,
 ): Method {
@@ -82,9 +85,9 @@ export function duplex<Request, Response extends object>(
 }
 
 /**
- * A method that a transport can call. A request is a decoded message, or the EtcdError that describes
- * why decoding failed. Every failure is an {@link EtcdError}, thrown synchronously or asynchronously:
- * synchronous results avoid the cost of a promise.
+ * A method that a transport can call. The transport passes the decoded request, or an EtcdError if
+ * decoding failed. The method may return or throw synchronously, to avoid the cost of a promise.
+ * Every failure is an {@link EtcdError}.
  */
 export type Rpc =
   | {
@@ -204,7 +207,7 @@ function duplexCall(
   }
 }
 
-/** The stream is open already, so each of its requests waits for the initial sync. */
+/** Delays each request on an open stream until the initial sync completes. */
 function afterInitialSync(
   initialSync: InitialSync,
   permit: Permit<never>,

@@ -31,7 +31,10 @@ export function quota(context: ServiceContext): Quota {
   }
 }
 
-/** Frequent enough to approximate etcd's timing while staying off the request path. */
+/**
+ * How often the quota is checked in the background. The interval is short, so that the alarm is
+ * raised almost as promptly as in etcd.
+ */
 const CHECK_INTERVAL_MS = 100
 
 /**

@@ -81,8 +81,8 @@ export class Activity implements Disposable {
       if (isOfOwnConsole(call) || request instanceof EtcdError) return rpc.call(request, call)
       const info = toRequestInfo(request as never)
       const loadWeight = this.#count(info)
-      // Small puts have correlated latencies and failures, so sampling is enough. Time all other
-      // requests to catch outliers.
+      // Measure only a sample of small puts, because they tend to be slow or fail together. Measure
+      // every other request, to catch outliers.
       const timeWeight = method === 'Put' ? loadWeight : 1
       return timeWeight === 0
         ? rpc.call(request, call)
@@ -190,8 +190,8 @@ export class Activity implements Disposable {
 }
 
 /**
- * Trusts the console marker only on in-process calls, so that remote clients cannot hide their
- * load.
+ * Whether the call comes from this member's web console. Only in-process calls qualify, so that
+ * remote clients cannot pose as the console to hide their load.
  */
 function isOfOwnConsole(call: Call): boolean {
   return call.peer === undefined && call.metadata(CONSOLE_REMOTE) !== undefined

@@ -17,8 +17,8 @@ const ANSWER_MS = 500
 const MAX_UINT32 = 2 ** 32 - 1
 
 /**
- * An unresponsive member's last known limits are used, if any. Otherwise the member is ignored,
- * since it catches up asynchronously.
+ * If a member does not respond, its last known limits are used. A member whose limits are unknown
+ * is ignored.
  */
 export function commonLimits(context: ServiceContext, calls: LeaderCalls): Method {
   const { node, forward, environment, limits } = context.options

@@ -14,8 +14,8 @@ const MAX_ROWS = 512
 /** Maximum number of path segments in a prefix, as in `/registry/pods/default/`. */
 const MAX_DEPTH = 3
 /**
- * Bytes written that weigh as much as one request, so that rows with rare, large writes are not
- * evicted.
+ * When rows are ranked for eviction, this many written bytes count as one request. This keeps rows
+ * with rare but large writes in the table.
  */
 const BYTES_PER_REQUEST = 1_024
 

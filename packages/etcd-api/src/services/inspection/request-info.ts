@@ -45,8 +45,8 @@ function ofDelete({ key }: wire.DeleteRangeRequest): RequestInfo {
 }
 
 /**
- * Attributes a transaction to its first written key. Prefers keys without a lease, because leased
- * keys are usually bookkeeping, such as the process key in `@coracle/tables` commits.
+ * Attributes a transaction to the first key that it writes. Keys without a lease are preferred,
+ * because leased keys usually hold internal metadata, for example in `@coracle/tables`.
  */
 function ofTxn({ success, failure }: wire.TxnRequest): RequestInfo {
   const ofSuccess = ofBranch(success)

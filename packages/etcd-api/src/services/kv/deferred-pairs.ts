@@ -6,7 +6,8 @@ import type { MaybePromise, OperationResult, Pairs, PlannedPairs } from '@coracl
 import type { Call } from '../call/call.ts'
 
 /**
- * Loads small result lists eagerly. Large lists are pinned and loaded while the response is sent.
+ * Loads small result lists immediately. Large lists are loaded while the response is sent, and
+ * their data is retained until then.
  */
 export function withPairs<Result extends OperationResult>(
   result: Result,
@@ -41,7 +42,10 @@ function collectDeferred(result: OperationResult, lists: PlannedPairs[] = []): P
   return lists
 }
 
-/** Unpins immediately after loading, because calls such as Lock can stay open for days. */
+/**
+ * Loads the lists and releases their storage right away. Waiting for the call to end could take
+ * days, for example with Lock.
+ */
 async function fetchAll(lists: readonly PlannedPairs[]): Promise<void> {
   const unpin = pinAll(lists)
   try {

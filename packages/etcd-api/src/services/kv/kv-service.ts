@@ -164,7 +164,7 @@ function txn(
   }
 }
 
-/** With `physical`, the response waits until this member has swept the compacted data. */
+/** If `physical` is set, responds only after this member has removed the compacted data. */
 function compact(
   context: ServiceContext,
   store: CooperativeKvStateMachine,

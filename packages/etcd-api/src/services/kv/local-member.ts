@@ -1,4 +1,4 @@
-/** Direct string-based reads for in-process clients. */
+/** A fast path that lets in-process clients read keys and values as strings without an RPC. */
 import type { LocalMember, TextPair } from '@coracle/etcd-client/carrier'
 import type { KeyValue, Lookup } from '@coracle/kv-state-machine'
 import type { NodeStatus } from '@coracle/raft-core'

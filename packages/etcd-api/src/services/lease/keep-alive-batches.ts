@@ -10,11 +10,14 @@ import { outcome } from '../call/outcome.ts'
 import * as errors from '../../protocol/errors.ts'
 
 export interface KeepAliveBatches extends Disposable {
-  /** The granted TTL in seconds; 0 if there is no such lease. */
+  /** Renews a lease. Resolves with its TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number>
 }
 
-/** The batching interval. The cost is per log entry, nearly independent of its size. */
+/**
+ * How long renewals are collected into one batch. A log entry costs about the same regardless of
+ * how many renewals it holds.
+ */
 const BATCH_INTERVAL_MS = 5
 const MAX_PER_ENTRY = 10_000
 /** The encoded size of a renewal, and an upper bound for the rest of the entry. */

@@ -8,8 +8,8 @@ import { callGuarded } from './guarded.ts'
 import type { Redaction } from './redaction.ts'
 
 /**
- * Matches the default transaction operation limit. Denied requests use a lower limit, because
- * anyone can send them.
+ * The maximum number of list items per audit record, equal to the default `maxTxnOps`. Denied
+ * requests have a lower limit, because anyone can send them.
  */
 const MAX_ITEMS = 128
 

@@ -1,6 +1,7 @@
 /**
- * Keeps the application data in the keys of `@coracle/tables` out of the logs. No list of databases is stored,
- * so a database is recognized by its marker keys, in the store or in a request. Strings here are Latin-1.
+ * Redacts `@coracle/tables` keys in logs, because they contain application data. There is no
+ * registry of databases, so a database prefix is detected by its metadata keys, either in the store
+ * or in a request. All strings in this file are Latin-1.
  */
 import { createHmac } from 'node:crypto'
 import { TablesLayout } from '@coracle/etcd-protocol'
@@ -11,7 +12,10 @@ import { type KeyFormatter, MAX_TEXT_BYTES, toText } from './subjects.ts'
 const SECRET_BYTES = 32
 const DIGEST_LENGTH = 16
 const MAX_RECENT_DATABASES = 1_024
-/** Every marker key contains a dot, so other keys need not be decoded. */
+/**
+ * The metadata keys that identify a database all contain a dot, so keys without a dot can be
+ * skipped.
+ */
 const DOT = 0x2e
 
 export class Redaction {
@@ -27,7 +31,10 @@ export class Redaction {
     this.#secret = options.logRedactionSecret
   }
 
-  /** An idle database may have no marker in the store, but every transaction begins by reading its catalog. */
+  /**
+   * Detects database prefixes in a request. An idle database may have no metadata keys in the
+   * store, but each of its transactions starts by requesting the catalog key.
+   */
   noteRequest(request: object): void {
     const database = findDatabase(request)
     if (database === undefined) return
@@ -40,7 +47,10 @@ export class Redaction {
   readonly forSlowLog: KeyFormatter = (key) =>
     this.#format(key, (prefix) => this.#recent.has(prefix))
 
-  /** Ignores earlier requests, so that a reader cannot obscure the records of other clients. */
+  /**
+   * Returns the key formatter for an audit record. It ignores prefixes detected in earlier
+   * requests. Otherwise, a crafted read could cause other clients' keys to be redacted.
+   */
   forAuditLog(request: object): KeyFormatter {
     const database = findDatabase(request)
     return (key) => this.#format(key, (prefix) => prefix === database)
@@ -49,13 +59,15 @@ export class Redaction {
   #format(key: Uint8Array, isKnown: (prefix: string) => boolean): string {
     if (this.#options.logRedaction === false) return toText(key)
     const text = toLatin1(key)
-    // The shortest prefix wins, because a row key may itself look like a database.
+    // Use the shortest matching prefix, because data inside a row key may also look like a database
+    // prefix.
     const layout = TablesLayout.listPrefixes(text)
       .map((prefix) => new TablesLayout(prefix))
       .find((each) => isKnown(each.prefix) || each.isMarked(this.#hasPrefix))
     const hidden = layout?.findUserPart(text) ?? ''
     if (hidden === '') return toText(key)
-    // An unkeyed hash of an e-mail address could be guessed.
+    // Use a keyed hash, because a plain hash of a value such as an email address is open to
+    // dictionary attacks.
     this.#secret ??= this.#options.auth.environment.randomBytes(SECRET_BYTES)
     const digest = createHmac('sha256', this.#secret).update(key).digest('hex')
     return `${toText(key.subarray(0, text.length - hidden.length))}\\#${digest.slice(0, DIGEST_LENGTH)}`
@@ -74,7 +86,7 @@ function findDatabase({ compare = [], success = [] }: Partial<TxnRequest>): stri
   return undefined
 }
 
-/** Only the part of the key that a log could show. */
+/** Decodes the key as Latin-1, up to the length that can appear in a log. */
 function toLatin1({ buffer, byteOffset, length }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, Math.min(length, MAX_TEXT_BYTES)).toString('latin1')
 }

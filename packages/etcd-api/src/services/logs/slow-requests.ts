@@ -60,7 +60,7 @@ export class SlowRequests implements Disposable {
     this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
   }
 
-  /** For every call, before it runs. */
+  /** Must be called before each request runs. */
   noteRequest(request: object): void {
     this.#redaction.noteRequest(request)
   }
@@ -113,7 +113,10 @@ export class SlowRequests implements Disposable {
     this.#applies.advanceTo(now)
   }
 
-  /** `cluster` and `local` add up to `total`. `disk` and `stall` are possible causes of either. */
+  /**
+   * Returns a timing breakdown in which `total` is `cluster` plus `local`. The `disk` and `stall`
+   * times overlap with those two and indicate possible causes.
+   */
   #accountFor(call: Cancellable, startedAt: number, now: number): Record<string, unknown> {
     const total = Math.round(now - startedAt)
     const cluster = Math.min(total, Math.round(this.#waitedMs.get(call) ?? 0))

@@ -211,7 +211,7 @@ function ofTxn(
   return { succeeded, operations, omitted: omitted || undefined }
 }
 
-/** Without a response, either branch may have run. */
+/** If there is no response, visits both branches, because it is unknown which one ran. */
 function visitOperations(
   { success, failure }: wire.TxnRequest,
   response: TxnAnswer,

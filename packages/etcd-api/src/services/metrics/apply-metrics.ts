@@ -4,7 +4,10 @@ import { counter } from './collect.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { SHORT_SECONDS } from './histograms.ts'
 
-/** etcd's slow apply threshold. It applies per batch here, and per request in etcd. */
+/**
+ * etcd's threshold for a slow apply. etcd measures each request, whereas this server measures each
+ * batch.
+ */
 const SLOW_SECONDS = 0.1
 
 /** Returns a function that records a duration in seconds. */

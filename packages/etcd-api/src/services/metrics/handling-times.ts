@@ -20,7 +20,7 @@ export function handlingTimes(registry: Registry, now: () => number): Timed {
   })
   return (rpc) => {
     const labels = toRpcLabels(rpc.schema)
-    // As in etcd, methods without calls have an empty series.
+    // Initialize the series to zero, so that unused methods are exported too, as in etcd.
     histogram.zero(labels)
     const startTimer = (): (() => void) => {
       const startedAt = now()

@@ -1,4 +1,7 @@
-/** Tracks the longest recent durations of a sequential operation, in milliseconds. */
+/**
+ * Records how long recent runs of an operation took, in milliseconds, to find the slowest. Runs
+ * must not overlap.
+ */
 export class LongSpans {
   /**
    * A monotonic queue: durations decrease, so the first entry after a given time is the maximum.

@@ -105,7 +105,8 @@ export function raftEventMetrics(registry: Registry, counts: RaftCounts): void {
   ]
   for (const [name, help, read] of events)
     counter(registry, { name: `coracle_raft_${name}_total`, help }, read)
-  // A stalled event loop delays heartbeats here, as a slow disk or CPU does in etcd.
+  // Report event-loop stalls under etcd's metric for late heartbeats, because a stall delays
+  // heartbeats.
   const late = {
     name: 'etcd_server_heartbeat_send_failures_total',
     help: 'Stalls of this member as the leader.',

@@ -14,8 +14,9 @@ const APPENDS = [
 ]
 
 /**
- * One fsynced append replaces both etcd's WAL write and its backend commit, so it is reported in
- * both metrics. Likewise, snapshots are reported in both the `.snap` and database metrics.
+ * etcd measures WAL writes and backend commits separately. Here, one log append does both jobs, so
+ * its duration is reported under both metric names. Snapshot writes are also reported under two
+ * names.
  */
 export function storageTimes(registry: Registry): StorageTimes {
   const seconds = (name: string, help: string, buckets = SHORT_SECONDS): Histogram =>

@@ -58,8 +58,8 @@ const RENEWALS_PER_ENTRY = 1_000
 const RENEWAL_BYTES = 16
 
 /**
- * Renews held leases in batches ahead of the `finished` transition, which would otherwise renew
- * them all in one step and block client writes.
+ * Renews the migrated leases in batches before the migration finishes. Otherwise, the final step
+ * would renew them all at once and block client writes.
  */
 async function renewCopies(context: ServiceContext, epoch: number, call: Call): Promise<void> {
   const { stateMachine, limits } = context.options

@@ -1,4 +1,7 @@
-/** coracle.Migration/Replay: each batch of the source's revisions becomes one command. */
+/**
+ * coracle.Migration/Replay: proposes one Raft command for each batch of revisions from the source
+ * cluster.
+ */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { LeaseGrantRequest, MigrationReplay } from '@coracle/kv-state-machine'

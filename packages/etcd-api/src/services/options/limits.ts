@@ -53,7 +53,7 @@ const DEFAULT_LIMITS: EtcdLimits = {
   electionTimeoutMs: 1_000,
 }
 
-/** Minimum values other than 1. */
+/** Minimum values for the limits. Limits that are not listed have a minimum of 1. */
 const MINIMUMS: Partial<EtcdLimits> = { quotaBackendBytes: 0, watchProgressIntervalMs: 100 }
 
 export function resolveLimits(limits: Partial<EtcdLimits>): EtcdLimits {

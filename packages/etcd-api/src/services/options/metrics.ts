@@ -22,7 +22,7 @@ export interface EtcdMetrics {
   readonly trace: Trace
   /** Wraps the storage to record write metrics. */
   measureStorage(storage: Storage): Storage
-  /** Wraps a durable state machine to measure its snapshots, which are not in the storage. */
+  /** Wraps a durable state machine to time its snapshot writes, which bypass the Raft storage. */
   measureStateMachine<Result>(machine: DurableStateMachine<Result>): DurableStateMachine<Result>
   /** Wraps a transport to measure bytes and round trips per peer. */
   measureTransport(transport: Transport): Transport

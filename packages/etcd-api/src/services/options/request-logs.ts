@@ -72,13 +72,13 @@ export interface RequestLogOptions {
   /** The slow request log. Disabled by default. */
   readonly slowRequests?: SlowRequestLog | undefined
   /**
-   * Whether both logs replace the row and index parts of the keys of `@coracle/tables` with a keyed hash, as in
-   * `app/users/\#5f0c2a9be1d47a33`. Default true.
+   * Whether to redact `@coracle/tables` keys in the audit and slow request logs. Row keys and index
+   * values are replaced with a keyed hash, as in `app/users/\#5f0c2a9be1d47a33`. Default: true.
    */
   readonly logRedaction?: boolean | undefined
   /**
-   * The HMAC key for those hashes, at least 16 characters. Set it to correlate entries across members and
-   * restarts. Default: random for each start.
+   * The HMAC key for `logRedaction`, at least 16 characters long. Set it to correlate log entries
+   * across members and restarts. Default: a new random key at each start.
    */
   readonly logRedactionSecret?: string | undefined
 }

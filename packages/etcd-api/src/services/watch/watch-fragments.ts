@@ -8,7 +8,10 @@ const events = codecOf('mvccpb.Event')
 /** The tag and the length in front of each encoded event. */
 const FRAMING_BYTES = 6
 
-/** Fragments smaller than `maxBytes`, unless a single event is larger. All but the last have `fragment` set. */
+/**
+ * Splits a response into fragments smaller than `maxBytes`, unless a single event is larger. Sets
+ * `fragment` on all but the last.
+ */
 export function* fragments(
   whole: Init<WatchResponse>,
   maxBytes: number,

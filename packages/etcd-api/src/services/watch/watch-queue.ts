@@ -1,6 +1,6 @@
 /**
- * The send queue of a watch stream, with backpressure: a slow client pauses its watchers. They then fall
- * behind, and catch up from the store's history, so the queue never drops an event and stays near its limit.
+ * The send queue of a watch stream. If the client reads too slowly, its watchers are paused and
+ * later catch up from the store's history. This bounds the queue without dropping events.
  */
 import type { Task, TaskScheduler } from '@coracle/kv-state-machine'
 import { assert } from '@coracle/raft-core'
@@ -37,7 +37,10 @@ export class WatchQueue {
    * resuming at that point would interleave another response.
    */
   #isInSequence = false
-  /** Sends that must follow a large message that is still being encoded. Null if there is none. */
+  /**
+   * Send operations that are waiting for a large message to finish encoding. Null if no large
+   * message is being encoded.
+   */
   #deferred: (() => void)[] | null = null
 
   constructor(call: Pick<DuplexCall<never, never>, 'write' | 'end'>, options: WatchQueueOptions) {
@@ -137,7 +140,8 @@ export class WatchQueue {
   }
 
   #maybeResume(): void {
-    // Resuming just below the limit would make the watchers fall behind again after a single message.
+    // Resume only at half the limit. Otherwise, a single message could fill the queue and pause the
+    // watchers again.
     const isFull = this.#bytes > this.#options.maxBytes / 2
     if (!this.#isPaused || this.#deferred !== null || this.#isInSequence || isFull) return
     this.#isPaused = false

@@ -27,7 +27,9 @@ import type { WatchQueue } from './watch-queue.ts'
 export interface WatchSession extends Disposable {
   /** Handles a request. `refusal` is the authorization error, or null if it is allowed. */
   handle(request: wire.WatchRequest, refusal?: EtcdError | null): void
-  /** Backpressure: until `resume`, only responses to requests are sent. */
+  /**
+   * Pauses event delivery until `resume` is called. Responses to client requests are still sent.
+   */
   pause(): void
   /** Resumes event delivery from where it was paused. */
   resume(): void
@@ -291,7 +293,8 @@ class Subscription implements WatchSink {
   notifyProgress(): void {
     const wasIdle = this.#isIdle
     this.#isIdle = true
-    // Lagging watchers have no bookmark, because resuming from one would skip undelivered events.
+    // A lagging watcher gets no progress notification, because a client that resumed from its
+    // revision would miss events.
     const bookmark = this.watcher?.bookmark ?? null
     if (!this.#progressNotify || !wasIdle || bookmark === null) return
     this.#session.respond(bookmark, { watch_id: fromBigInt(this.#id) })
