@@ -268,12 +268,15 @@ describe.each([
   ['without a token', (): string | null => null, 2],
   ['as a user with few permissions', (): string | null => guarded.tokens.ann, 3],
 ] as const)('%s', (_, token, column) => {
-  test.each(TABLE.map((row) => [...row]))('enforces permissions for %s %j', async (...row) => {
-    const [name, request] = row
-    const revision = guarded.stateMachine.auth.revision
-    expectOutcome(await ask(name, request, token()), row[column])
-    if (row[column] !== 'answered') expect(guarded.stateMachine.auth.revision).toBe(revision)
-  })
+  test.each(TABLE.map((row) => [...row]))(
+    'enforces permissions for method %s with request %j',
+    async (...row) => {
+      const [name, request] = row
+      const revision = guarded.stateMachine.auth.revision
+      expectOutcome(await ask(name, request, token()), row[column])
+      if (row[column] !== 'answered') expect(guarded.stateMachine.auth.revision).toBe(revision)
+    },
+  )
 })
 
 test('authenticates the caller before validating a large transaction', async () => {
@@ -288,7 +291,7 @@ describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
   test.each(once.map((row) => [...row]))(
-    'rejects %s %j unless the method is public',
+    'rejects method %s with request %j unless the method is public',
     async (name, request, nobody) => {
       const outcome = await ask(name, request, 'abcdefghijklmnop.1')
       expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
@@ -297,7 +300,10 @@ describe('with an invalid token', () => {
 })
 
 describe('as root', () => {
-  test.each(TABLE.map((row) => [...row]))('allows %s %j', async (name, request) => {
-    expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
-  })
+  test.each(TABLE.map((row) => [...row]))(
+    'allows method %s with request %j',
+    async (name, request) => {
+      expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
+    },
+  )
 })

@@ -58,7 +58,7 @@ test('records in-process calls but excludes the local console', async () => {
   ])
 })
 
-test('samples load, and retains load data for minutes and throughput data for an hour', async () => {
+test('keeps sampled load statistics for minutes and throughput statistics for an hour', async () => {
   const { time, activity, put } = recording()
   for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
   expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 5_000))).toEqual([

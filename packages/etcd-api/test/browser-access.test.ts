@@ -92,7 +92,7 @@ test.each([
   [{ hostWhitelist: ['127.0.0.1', 'page.example'] }, 403, 200],
   [{ hostWhitelist: ['*'] }, 403, 200],
 ])(
-  'with options %j, returns %i for a foreign origin and %i for a custom host name',
+  'with options %j, returns status %i for a cross-origin request and status %i for a custom host name',
   async (options, foreign, named) => {
     await using server = await startServer({ listen, ...options })
     expect(await put(server.addresses[0]!, FOREIGN)).toBe(foreign)
@@ -124,7 +124,7 @@ describe('etcdServer', () => {
     expect(metrics.status).toBe(403)
   })
 
-  test('checks the host for onHttp, and leaves the origin to the handler', async () => {
+  test('checks the Host header but not the Origin header before calling onHttp', async () => {
     await using harness = await startHarness({
       corsOrigins: ['self'],
       browserHosts: [],

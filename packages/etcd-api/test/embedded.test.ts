@@ -89,7 +89,7 @@ describe('the in-process client', () => {
     await past.return?.()
   })
 
-  test('a watch ends when its signal aborts, and throws if its start is compacted', async () => {
+  test('a watch ends when its signal aborts, and throws if its start revision is compacted', async () => {
     const { client } = server
     const stop = new AbortController()
     const events = client.watch('w', { signal: stop.signal })[Symbol.asyncIterator]()

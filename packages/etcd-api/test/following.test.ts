@@ -21,7 +21,7 @@ const WRITES: readonly (readonly [method: string, request: object])[] = [
   ['Lease/LeaseRevoke', { ID: 1 }],
 ]
 
-test('accepts writes only from the migration tool while following a source', async () => {
+test('a migration target accepts writes only from the migration tool', async () => {
   await harness.client.call('Lease/LeaseGrant', { TTL: 60, ID: 1 })
   await follow(true)
   for (const [method, request] of WRITES)

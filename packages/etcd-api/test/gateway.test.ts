@@ -123,9 +123,12 @@ describe('error responses', () => {
     ['/v3/kv/range', { serializable: 'true' }, 400, 3, 'serializable: must be a bool, not string'],
     ['/v3/kv/range', { sort_order: 'X' }, 400, 3, 'sort_order: unknown value of SortOrder'],
     ['/v3/nowhere', {}, 404, 5, 'Not Found'],
-  ])('rejects %s %j with status %d', async (path, body, status, code, message) => {
-    expect(await ask(path, body)).toEqual({ status, json: { error: message, code, message } })
-  })
+  ])(
+    'rejects a request to %s with body %j with status %d',
+    async (path, body, status, code, message) => {
+      expect(await ask(path, body)).toEqual({ status, json: { error: message, code, message } })
+    },
+  )
 
   test('rejects HTTP methods other than POST', async () => {
     const answer = await http(harness.address, '/v3/kv/range')
@@ -239,7 +242,7 @@ describe('streams have one message per line', () => {
     expect(last).toMatchObject({ result: { range_response: { header: header() } } })
   })
 
-  test('an error before the first message is an ordinary response', async () => {
+  test('returns a plain HTTP error response if a stream fails before its first message', async () => {
     expect(await ask('/v3/lease/keepalive', 'x{')).toMatchObject({ status: 400, json: { code: 3 } })
     expect(await ask('/v3/kv/rangestream', { key: FOO, sort_order: 'DESCEND' })).toMatchObject({
       status: 501,

@@ -29,11 +29,14 @@ test.each<[Type, Type]>([
   ['readwrite', 'read'],
   ['readwrite', 'write'],
   ['write', 'read'],
-])('replaces %s with %s when another permission has the same start key', async (before, after) => {
-  await using harness = await withRole(before)
-  await grantPrefix(harness, after)
-  expect(typesOf(harness.stateMachine)).toEqual(['read', after])
-})
+])(
+  'changes a permission from %s to %s when another permission has the same start key',
+  async (before, after) => {
+    await using harness = await withRole(before)
+    await grantPrefix(harness, after)
+    expect(typesOf(harness.stateMachine)).toEqual(['read', after])
+  },
+)
 
 test('does not revoke when a grant only adds access', async () => {
   await using harness = await withRole('read')

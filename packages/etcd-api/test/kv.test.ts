@@ -42,7 +42,7 @@ describe('KV', () => {
     expect(past).toEqual({ header: { ...ids, revision: revision + 1 }, kvs: [pair], count: 1 })
   })
 
-  test('a limit truncates the result, sets more, and does not change the count', async () => {
+  test('a limit truncates the result and sets `more`, but does not change `count`', async () => {
     for (const name of ['x', 'y', 'z']) await call('KV/Put', { key: text(`limit/${name}`) })
     const all = { key: text('limit/'), range_end: text('limit0') }
     const cut = await call('KV/Range', { ...all, limit: 2, keys_only: true })
@@ -152,7 +152,7 @@ describe('KV', () => {
     expect(harness.node.commands.length).toBe(before + 3)
   })
 
-  test('an unknown operator is true; an unknown target compares as equal', async () => {
+  test('a comparison succeeds for an unknown operator and treats an unknown target as equal', async () => {
     const holds = async (compare: object): Promise<boolean> =>
       'succeeded' in (await call('KV/Txn', { compare: [{ key: text('prev'), ...compare }] }))
     expect(await holds({ result: 9, target: 0, version: 77 })).toBe(true)

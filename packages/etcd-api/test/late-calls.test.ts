@@ -105,7 +105,7 @@ describe('a call that exceeds its deadline', () => {
   })
 })
 
-describe('a canceled change', () => {
+describe('a cancelled write', () => {
   test('is not proposed after a leader is elected', async () => {
     await using cluster = await startRealCluster()
     const [{ client, node }] = cluster.followers as [RealMember]

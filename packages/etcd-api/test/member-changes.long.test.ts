@@ -51,7 +51,7 @@ describe.concurrent('adding a voter', () => {
     [3, 1],
     [5, 2],
   ])(
-    'is rejected with %i voters of which %i just failed, and writes continue',
+    'is rejected in a cluster of %i voters when %i just failed, and writes still succeed',
     async (size, gone) => {
       await using cluster = await started(size)
       const leader = await without(cluster, gone)
@@ -64,7 +64,7 @@ describe.concurrent('adding a voter', () => {
     [4, 1],
     [5, 1],
   ])(
-    'is accepted with %i voters of which %i just failed, and writes continue',
+    'is accepted in a cluster of %i voters when %i just failed, and writes still succeed',
     async (size, gone) => {
       await using cluster = await started(size)
       const leader = await without(cluster, gone)

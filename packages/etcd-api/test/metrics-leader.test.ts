@@ -28,7 +28,7 @@ async function valueOf(name: string): Promise<number | undefined> {
 }
 
 describe('leases', () => {
-  test('are counted by TTL, and by expiry on the leader', async () => {
+  test('are counted by TTL when granted, and counted by the leader when they expire', async () => {
     const ended = ['debugging_server_lease_expired', 'debugging_lease_revoked'].map(
       (name) => `etcd_${name}_total`,
     )

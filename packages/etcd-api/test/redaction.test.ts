@@ -17,7 +17,7 @@ async function start(options: Partial<EtcdServerOptions> = {}) {
 }
 
 test.each(['.catalog', '.sessions/1f', '.deleted/users'])(
-  'keys are redacted in a database marked by %s',
+  'redacts the keys of a database that is detected by its %s key',
   async (marker) => {
     const { client, records, logged } = await start()
     expect(await logged(`é/app/${marker}`)).toBe(`é/app/${marker}`)
@@ -56,7 +56,7 @@ test('hashes match across servers only with a shared secret, and redaction can b
   await expect(start({ logRedactionSecret: '' })).rejects.toThrow('at least 16')
 })
 
-test('a failed first commit is redacted', async () => {
+test('redacts keys even if the first commit to a database fails', async () => {
   const { client, records } = await start()
   const compare = [{ key: 'app/.sessions/1f', modRevision: 0 }]
   await expect(
@@ -65,7 +65,7 @@ test('a failed first commit is redacted', async () => {
   expect(JSON.stringify(records)).toContain('app/users/\\\\#')
 })
 
-test('reading a missing catalog redacts later slow reads, but no later audit records', async () => {
+test('a read of a nonexistent catalog key enables redaction in the slow request log, but not in the audit log', async () => {
   const lines: string[] = []
   let nowMs = 0
   const { client, logged } = await start({

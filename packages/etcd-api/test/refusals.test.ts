@@ -68,12 +68,15 @@ const REFUSALS: [string, object, number, string][] = [
 ]
 
 describe('invalid requests', () => {
-  test.each(REFUSALS)('%s %j fails with code %i: %s', async (method, request, code, reason) => {
-    await expect(harness.client.call(method, request)).rejects.toMatchObject({
-      code,
-      details: `etcdserver: ${reason}`,
-    })
-  })
+  test.each(REFUSALS)(
+    'method %s with request %j fails with code %i: %s',
+    async (method, request, code, reason) => {
+      await expect(harness.client.call(method, request)).rejects.toMatchObject({
+        code,
+        details: `etcdserver: ${reason}`,
+      })
+    },
+  )
 
   test('a rejected transaction changes nothing', async () => {
     expect(await harness.client.call('KV/Range', { key: text('new') })).not.toHaveProperty('count')

@@ -145,7 +145,7 @@ describe('requests without a response from the cluster', () => {
     expect(harness.node.held).toBe(0)
   })
 
-  test('a single linearizable range makes a transaction wait', async () => {
+  test('a transaction waits for a quorum if any of its reads is linearizable', async () => {
     await using harness = await staged()
     harness.node.hold()
     const success = [{ request_range: { ...range, serializable: true } }]
@@ -254,7 +254,7 @@ describe('Raft error mapping', () => {
     await expect(answer).rejects.toMatchObject(refused(14, `etcdserver: ${reason}`))
   })
 
-  test('a proposal that was dropped without a leader times out', async () => {
+  test('reports a timeout for a proposal that is dropped while there is no leader', async () => {
     await using harness = await staged()
     harness.node.changeStatus({ leader: null })
     harness.node.failWith(new RaftError('PROPOSAL_DROPPED', 'no leader'))

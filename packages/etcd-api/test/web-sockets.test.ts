@@ -114,7 +114,7 @@ describe('WebSocket errors', () => {
       'create_request: WatchCreateRequest must be an object, not number',
     ],
     ['/v3/nowhere', '{}', 5, 'Not Found'],
-  ])('%s %s fails with code %i', async (path, body, code, message) => {
+  ])('a request to %s with message %s fails with code %i', async (path, body, code, message) => {
     using socket = await open(path)
     socket.send(body)
     expect(await socket.next()).toMatchObject({ error: message, code, message })
