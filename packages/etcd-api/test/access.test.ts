@@ -8,7 +8,10 @@ const NOBODY: Outcome = { code: 3, details: 'etcdserver: user name is empty' }
 const DENIED: Outcome = { code: 7, details: 'etcdserver: permission denied' }
 const BAD_TOKEN: Outcome = { code: 16, details: 'etcdserver: invalid auth token' }
 
-/** The expected outcomes without a token, and for `ann`. Root is always permitted. */
+/**
+ * A test case with the expected outcomes for an anonymous caller and for the user `ann`. Root is
+ * always allowed.
+ */
 type Row = readonly [method: string, request: object, nobody: Outcome, ann: Outcome]
 
 const forAnyone = (method: string, request: object = {}): Row => [
@@ -32,7 +35,7 @@ const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), te
 const OPEN = Uint8Array.of(0)
 /** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */
 const [HERS, HIDDEN, BARE] = [11, 12, 13]
-/** Leases that are used only for locks and elections under `k/`, and under `z/`. */
+/** Leases for the lock and election tests: one for the prefix `k/` and one for `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
 
 const range = (key: Uint8Array, range_end?: Uint8Array): object => ({ key, range_end })

@@ -37,7 +37,10 @@ const READ = { type: 'read', key: text('key/'), rangeEnd: text('key0') } as cons
 /** A hash of the password `secret`. */
 const PASSWORD = '$2a$04$K1DyWtWk1cFvHaqPIBmjNuZK1Fi8Wph3qPeHOWSJ3RKVGsQdEeJ7C'
 
-/** History before and after a compaction, leases, users, roles and an alarm. Authentication stays off. */
+/**
+ * Populates the store with partly compacted history, leases, users, roles and an alarm.
+ * Authentication stays disabled.
+ */
 export function fillWithEverything(stateMachine: KvStateMachine): void {
   const rewritten = Array.from({ length: 40 }, (_, i) => put(`key/${i % 7}`, `value ${i}`))
   const commands: readonly Command[] = [

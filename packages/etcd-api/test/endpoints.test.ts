@@ -195,7 +195,7 @@ describe('the HTTP server', () => {
       headers: { connection: 'keep-alive' },
     })
     expect(headers).toMatchObject({ connection: 'keep-alive' })
-    // This header would contain the idle timeout.
+    // If there were an idle timeout, the Keep-Alive header would report it.
     expect(headers['keep-alive']).toBeUndefined()
   })
 

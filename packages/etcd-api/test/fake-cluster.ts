@@ -1,6 +1,6 @@
 /**
- * A cluster without Raft in virtual time: all members apply one log, and the test chooses the leader.
- * Each member has the real lease service.
+ * A fake cluster that runs the real lease service in virtual time. Instead of using Raft, all
+ * members share one log, and the test chooses the leader.
  */
 import { kvStateMachine, type KvResult, type KvStateMachine } from '@coracle/kv-state-machine'
 import {
@@ -34,7 +34,7 @@ export interface FakeCluster extends AsyncDisposable {
    * advances.
    */
   jump(ms: number): void
-  /** Holds proposals until they are released. */
+  /** Blocks proposals until `release` is called. */
   hold(): void
   release(): Promise<void>
   /** All proposals fail with this error; null resets it. */
@@ -130,7 +130,9 @@ class Cluster implements FakeCluster {
     await settle()
   }
 
-  /** A leader change drops held proposals. Only uncancelled proposals are retried. */
+  /**
+   * Blocked proposals are dropped on a leader change, and then retried unless they were cancelled.
+   */
   async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
     const { term } = this
     this.inFlight += 1

@@ -16,15 +16,15 @@ import type { EtcdNode } from '../src/index.ts'
 export interface FakeNode extends EtcdNode {
   /** The proposed commands, in order. */
   readonly commands: readonly Uint8Array[]
-  /** The number of held proposals and reads. */
+  /** The number of proposals and reads that `hold` is blocking. */
   readonly held: number
-  /** Holds all proposals and reads until they are released. */
+  /** Blocks all proposals and reads until `release` is called. */
   hold(): void
-  /** Completes everything that is held, or fails it with `error`, and stops holding. */
+  /** Unblocks proposals and reads. If `error` is given, the blocked requests fail with it. */
   release(error?: Error): void
   /** All later proposals and reads fail with this error. */
   failWith(error: Error): void
-  /** Resolves when `count` proposals and reads are held. */
+  /** Resolves when `count` proposals and reads are blocked. */
   holding(count: number): Promise<void>
   changeStatus(change: Partial<NodeStatus>): void
   /** Ends every watch with this error. */

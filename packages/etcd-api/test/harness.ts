@@ -1,4 +1,6 @@
-/** A live server on a free port over the fake node, with a raw gRPC client. */
+/**
+ * Runs a real server on a free port, backed by a fake Raft node, and connects a raw gRPC client.
+ */
 import { type Codec, codecNamed, METHODS } from '@coracle/etcd-protocol'
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import { bootstrapMembership } from '@coracle/raft-core'
@@ -68,8 +70,8 @@ export async function startHarness(
 }
 
 /**
- * Requests are plain objects with the schema's names. Responses are decoded and contain only encoded
- * fields.
+ * A low-level gRPC client. Requests use the protobuf field names. Responses contain only the fields
+ * that were present on the wire.
  */
 export interface RawClient extends Disposable {
   /** Rejects with grpc-js's ServiceError. */
@@ -119,7 +121,7 @@ export interface RawDuplex extends Disposable {
 
 export interface RawOptions extends CallOptions {
   readonly metadata?: Record<string, string>
-  /** Receives the call, to cancel it. */
+  /** Called with the call object, so that the test can cancel it. */
   readonly onCall?: (call: ClientUnaryCall) => void
 }
 

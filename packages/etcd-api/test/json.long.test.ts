@@ -30,7 +30,7 @@ function anyMessage(name: string, depth = 0): fc.Arbitrary<Record<string, unknow
     field.repeated ? fc.array(one(field), { maxLength: 3 }) : one(field),
   ])
   return fc.record(Object.fromEntries(fields), { requiredKeys: [] }).map((message) => {
-    // The first selected member of each oneof.
+    // Keep at most one field of each oneof.
     for (const { oneof } of type.oneofsArray) {
       const members = oneof.filter((member) => member in message)
       for (const member of members.slice(1)) delete message[member]

@@ -13,7 +13,10 @@ afterEach(() => harness[Symbol.asyncDispose]())
 const POD = text('/registry/pods/default/web')
 const ALL = { key: text('/registry/pods/'), range_end: text('/registry/pods0') }
 
-/** Optimistic concurrency: a write with the expected revision, 0 for a missing key. */
+/**
+ * Writes the key only if its mod revision matches. A revision of 0 requires that the key does not
+ * exist.
+ */
 function write(modRevision: number, value: string): Promise<Record<string, unknown>> {
   return call('KV/Txn', {
     compare: [{ key: POD, target: 2, mod_revision: modRevision }],

@@ -15,7 +15,7 @@ const REPEATED = ['1', '4']
 const key = text('k')
 const leader = { name: text('n'), key, rev: 1, lease: 1 }
 
-/** Requests that need the cluster, and therefore wait while the node holds them. */
+/** Requests that go through Raft, so they block while the fake node is paused. */
 const WRITES: Record<string, object> = {
   'KV/Put': { key },
   'KV/DeleteRange': { key },

@@ -3,7 +3,7 @@ import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, type Lease } from 'e
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type Harness, startHarness } from './harness.ts'
 
-/** Real time that a test can advance. */
+/** A real-time clock that the test can also move forward. */
 function jumpingTime(): Environment & { jump(ms: number): void } {
   const system = systemEnvironment()
   let ahead = 0

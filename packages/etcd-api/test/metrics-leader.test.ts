@@ -14,7 +14,7 @@ beforeEach(async () => {
   time = stagedTime()
   harness = await startHarness({
     environment: time,
-    // No member has published its attributes.
+    // Disable the quorum check, which would treat these fake members as not started.
     cluster: { id: CLUSTER_ID, strictReconfigCheck: false },
   })
 })

@@ -51,7 +51,10 @@ etcd_debugging_mvcc_watcher_total + etcd_debugging_mvcc_watch_stream_total
 etcd_debugging_mvcc_keys_total
 `
 
-/** The metrics that etcd 3.6 has tests for, and its debugging metrics since 3.4. */
+/**
+ * The metrics that etcd 3.6 checks in its own tests, plus the debugging metrics that etcd has
+ * exported since 3.4.
+ */
 const OF_3_6 = `
 etcd_cluster_version etcd_disk_backend_commit_duration_seconds
 etcd_disk_backend_defrag_duration_seconds etcd_disk_backend_snapshot_duration_seconds

@@ -48,7 +48,10 @@ test.each(Array.from({ length: 30 }, (_, seed) => seed))(
     const anyLease = (): number => LEASES[dice(LEASES.length)] ?? 1
     const waiting = new Map<AbortController, number>()
     const owners: QueueEntry[] = []
-    /** Leases that were revoked, or whose key was deleted: their entries may be gone. */
+    /**
+     * Leases that may no longer have a queue entry, because the lease was revoked or its key was
+     * deleted.
+     */
     const lost = new Set<number>()
     let isHeld = false
 

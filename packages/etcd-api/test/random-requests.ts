@@ -42,11 +42,11 @@ const EXTREMES = [
 ] as const
 
 export interface Requests {
-  /** The next request, for a store near this revision. */
+  /** Generates the next request, given the store's approximate current revision. */
   next(revision: number): Step
 }
 
-/** The requests of a sequence; `isWatching` includes watch streams. */
+/** Creates a random request generator. Watch requests are included if `isWatching` is true. */
 export function randomRequests(random: Random, isWatching: boolean): Requests {
   const kinds: readonly (readonly [weight: number, make: (revision: number) => Step])[] = [
     [8, () => call('KV/Put', put(random))],
@@ -167,7 +167,8 @@ function compare(random: Random, revision: number): object {
 
 function compaction(random: Random, revision: number): object {
   const near = chance(random, 3) ? revision - random(12) : revisionNear(random, revision)
-  // Until etcd 3.4 has finished a compaction, its hashes include compacted data.
+  // Wait for the compaction to finish. Until then, etcd 3.4 includes the compacted data in its
+  // hashes.
   return { revision: near, physical: true }
 }
 

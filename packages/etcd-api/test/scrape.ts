@@ -1,7 +1,7 @@
 /** Reads a member's Prometheus metrics. */
 import { http } from './http-client.ts'
 
-/** All samples by name and labels, which are sorted. */
+/** Sample values, keyed by metric name and sorted labels. */
 export type Samples = ReadonlyMap<string, number>
 
 export function samplesOf(body: string): Samples {

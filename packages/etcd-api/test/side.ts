@@ -239,7 +239,10 @@ function comparable(method: string, answer: unknown): unknown {
   return { ...same, TTL: isRecent ? 'nearly all' : TTL, keys: keys?.toSorted() }
 }
 
-/** Bytes as Latin-1 and 64-bit integers in decimal, without loss. */
+/**
+ * Converts a value losslessly for comparison: bytes become Latin-1 strings, and 64-bit integers
+ * become decimal strings.
+ */
 export function exact(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(exact)
   if (value instanceof Uint8Array) return `${value.length}:${Buffer.from(value).toString('latin1')}`

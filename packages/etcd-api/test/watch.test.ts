@@ -9,7 +9,10 @@ let harness: Harness
 let stream: RawDuplex
 let time: StagedTime
 
-/** A server whose timers and event loop turns the test controls, with a watch stream. */
+/**
+ * Starts a server and opens a watch stream. The test controls the server's timers and scheduled
+ * tasks.
+ */
 async function start(options: Partial<EtcdServerOptions> = {}): Promise<void> {
   time = stagedTime()
   harness = await startHarness({ environment: time, shutdownTimeoutMs: 1, ...options })
@@ -29,7 +32,7 @@ async function stop(): Promise<void> {
 beforeEach(() => start())
 afterEach(stop)
 
-/** The header that the server sends: its ids, and the revision unless it is 0. */
+/** Builds the expected response header. A revision of 0 is omitted. */
 const header = (revision: number): object => ({
   cluster_id: expect.anything(),
   member_id: expect.anything(),

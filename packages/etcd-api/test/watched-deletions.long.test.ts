@@ -8,7 +8,7 @@ import * as encoding from '../src/protocol/key-value-encoding.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, startHarness, text } from './harness.ts'
 
-/** Pairs that were encoded. */
+/** The number of key-value pairs encoded so far. */
 let pairsMade = 0
 beforeAll(() => {
   const { encodeEvents } = encoding

@@ -20,7 +20,10 @@ afterAll(() => harness[Symbol.asyncDispose]())
 const open = (path: string, options?: WebSocketOptions): Promise<WebSocketClient> =>
   webSocket(harness.address, path, options)
 const creating = (key: string): string => JSON.stringify({ create_request: { key: base64(key) } })
-/** Messages are separated by a line break, which a JSON string cannot contain. */
+/**
+ * Splits the JSON outside any string, because the server inserts a line break between WebSocket
+ * messages.
+ */
 const halves = (text: string): [string, string] => {
   const at = text.indexOf(':') + 1
   return [text.slice(0, at), text.slice(at)]

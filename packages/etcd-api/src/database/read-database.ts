@@ -47,7 +47,7 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       users: await all(readEntries(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
     },
     alarms: (await all(readEntries(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
-    // Coracle snapshots have an empty members bucket.
+    // Only etcd fills the `members` bucket. Coracle leaves it empty in its snapshots.
     isFromEtcd: (await smallBucket(buckets, 'members')).size > 0,
     async leases() {
       const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>

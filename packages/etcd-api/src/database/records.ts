@@ -54,7 +54,10 @@ const DELETED = {
   lease: 0n,
 }
 
-/** etcd has no renewal counter, so the caller supplies any unique number as `renewal`. */
+/**
+ * Decodes a lease. etcd does not store Coracle's renewal counter, so the caller must pass a unique
+ * number as `renewal`.
+ */
 export function decodeLease(value: Uint8Array, renewal: number): Lease {
   const { ID, TTL, RemainingTTL } = codecOf('leasepb.Lease').decode(value)
   const ttl = Math.max(toSafeInteger(TTL), 1)

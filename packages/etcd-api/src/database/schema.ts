@@ -53,7 +53,10 @@ export function encodeNumber(value: number): Uint8Array {
   return bytes
 }
 
-/** Requires a zero-filled buffer. Faster than allocating a DataView per key. */
+/**
+ * Writes a big-endian u64 into a zero-filled buffer. This is faster than allocating a DataView for
+ * each key.
+ */
 function writeNumber(bytes: Uint8Array, start: number, value: number): void {
   for (let at = start + 7, rest = value; rest > 0; at--, rest = Math.floor(rest / 256))
     bytes[at] = rest

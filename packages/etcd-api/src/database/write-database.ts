@@ -112,8 +112,9 @@ const BUCKETS: readonly BucketName[] = [
 ]
 
 /**
- * Omits the members, which a restore recreates. Also omits the cluster version, which etcd sets at
- * startup and which would prevent an older etcd from starting.
+ * Builds the small buckets. The member list is omitted, because a restore recreates it. The cluster
+ * version is omitted, because it would prevent an older etcd from starting; etcd sets it at
+ * startup.
  */
 function smallBuckets(
   contents: KvContents,

@@ -49,7 +49,10 @@ export interface ClusteredServerOptions<Started extends StartedMember>
   ) => Promise<Started>
 }
 
-/** For `@coracle/embedded`, which disposes the state machine after the server. */
+/**
+ * The member components that `@coracle/embedded` supplies. That package disposes the state machine
+ * after closing the server.
+ */
 type MemberParts = Pick<
   EtcdServerOptions,
   'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'

@@ -35,7 +35,10 @@ type GroupOptions = EmbeddedOptions & { readonly environment: Environment }
 const TICK_MS = 20
 const SETTLE_TICKS = 100 * ELECTION_TICKS
 
-/** Operations are serialized, and each resolves once leadership is stable. */
+/**
+ * Manages the members of an embedded cluster. Operations run one at a time, and each waits until
+ * leadership is stable.
+ */
 export class MemberGroup {
   readonly slots: readonly GroupSlot[]
   readonly #options: GroupOptions

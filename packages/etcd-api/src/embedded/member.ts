@@ -104,7 +104,9 @@ export function toClientUrls({ server }: Member): readonly string[] {
   )
 }
 
-/** Publishes name and client URLs for the member list. Resolves when a leader has committed them. */
+/**
+ * Adds the member's name and client URLs to the member list. Resolves once the update is committed.
+ */
 export async function publish(member: Member, name: string): Promise<void> {
   const request = { id: member.node.id, name, clientUrls: toClientUrls(member) }
   await member.node.propose(encodeCommand({ type: 'publish-member', request }))

@@ -1,6 +1,6 @@
 /** Pre-encoded messages. */
 
-/** The bytes of a message, or the parts to concatenate. Parts can be shared between messages. */
+/** A serialized message, as one buffer or a list of chunks. Several messages can share a chunk. */
 export type Encoded = Uint8Array | readonly Uint8Array[]
 
 /** Whether the message is already serialized to bytes. */

@@ -4,7 +4,10 @@
  */
 import type { KeyValue, Pairs, WatchEvent } from '@coracle/kv-state-machine'
 
-/** The encoded size of an element: tag, length and pair. */
+/**
+ * Returns the encoded size of a key-value pair in a repeated field, including the tag and length
+ * prefix.
+ */
 export function elementBytes(pair: KeyValue, tag: number): number {
   const bytes = pairBytes(pair)
   return varintBytes(tag) + varintBytes(bytes) + bytes

@@ -56,7 +56,10 @@ export class LongResponse {
     Object.defineProperty(this, list.name, { enumerable: true, get })
   }
 
-  /** The parts that a transport encodes. */
+  /**
+   * Exposes the message type, the large repeated field and the other fields, so that a transport
+   * can encode them separately.
+   */
   get parts(): { readonly type: string; readonly rest: object; readonly list: LongList } {
     return { type: this.#type, rest: this.#rest, list: this.#list }
   }

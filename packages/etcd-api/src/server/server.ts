@@ -111,7 +111,8 @@ export interface RunningEtcdServer extends EtcdServer {
    */
   readonly carrier: Carrier
   /**
-   * Marks the initial sync as complete. Call after this member applies one of its own proposals.
+   * Marks this member as caught up with the leader. Call it after the member has applied one of its
+   * own proposals.
    *
    * @internal
    */
@@ -156,7 +157,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const scheduler = taskScheduler(environment)
   const gateway = options.jsonGateway === false ? null : createGateway(services, resolved)
   const http = httpServer({ ...options, gateway, endpoints })
-  // Probes and scrapers use any address of the member, so the host whitelist does not apply.
+  // The host whitelist does not apply to the metrics port, because health probes and scrapers may
+  // use any of the member's addresses.
   const { corsOrigins = [], browserHosts = ['*'] } = options
   const endpointsOnly = httpServer({ corsOrigins, browserHosts, gateway: null, endpoints })
   const limits = grpcLimits(options, resolved)

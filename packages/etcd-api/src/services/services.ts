@@ -56,7 +56,7 @@ export interface EtcdServices extends AsyncDisposable {
   readonly rpcs: ReadonlyMap<string, Rpc>
   /** Non-gateway HTTP endpoints, keyed by path. */
   readonly endpoints: ReadonlyMap<string, Endpoint>
-  /** Message bytes, to be updated by the transports. */
+  /** Counters for bytes sent and received. The transports update them. */
   readonly traffic: Traffic
   /** Executes a call that a follower forwarded to this member as the leader. Never rejects. */
   answerForwarded(path: string, request: Uint8Array): Promise<ForwardedAnswer>

@@ -18,8 +18,8 @@ export interface JsonLimits {
   /** Maximum nesting depth of objects and arrays. */
   readonly maxDepth: number
   /**
-   * Maximum number of containers and comma-separated elements, both per top-level value and per
-   * chunk.
+   * Maximum number of objects, arrays and elements. The limit applies to each top-level value and
+   * to each input chunk.
    */
   readonly maxValues: number
 }

@@ -82,7 +82,7 @@ export function httpServer(options: HttpServerOptions): HttpServer {
   }
 }
 
-/** A request target that is not a URL matches no path. */
+/** Parses the request URL. An invalid URL results in a path that matches no route. */
 function parseUrl({ url = '/' }: HttpRequest): URL {
   const base = 'http://localhost'
   return URL.canParse(url, base) ? new URL(url, base) : new URL(base)

@@ -44,8 +44,8 @@ export function releasedClient(
 }
 
 /**
- * Strips option names that the client would reject, to support calls like
- * `lease(session.ttl, session)`.
+ * Removes properties that the client would reject as options. Existing callers pass objects with
+ * extra properties, as in `lease(session.ttl, session)`.
  */
 function stripRejectedOptions<Options extends CallOptions>(options?: Options): Options | undefined {
   const given = Object.entries(options ?? {})

@@ -40,8 +40,8 @@ export type Rule =
   /** Checked before the method runs. */
   | { readonly when: 'before'; readonly check: Check }
   /**
-   * Checked before the read, and retried if users or roles changed concurrently. Writes are never
-   * retried, because they are checked at apply time.
+   * Checked before a read. If users or roles change concurrently, the check and the read are
+   * repeated. Writes are checked when they are applied instead, and are never repeated.
    */
   | {
       readonly when: 'reading'
@@ -138,7 +138,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     ),
     Report: user,
     Limits: user,
-    // Requires root, because it exposes all users' keys and clients.
+    // Requires root, because the response reveals the keys and client addresses of all users.
     Activity: root,
     MoveLeader: root,
   },

@@ -82,7 +82,8 @@ class SimpleTokens implements Tokens, AuthObserver {
     this.#startIndex = node.status().lastIndex
     node.read().then(
       () => this.#caughtUp(),
-      // On failure, the first call with an unknown token retries the read barrier.
+      // Safe to ignore: the next call with an unknown token tries again to catch up with the
+      // leader.
       () => {},
     )
     this.#undo = [

@@ -9,8 +9,9 @@ export interface Tokens extends Disposable {
    */
   identify(token: string, call: Call): Identity | null | Promise<Identity | null>
   /**
-   * Issues a token for a user whose password was verified at this auth revision. Null if users or
-   * roles have changed since: the password must then be verified again.
+   * Issues a token for a user whose password was verified at the given auth revision. Returns null
+   * if users or roles have changed since then, in which case the caller must verify the password
+   * again.
    */
   issue(user: string, revision: number, call: Cancellable): Promise<string | null>
 }

@@ -170,7 +170,7 @@ function change<Request>(
   }
 }
 
-/** Linearizable, as in etcd, which replicates these reads through the log. */
+/** Defines a method that reads users or roles. As in etcd, the read is linearizable. */
 function read<Request, Response>(
   context: ServiceContext,
   answer: (header: wire.ResponseHeader, request: Request) => Response,
@@ -197,8 +197,8 @@ function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
 }
 
 /**
- * The password is compared on this member and never leaves it; the token is issued through the log.
- * If users or roles changed in between, the password is checked again.
+ * Verifies the password locally, without replicating it, and then issues a token through the Raft
+ * log. If users or roles change between these steps, the password is verified again.
  */
 function authenticate(context: ServiceContext, passwordHashes: Passwords) {
   const { stateMachine } = context.options

@@ -16,7 +16,7 @@ import { memberId, nodeIdOf } from '../../protocol/ids.ts'
 import { isMarkedForPromotion, markForPromotion } from './auto-promotion.ts'
 import { type QuorumCheck, quorumCheck, NEW_MEMBER } from './quorum-check.ts'
 
-/** How a member is added. */
+/** The role in which a new member joins the cluster. */
 export type Admission = 'voter' | 'learner' | 'learner until ready'
 
 /** Each method resolves with the committed membership and rejects with an EtcdError or RaftError. */
@@ -152,10 +152,9 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * As in etcd, resolves once a majority of the old voters has persisted the change, which
-   * guarantees that future leaders have it. Waiting for commit could deadlock: the new
-   * configuration applies immediately (§6), and the new voter is usually started only after this
-   * response.
+   * As in etcd, resolves once a majority of the old voters has persisted the change, so that every
+   * future leader has it. Waiting for the commit could deadlock. The new voter counts towards the
+   * quorum immediately (§6), but operators usually start it only after this call returns.
    */
   #persistedByOldQuorum(before: NodeStatus, changed: Promise<Membership>): Promise<Membership> {
     const { node, environment } = this.#context.options

@@ -63,7 +63,7 @@ async function campaign(
   const { name, lease, value } = request
   const entry = await queue.join(name, lease, value, call)
   const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease }
-  // A client that campaigns again with the same lease may have a new value.
+  // If the client is already a candidate with this lease, update its value.
   if (!sameBytes(entry.value, value)) await proclaim(kv, leader, value, call)
   if ((await queue.untilOwner(entry, call)) === null) throw errors.electionNotLeader
   return { header: entry.header, leader }

@@ -133,7 +133,10 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
   }
 }
 
-/** Also returns if the events were compacted; the caller then reads the queue again. */
+/**
+ * Waits until the key is deleted. Also returns if the watched revision was compacted, in which case
+ * the caller reads the queue again.
+ */
 async function untilDeleted(
   context: ServiceContext,
   call: Call,

@@ -12,9 +12,9 @@ import { outcome } from '../call/outcome.ts'
 import { alarmTo, alarmTypeFrom } from '../../protocol/alarm.ts'
 
 /**
- * Listing is linearizable, because `etcdctl endpoint health` uses it as a quorum check. Raising and
- * clearing affect exactly one alarm, with no wildcard. As in etcd, the member id defaults to 0 and
- * need not exist.
+ * Lists, raises or clears alarms. Listing is linearizable, because `etcdctl endpoint health` uses
+ * it as a quorum check. A raise or clear request affects exactly one alarm. As in etcd, the member
+ * id defaults to 0 and is not validated.
  */
 export async function handleAlarm(
   context: ServiceContext,

@@ -1,7 +1,7 @@
 /**
- * Defines the methods of a service, and the interceptors of every call: initial sync, learner, leader
- * and authorization checks. A service is a plain object of handlers, which take a decoded request and
- * return a response or a promise of one. Any transport can call the resulting {@link Rpc}.
+ * Method definitions and the interceptors that run before every call. A service is a plain object
+ * of handlers, each of which takes a decoded request and returns a response. Wrapping a handler in
+ * the interceptors produces an {@link Rpc} that any transport can call.
  */
 import type { MethodSchema } from '@coracle/etcd-protocol'
 import { type Rule, findRule } from '../access/method-permissions.ts'
@@ -49,7 +49,7 @@ export type Method =
     }
   | { readonly kind: 'duplex'; readonly handle: DuplexHandler<never, never> }
 
-/** Whether a learner serves this request; as in etcd, learners serve very few. */
+/** Returns whether a learner may serve the request. As in etcd, learners reject most requests. */
 type LearnerRule = (request: never) => boolean
 
 interface MethodOptions<Request> {

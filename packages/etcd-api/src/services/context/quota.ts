@@ -21,7 +21,8 @@ export function quota(context: ServiceContext): Quota {
   const { stateMachine, limits, isDiskFull } = context.options
   return {
     check(costBytes) {
-      // Reserve the remaining log space for elections, leases and deletes.
+      // When the disk is full, reject writes that add data. The remaining log space is reserved for
+      // elections, leases and deletes.
       if (costBytes > 0 && isDiskFull()) throw errors.noSpace
       if (costBytes === 0 || limits.quotaBackendBytes === 0) return
       if (stateMachine.sizeInUse + costBytes < limits.quotaBackendBytes) return

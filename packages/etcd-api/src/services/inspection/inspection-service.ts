@@ -29,7 +29,8 @@ interface InspectionParts {
 }
 
 /**
- * Avoids UNAVAILABLE, which would make clients fail over from the healthy member that they called.
+ * The error for an unreachable peer. The code is not UNAVAILABLE, because clients would then fail
+ * over even though this member is healthy.
  */
 const UNREACHABLE = errors.refusal(Code.FAILED_PRECONDITION, 'coracle: the member does not answer')
 const MAX_LAGGING_WATCHERS = 10

@@ -64,7 +64,10 @@ function range(
   }
 }
 
-/** Small results are synchronous, which avoids the cost of a promise. */
+/**
+ * Passes a read result to the callback. Small results are handled synchronously, to avoid the cost
+ * of a promise.
+ */
 function whenRead<Result, Answer>(
   result: Result | Promise<Result>,
   respond: (result: Result) => Answer,

@@ -20,7 +20,10 @@ export interface KeepAliveBatches extends Disposable {
  */
 const BATCH_INTERVAL_MS = 5
 const MAX_PER_ENTRY = 10_000
-/** The encoded size of a renewal, and an upper bound for the rest of the entry. */
+/**
+ * Sizes for estimating a log entry: the bytes per renewal, and an upper bound on the fixed
+ * overhead.
+ */
 const RENEWAL_BYTES = 8
 const ENTRY_OVERHEAD_BYTES = 16
 
@@ -64,7 +67,7 @@ class LeaseBatches implements KeepAliveBatches {
     })
   }
 
-  /** The timer stops when there is nothing to send. */
+  /** Sends the queued renewals, or stops the timer if there are none. */
   #flush(): void {
     if (this.#batch.length === 0) return this.#stop()
     const renewals = this.#batch

@@ -110,7 +110,7 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
   }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
     const header = context.header(context.options.stateMachine.revision)
     const TTL = await batches.renew(toBigInt(ID))
-    // Check after the renewal, when all preceding alarms have been applied.
+    // Check after the renewal is applied, so that any alarm earlier in the log has taken effect.
     checkRenewable(context.options.stateMachine)
     return { header, ID, TTL }
   }

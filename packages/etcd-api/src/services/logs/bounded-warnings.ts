@@ -1,7 +1,10 @@
 import type { SlowRequestLog } from '../options/request-logs.ts'
 import { callGuarded } from './guarded.ts'
 
-/** Slow requests come in bursts, and the first few are enough for diagnosis. */
+/**
+ * The maximum number of warnings per time window. Slow requests come in bursts, and the first few
+ * are enough for diagnosis.
+ */
 const MAX_PER_WINDOW = 10
 const WINDOW_MS = 10_000
 

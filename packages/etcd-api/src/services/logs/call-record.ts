@@ -17,7 +17,7 @@ export const CONSOLE_REMOTE = 'coracle-console-remote'
 /** Metadata key for the base64-encoded common name in the console user's certificate. */
 export const CONSOLE_CERTIFICATE = 'coracle-console-certificate'
 
-/** Enough items to identify a request while keeping the log line short. */
+/** The number of list items to log: enough to identify a request while keeping the line short. */
 export const FEW_ITEMS = 8
 
 export interface EndedCall {

@@ -18,8 +18,8 @@ const BEAT_MS = 100
 const NOTED_SHARE = 1 / 20
 
 /**
- * Methods that are expected to block. Lock and Campaign wait for other clients, and the rest may
- * poll an unreachable member.
+ * Methods that are never logged as slow. Lock and Campaign wait for other clients, and the other
+ * methods may wait for an unreachable member.
  */
 const WAITING = new Set(['Lock', 'Campaign', 'Report', 'Activity', 'Limits'])
 

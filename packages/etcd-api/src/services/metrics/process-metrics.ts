@@ -77,7 +77,7 @@ function openFiles(): number | null {
 
 function virtualMemory(): number | null {
   try {
-    // The program name before these fields is in parentheses and may contain anything (proc(5), stat).
+    // Skip the program name, which is in parentheses and may contain any character (see proc(5)).
     const fields = readFileSync('/proc/self/stat', 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')

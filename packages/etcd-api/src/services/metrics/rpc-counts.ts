@@ -23,7 +23,10 @@ export const CODES: readonly string[] = [
   'Unauthenticated',
 ]
 
-/** Plain numbers, because every call updates several of them. */
+/**
+ * Call counters for one method. They are plain numbers for speed, because every call updates
+ * several.
+ */
 export class Counts {
   started: number = 0
   received: number = 0

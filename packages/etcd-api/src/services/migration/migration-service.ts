@@ -74,7 +74,7 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   }
 }
 
-/** Uses only commands that older releases support. */
+/** Starts replicating from a source cluster, using only commands that older releases support. */
 async function follow(
   context: ServiceContext,
   { following }: wire.FollowRequest,

@@ -10,7 +10,10 @@ import * as errors from '../../protocol/errors.ts'
 /** The call is authorized already, so the command carries no identity. */
 const NO_CLIENT = { cancelled: false }
 
-/** Replicates a command of any size, and resolves with the revision after it. Rejects with an EtcdError. */
+/**
+ * Replicates a command without a size limit, and resolves with the resulting revision. Rejects with
+ * an EtcdError.
+ */
 export async function proposeMigration(
   context: ServiceContext,
   command: MigrationTransition | MigrationReplay,

@@ -47,7 +47,7 @@ export function replayStream(
   }
 }
 
-/** The encoded size of a lease, and of an event without key and value. */
+/** The estimated encoded size of one lease or one event, excluding the event's key and value. */
 const ITEM_BYTES = 16
 
 type Change = MigrationReplay['revisions'][number][number]

@@ -24,8 +24,8 @@ export class WatchMessages {
   #header: Uint8Array = new Uint8Array(0)
   #events: readonly Uint8Array[] = []
   /**
-   * Encoded events of the current revision, shared across batches. A WeakMap prevents unbounded
-   * growth on an idle store, where each new watcher loads its own copy of the events.
+   * Caches the encoded events of the current revision. On an idle store, the revision never changes
+   * and each new watcher loads its own event objects, so a regular Map would grow without bound.
    */
   #encoded = new WeakMap<WatchEvent, Uint8Array>()
   /** Cache of encoded chunks, weakly keyed by their first event. */
@@ -35,7 +35,7 @@ export class WatchMessages {
     this.#context = context
   }
 
-  /** The encoded id of a watcher, for {@link events}. */
+  /** Encodes a watch id, to be passed to {@link events}. */
   id(id: bigint): Uint8Array {
     return responses.encode({ watch_id: fromBigInt(id) })
   }

@@ -13,7 +13,10 @@ import { type WatchSession, watchSession } from './watch-session.ts'
 
 type Call = DuplexCall<wire.WatchRequest, wire.WatchResponse>
 
-/** Adds the events sent to `counts`, and keeps the open streams in `sessions`. */
+/**
+ * Creates the Watch service. It records sent events in `counts` and tracks open streams in
+ * `sessions`.
+ */
 export function watchService(
   context: ServiceContext,
   counts: EventCounts,
@@ -103,8 +106,8 @@ function pausable(call: Pick<Call, 'pause' | 'resume'>): Pausable {
 }
 
 /**
- * Passes on the requests of a stream in order, each with the result of its authorization. While an
- * authorization is pending, reading from the client is paused.
+ * Authorizes a stream's requests and delivers them in order. Reading from the client is paused
+ * while an authorization check is pending.
  */
 function inOrder(
   call: Call,

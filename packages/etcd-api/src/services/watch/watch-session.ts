@@ -1,6 +1,6 @@
 /**
- * A transport-independent watch stream. As in etcd, a watch's create response precedes its events,
- * and events precede any response that refers to them.
+ * A transport-independent watch stream. As in etcd, the create response is sent before any events,
+ * and a progress response is sent after the events that it covers.
  */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
