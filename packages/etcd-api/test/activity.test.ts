@@ -81,16 +81,20 @@ test.each([
     { client: 'c', prefix: '/users/' },
   ],
   ['clients', (i: number) => ({ client: `c${i}`, prefix: '/a/' }), { client: '' }],
-])('aggregates high-cardinality %s without evicting a busy row', (_, nameOf, sum) => {
-  const table = new LoadTable()
-  const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
-  table.add(busy)
-  for (let i = 0; i < 10_000; i++) table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
-  expect(table.rows.length).toBeLessThanOrEqual(512)
-  expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
-  expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
-  expect(table.rows).toContainEqual(busy)
-})
+])(
+  'aggregates statistics for many distinct %s without evicting the busiest entry',
+  (_, nameOf, sum) => {
+    const table = new LoadTable()
+    const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
+    table.add(busy)
+    for (let i = 0; i < 10_000; i++)
+      table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
+    expect(table.rows.length).toBeLessThanOrEqual(512)
+    expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
+    expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
+    expect(table.rows).toContainEqual(busy)
+  },
+)
 
 test('groups keys by their first three path segments', () => {
   expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(toCountedPrefix)).toEqual([

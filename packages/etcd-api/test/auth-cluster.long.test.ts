@@ -54,7 +54,7 @@ describe('authentication in a cluster', () => {
     expect(await asked).toBe('answered')
   })
 
-  test('an acknowledged change applies on all members', async () => {
+  test('an acknowledged auth change takes effect on all members', async () => {
     await start()
     const token = await tokenOf(cluster.leader.client, 'ann')
     for (const [at, { client }] of cluster.members.entries()) {

@@ -173,7 +173,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('is rejected immediately if unknown, unless its log entry is not yet applied', async () => {
+  test('is rejected immediately if unknown, unless this member has not yet applied the entry that issued it', async () => {
     const { node, tokens } = await start()
     const index = node.status().appliedIndex
     node.hold()
@@ -265,7 +265,7 @@ describe('authorization', () => {
     expect([await waiting, await streaming, await inTxn]).toEqual([DENIED, DENIED, DENIED])
   })
 
-  test('confirms a denial with a read barrier', async () => {
+  test('catches up with the leader before denying a request', async () => {
     const { tokens, node, manage } = await start()
     node.hold()
     const waiting = outcomeOf(

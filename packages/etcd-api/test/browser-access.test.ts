@@ -54,7 +54,7 @@ describe('an embedded listener with default options', () => {
     [200, 'the same origin behind a proxy', { ...FOREIGN, 'sec-fetch-site': 'same-origin' }],
     [200, 'Node behind a proxy', { host: 'db.example', 'sec-fetch-mode': 'cors' }],
     [200, 'PowerShell', { host: 'db.example', 'user-agent': 'Mozilla/5.0 PowerShell/7.4' }],
-  ])('returns %i for a POST from %s', async (status, _, headers) => {
+  ])('returns status %i for a POST from %s', async (status, _, headers) => {
     expect(await put(address, headers)).toBe(status)
   })
 
@@ -74,7 +74,7 @@ describe('an embedded listener with default options', () => {
     [421, 'a rebound name', { ...CHROMIUM, host: 'page.example' }],
     [200, 'a link', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }],
     [200, 'Prometheus', { host: 'db.example', 'user-agent': 'Prometheus/3.0.0' }],
-  ])('returns %i for a metrics request from %s', async (status, _, headers) => {
+  ])('returns status %i for a metrics request from %s', async (status, _, headers) => {
     expect((await http(address, '/metrics', { headers })).status).toBe(status)
   })
 

@@ -38,7 +38,7 @@ test.each<[Type, Type]>([
   },
 )
 
-test('does not revoke when a grant only adds access', async () => {
+test('does not revoke the old permission when the new one only adds access', async () => {
   await using harness = await withRole('read')
   await grantPrefix(harness, 'read')
   await grantPrefix(harness, 'readwrite')

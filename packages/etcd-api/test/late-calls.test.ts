@@ -153,7 +153,7 @@ describe('a cancelled write', () => {
     expect(change).toHaveBeenCalledTimes(1)
   })
 
-  test('is not proposed after the membership checks', async () => {
+  test('is not proposed if it was cancelled during the membership safety checks', async () => {
     await using harness = await startHarness()
     const { client, node } = harness
     const change = vi.spyOn(node, 'changeMembership')

@@ -211,7 +211,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(16)
   })
 
-  test('keeps leases that are renewed during the confirmation', async () => {
+  test('does not revoke leases that are renewed while it confirms its leadership', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await grant(cluster, 2, 5)

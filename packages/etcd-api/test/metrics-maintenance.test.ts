@@ -43,7 +43,7 @@ describe('maintenance', () => {
     expect(await secondsOf('etcd_disk_backend_snapshot')).toEqual([1, 0])
   })
 
-  test('concurrent defragmentations count once', async () => {
+  test('concurrent defragmentation requests are counted as one defragmentation', async () => {
     const all = [0, 1].map(() => harness.client.call('Maintenance/Defragment'))
     await expect.poll(() => valueOf('etcd_disk_defrag_inflight')).toBe(1)
     expect(await secondsOf('etcd_disk_backend_defrag')).toEqual([0, 0])
@@ -70,7 +70,7 @@ describe('maintenance', () => {
     expect(await valueOf(open)).toBe(0)
   })
 
-  test('a snapshot that is being restored is reported', async () => {
+  test('a metric reports when a snapshot restore is in progress', async () => {
     const restoring = 'etcd_server_snapshot_apply_in_progress_total'
     let proceed = (): void => {}
     const held = new Promise<void>((resolve) => {

@@ -30,7 +30,7 @@ describe('a stream with one response per request', () => {
     expect(call.ended).toBeNull()
   })
 
-  test('stops reading at the limit, and resumes below it', async () => {
+  test('stops reading requests at the in-flight limit, and resumes below it', async () => {
     const call: Call = new FakeCall()
     let release = (): void => {}
     const released = new Promise<void>((resolve) => {

@@ -84,7 +84,7 @@ describe('watch creation', () => {
     expect(await stream.next()).toEqual({ header: header(2), watch_id: 1, created: true })
   })
 
-  test('confirms and then cancels a watch on a compacted revision', async () => {
+  test('acknowledges and then cancels a watch that starts at a compacted revision', async () => {
     await put('a')
     await put('a')
     await put('a')
@@ -409,7 +409,7 @@ describe('a watch stream', () => {
     other[Symbol.dispose]()
   })
 
-  test('closes after three leaderless election timeouts if it requires a leader', async () => {
+  test('closes after three election timeouts without a leader, if the client requires one', async () => {
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })
     await create(watchA, led)
     await create(watchA)
