@@ -98,8 +98,8 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
       return { prefix, key, revision, lease: owned, isNew: succeeded, value: stored, header }
     },
     async untilOwner(entry, call) {
-      // Delete the key on cancellation only if this call created it. An existing key may belong to
-      // another call that uses the same lease and already holds the lock.
+      // Delete the key on cancellation only if this call created it or is still waiting in the
+      // queue. Otherwise, another call with the same lease may already hold the lock.
       let mayDelete = entry.isNew
       try {
         for (;;) {
