@@ -223,7 +223,7 @@ describe('Raft error mapping', () => {
     ['KV/Range', new RaftError('STOPPED', ''), 14, 'server stopped'],
     ['KV/Range', new TypeError('a defect'), 2, 'a defect'],
   ]
-  test.each(cases)('maps Raft error %s (%s)', async (method, error, code, reason) => {
+  test.each(cases)('maps a %s failure caused by %s', async (method, error, code, reason) => {
     await using harness = await staged()
     harness.node.failWith(error)
     await expect(harness.client.call(method, put)).rejects.toMatchObject(
@@ -243,7 +243,7 @@ describe('Raft error mapping', () => {
       new RaftError('OUTCOME_UNKNOWN', ''),
       'request timed out, possibly due to previous leader failure',
     ],
-  ])('maps Raft error %s after a leader change (%s)', async (method, error, reason) => {
+  ])('maps a %s failure caused by %s after a leader change', async (method, error, reason) => {
     await using harness = await staged()
     harness.node.hold()
     const answer = harness.client.call(method, put)

@@ -74,7 +74,7 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   }
 }
 
-/** Starts replicating from a source cluster, using only commands that older releases support. */
+/** Sets or clears the migration target flag, using only commands that older releases support. */
 async function follow(
   context: ServiceContext,
   { following }: wire.FollowRequest,
