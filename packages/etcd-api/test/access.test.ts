@@ -8,7 +8,10 @@ const NOBODY: Outcome = { code: 3, details: 'etcdserver: user name is empty' }
 const DENIED: Outcome = { code: 7, details: 'etcdserver: permission denied' }
 const BAD_TOKEN: Outcome = { code: 16, details: 'etcdserver: invalid auth token' }
 
-/** The expected outcomes without a token, and for `ann`. Root is always permitted. */
+/**
+ * A test case with the expected outcomes for an anonymous caller and for the user `ann`. Root is
+ * always allowed.
+ */
 type Row = readonly [method: string, request: object, nobody: Outcome, ann: Outcome]
 
 const forAnyone = (method: string, request: object = {}): Row => [
@@ -25,12 +28,14 @@ const forUsers = (method: string, request: object = {}): Row => [
 ]
 const forRoot = (method: string, request: object = {}): Row => [method, request, NOBODY, DENIED]
 
-/** Keys with read and write, read, write, and no permission for `ann`. */
+/**
+ * Keys for which the user `ann` has read-write, read-only, write-only and no access, respectively.
+ */
 const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), text('z')]
 const OPEN = Uint8Array.of(0)
 /** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */
 const [HERS, HIDDEN, BARE] = [11, 12, 13]
-/** Leases that are used only for locks and elections under `k/`, and under `z/`. */
+/** Leases for the lock and election tests: one for the prefix `k/` and one for `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
 
 const range = (key: Uint8Array, range_end?: Uint8Array): object => ({ key, range_end })
@@ -266,12 +271,15 @@ describe.each([
   ['without a token', (): string | null => null, 2],
   ['as a user with few permissions', (): string | null => guarded.tokens.ann, 3],
 ] as const)('%s', (_, token, column) => {
-  test.each(TABLE.map((row) => [...row]))('enforces permissions for %s %j', async (...row) => {
-    const [name, request] = row
-    const revision = guarded.stateMachine.auth.revision
-    expectOutcome(await ask(name, request, token()), row[column])
-    if (row[column] !== 'answered') expect(guarded.stateMachine.auth.revision).toBe(revision)
-  })
+  test.each(TABLE.map((row) => [...row]))(
+    'enforces permissions for method %s with request %j',
+    async (...row) => {
+      const [name, request] = row
+      const revision = guarded.stateMachine.auth.revision
+      expectOutcome(await ask(name, request, token()), row[column])
+      if (row[column] !== 'answered') expect(guarded.stateMachine.auth.revision).toBe(revision)
+    },
+  )
 })
 
 test('authenticates the caller before validating a large transaction', async () => {
@@ -286,7 +294,7 @@ describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
   test.each(once.map((row) => [...row]))(
-    'rejects %s %j unless the method is public',
+    'rejects method %s with request %j unless the method is public',
     async (name, request, nobody) => {
       const outcome = await ask(name, request, 'abcdefghijklmnop.1')
       expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
@@ -295,7 +303,10 @@ describe('with an invalid token', () => {
 })
 
 describe('as root', () => {
-  test.each(TABLE.map((row) => [...row]))('allows %s %j', async (name, request) => {
-    expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
-  })
+  test.each(TABLE.map((row) => [...row]))(
+    'allows method %s with request %j',
+    async (name, request) => {
+      expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
+    },
+  )
 })

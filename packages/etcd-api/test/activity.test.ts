@@ -8,7 +8,8 @@ import { stagedTime } from './staged-time.ts'
 
 function recording() {
   let draws = 0
-  // Multiples of the golden ratio are evenly spread.
+  // A deterministic replacement for random numbers. Multiples of the golden ratio, modulo 1, are
+  // evenly distributed.
   const time = { ...stagedTime(), random: () => (++draws * 0.618_033_988_7) % 1 }
   const activity = new Activity(time, ({ peer }) => peer!)
   const schema = METHODS.find(({ method }) => method === 'Put')!
@@ -57,7 +58,7 @@ test('records in-process calls but excludes the local console', async () => {
   ])
 })
 
-test('samples load, and retains load data for minutes and throughput data for an hour', async () => {
+test('keeps sampled load statistics for minutes and throughput statistics for an hour', async () => {
   const { time, activity, put } = recording()
   for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
   expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 5_000))).toEqual([
@@ -80,16 +81,20 @@ test.each([
     { client: 'c', prefix: '/users/' },
   ],
   ['clients', (i: number) => ({ client: `c${i}`, prefix: '/a/' }), { client: '' }],
-])('aggregates high-cardinality %s without evicting a busy row', (_, nameOf, sum) => {
-  const table = new LoadTable()
-  const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
-  table.add(busy)
-  for (let i = 0; i < 10_000; i++) table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
-  expect(table.rows.length).toBeLessThanOrEqual(512)
-  expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
-  expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
-  expect(table.rows).toContainEqual(busy)
-})
+])(
+  'aggregates statistics for many distinct %s without evicting the busiest entry',
+  (_, nameOf, sum) => {
+    const table = new LoadTable()
+    const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
+    table.add(busy)
+    for (let i = 0; i < 10_000; i++)
+      table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
+    expect(table.rows.length).toBeLessThanOrEqual(512)
+    expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
+    expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
+    expect(table.rows).toContainEqual(busy)
+  },
+)
 
 test('groups keys by their first three path segments', () => {
   expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(toCountedPrefix)).toEqual([

@@ -54,7 +54,7 @@ describe('an embedded listener with default options', () => {
     [200, 'the same origin behind a proxy', { ...FOREIGN, 'sec-fetch-site': 'same-origin' }],
     [200, 'Node behind a proxy', { host: 'db.example', 'sec-fetch-mode': 'cors' }],
     [200, 'PowerShell', { host: 'db.example', 'user-agent': 'Mozilla/5.0 PowerShell/7.4' }],
-  ])('returns %i for a POST from %s', async (status, _, headers) => {
+  ])('returns status %i for a POST from %s', async (status, _, headers) => {
     expect(await put(address, headers)).toBe(status)
   })
 
@@ -74,7 +74,7 @@ describe('an embedded listener with default options', () => {
     [421, 'a rebound name', { ...CHROMIUM, host: 'page.example' }],
     [200, 'a link', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }],
     [200, 'Prometheus', { host: 'db.example', 'user-agent': 'Prometheus/3.0.0' }],
-  ])('returns %i for a metrics request from %s', async (status, _, headers) => {
+  ])('returns status %i for a metrics request from %s', async (status, _, headers) => {
     expect((await http(address, '/metrics', { headers })).status).toBe(status)
   })
 
@@ -92,7 +92,7 @@ test.each([
   [{ hostWhitelist: ['127.0.0.1', 'page.example'] }, 403, 200],
   [{ hostWhitelist: ['*'] }, 403, 200],
 ])(
-  'with options %j, returns %i for a foreign origin and %i for a custom host name',
+  'with options %j, returns status %i for a cross-origin request and status %i for a custom host name',
   async (options, foreign, named) => {
     await using server = await startServer({ listen, ...options })
     expect(await put(server.addresses[0]!, FOREIGN)).toBe(foreign)
@@ -124,7 +124,7 @@ describe('etcdServer', () => {
     expect(metrics.status).toBe(403)
   })
 
-  test('checks the host for onHttp, and leaves the origin to the handler', async () => {
+  test('checks the Host header but not the Origin header before calling onHttp', async () => {
     await using harness = await startHarness({
       corsOrigins: ['self'],
       browserHosts: [],

@@ -1,6 +1,6 @@
 /**
- * A cluster without Raft in virtual time: all members apply one log, and the test chooses the leader.
- * Each member has the real lease service.
+ * A fake cluster that runs the real lease service in virtual time. Instead of using Raft, all
+ * members share one log, and the test chooses the leader.
  */
 import { kvStateMachine, type KvResult, type KvStateMachine } from '@coracle/kv-state-machine'
 import {
@@ -27,11 +27,14 @@ export interface FakeCluster extends AsyncDisposable {
   elect(id: string | null): void
   /** Advances the time and runs all timers that are due. */
   pass(ms: number): Promise<void>
-  /** Simulates a pause: no timer runs until it is over. */
+  /** Simulates a process pause of `ms` milliseconds, during which no timers fire. */
   freeze(ms: number): Promise<void>
-  /** Advances the clock without running timers until the next advance. */
+  /**
+   * Advances the clock without firing timers. Overdue timers fire the next time that the clock
+   * advances.
+   */
   jump(ms: number): void
-  /** Holds proposals until they are released. */
+  /** Blocks proposals until `release` is called. */
   hold(): void
   release(): Promise<void>
   /** All proposals fail with this error; null resets it. */
@@ -47,7 +50,7 @@ export interface FakeMember {
   renew(id: number): Promise<number>
   /** Makes read barriers fail or wait. */
   onRead: (() => Promise<void>) | null
-  /** A member that has not noticed the new leader. */
+  /** Whether this member is unaware of the latest leader change. */
   isStale: boolean
 }
 
@@ -127,7 +130,9 @@ class Cluster implements FakeCluster {
     await settle()
   }
 
-  /** A leader change drops held proposals. Only uncancelled proposals are retried. */
+  /**
+   * Blocked proposals are dropped on a leader change, and then retried unless they were cancelled.
+   */
   async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
     const { term } = this
     this.inFlight += 1
@@ -266,7 +271,7 @@ class Member implements FakeMember, AsyncDisposable {
     return (await method.handle(asked, { cancelled: false } as never)) as Record<string, unknown>
   }
 
-  /** A single request on its own stream. */
+  /** Sends one keep-alive request on a new stream. */
   async renew(id: number): Promise<number> {
     const method = this.#service.methods['LeaseKeepAlive']
     if (method?.kind !== 'duplex') throw new Error('no stream')

@@ -5,7 +5,10 @@ import { type Harness, startHarness, text } from './harness.ts'
 const TYPES = ['read', 'write', 'readwrite'] as const
 type Type = (typeof TYPES)[number]
 
-/** The role may read the key `app`, and has a permission of this type for the prefix. */
+/**
+ * Starts a server with a role that can read the key `app` and has `type` access to the prefix
+ * `app`.
+ */
 async function withRole(type: Type): Promise<Harness> {
   const harness = await startHarness()
   await harness.client.call('Auth/RoleAdd', { name: 'r' })
@@ -26,13 +29,16 @@ test.each<[Type, Type]>([
   ['readwrite', 'read'],
   ['readwrite', 'write'],
   ['write', 'read'],
-])('replaces %s with %s when another permission has the same start key', async (before, after) => {
-  await using harness = await withRole(before)
-  await grantPrefix(harness, after)
-  expect(typesOf(harness.stateMachine)).toEqual(['read', after])
-})
+])(
+  'changes a permission from %s to %s when another permission has the same start key',
+  async (before, after) => {
+    await using harness = await withRole(before)
+    await grantPrefix(harness, after)
+    expect(typesOf(harness.stateMachine)).toEqual(['read', after])
+  },
+)
 
-test('does not revoke when a grant only adds access', async () => {
+test('does not revoke the old permission when the new one only adds access', async () => {
   await using harness = await withRole('read')
   await grantPrefix(harness, 'read')
   await grantPrefix(harness, 'readwrite')

@@ -10,7 +10,7 @@ import { RaftError } from '@coracle/raft-core'
 import { fakeCluster, type FakeCluster } from './fake-cluster.ts'
 import { text } from './harness.ts'
 
-/** The leader checks five times per second. */
+/** The interval at which the leader checks for expired leases. */
 const LOOK_MS = 200
 const ELECTION_MS = 1_000
 
@@ -20,7 +20,7 @@ async function led(ids: readonly string[] = ['a', 'b', 'c']): Promise<FakeCluste
   return cluster
 }
 
-/** Grants a lease and attaches a key with its id. */
+/** Grants a lease and attaches a key that is named after the lease id. */
 async function grant(cluster: FakeCluster, id: number, ttl: number, by = 'a'): Promise<void> {
   await cluster.member(by).lease('LeaseGrant', { ID: id, TTL: ttl })
 }
@@ -211,7 +211,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(16)
   })
 
-  test('keeps leases that are renewed during the confirmation', async () => {
+  test('does not revoke leases that are renewed while it confirms its leadership', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await grant(cluster, 2, 5)
@@ -233,7 +233,7 @@ describe('a leader that was paused', () => {
     old.isStale = true
     cluster.hold()
     await cluster.pass(5_000 + LOOK_MS)
-    // Its revocation is pending, and a renewal is applied first.
+    // The old leader's revoke command is still pending, so the renewal is applied first.
     expect(countOf(cluster, 'lease-revoke')).toBe(0)
     const { stateMachine } = old
     for (const id of ['a', 'b', 'c']) {

@@ -145,7 +145,7 @@ describe('requests without a response from the cluster', () => {
     expect(harness.node.held).toBe(0)
   })
 
-  test('a single linearizable range makes a transaction wait', async () => {
+  test('a transaction waits for a quorum if any of its reads is linearizable', async () => {
     await using harness = await staged()
     harness.node.hold()
     const success = [{ request_range: { ...range, serializable: true } }]
@@ -223,7 +223,7 @@ describe('Raft error mapping', () => {
     ['KV/Range', new RaftError('STOPPED', ''), 14, 'server stopped'],
     ['KV/Range', new TypeError('a defect'), 2, 'a defect'],
   ]
-  test.each(cases)('%s, %s', async (method, error, code, reason) => {
+  test.each(cases)('maps a %s failure caused by %s', async (method, error, code, reason) => {
     await using harness = await staged()
     harness.node.failWith(error)
     await expect(harness.client.call(method, put)).rejects.toMatchObject(
@@ -243,7 +243,7 @@ describe('Raft error mapping', () => {
       new RaftError('OUTCOME_UNKNOWN', ''),
       'request timed out, possibly due to previous leader failure',
     ],
-  ])('%s after the leader changed, %s', async (method, error, reason) => {
+  ])('maps a %s failure caused by %s after a leader change', async (method, error, reason) => {
     await using harness = await staged()
     harness.node.hold()
     const answer = harness.client.call(method, put)
@@ -254,7 +254,7 @@ describe('Raft error mapping', () => {
     await expect(answer).rejects.toMatchObject(refused(14, `etcdserver: ${reason}`))
   })
 
-  test('a proposal that was dropped without a leader times out', async () => {
+  test('reports a timeout for a proposal that is dropped while there is no leader', async () => {
     await using harness = await staged()
     harness.node.changeStatus({ leader: null })
     harness.node.failWith(new RaftError('PROPOSAL_DROPPED', 'no leader'))

@@ -9,7 +9,10 @@ let harness: Harness
 let stream: RawDuplex
 let time: StagedTime
 
-/** A server whose timers and event loop turns the test controls, with a watch stream. */
+/**
+ * Starts a server and opens a watch stream. The test controls the server's timers and scheduled
+ * tasks.
+ */
 async function start(options: Partial<EtcdServerOptions> = {}): Promise<void> {
   time = stagedTime()
   harness = await startHarness({ environment: time, shutdownTimeoutMs: 1, ...options })
@@ -29,7 +32,7 @@ async function stop(): Promise<void> {
 beforeEach(() => start())
 afterEach(stop)
 
-/** The header that the server sends: its ids, and the revision unless it is 0. */
+/** Builds the expected response header. A revision of 0 is omitted. */
 const header = (revision: number): object => ({
   cluster_id: expect.anything(),
   member_id: expect.anything(),
@@ -81,7 +84,7 @@ describe('watch creation', () => {
     expect(await stream.next()).toEqual({ header: header(2), watch_id: 1, created: true })
   })
 
-  test('confirms and then cancels a watch on a compacted revision', async () => {
+  test('acknowledges and then cancels a watch that starts at a compacted revision', async () => {
     await put('a')
     await put('a')
     await put('a')
@@ -406,7 +409,7 @@ describe('a watch stream', () => {
     other[Symbol.dispose]()
   })
 
-  test('closes after three leaderless election timeouts if it requires a leader', async () => {
+  test('closes after three election timeouts without a leader, if the client requires one', async () => {
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })
     await create(watchA, led)
     await create(watchA)

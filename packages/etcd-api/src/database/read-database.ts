@@ -47,13 +47,13 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       users: await all(readEntries(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
     },
     alarms: (await all(readEntries(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
-    // Coracle snapshots have an empty members bucket.
+    // Only etcd fills the `members` bucket. Coracle leaves it empty in its snapshots.
     isFromEtcd: (await smallBucket(buckets, 'members')).size > 0,
     async leases() {
       const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),
       )
-      // The bucket is in unsigned order, but lease ids are signed.
+      // Sort again, because the file orders lease ids as unsigned numbers, but they are signed.
       return leases.sort((a, b) => (a.id < b.id ? -1 : 1))
     },
     changes: () => changesIn(keys),

@@ -54,7 +54,10 @@ const DELETED = {
   lease: 0n,
 }
 
-/** etcd has no renewal counter, so the caller supplies any unique number as `renewal`. */
+/**
+ * Decodes a lease. etcd does not store Coracle's renewal counter, so the caller must pass a unique
+ * number as `renewal`.
+ */
 export function decodeLease(value: Uint8Array, renewal: number): Lease {
   const { ID, TTL, RemainingTTL } = codecOf('leasepb.Lease').decode(value)
   const ttl = Math.max(toSafeInteger(TTL), 1)
@@ -107,7 +110,10 @@ export function decodeAlarm(key: Uint8Array): readonly Alarm[] {
   return alarm === null ? [] : [alarm]
 }
 
-/** Normalizes the empty start key that `--prefix ''` produced up to etcd 3.5. */
+/**
+ * Up to etcd 3.5, `--prefix ''` stored a permission with an empty start key. Converts such a
+ * permission to the current form.
+ */
 function withKey(permission: wire.Permission): wire.Permission {
   return permission.key.length > 0 ? permission : { ...permission, key: Uint8Array.of(0) }
 }

@@ -10,7 +10,7 @@ import { keyValue } from './key-value.ts'
 /** Responses within these limits are encoded synchronously. */
 const MAX_SHORT_PAIRS = 1_000
 const MAX_SHORT_BYTES = 128 * 1024
-/** Pairs to process before yielding to the event loop. */
+/** The number of key-value pairs to process before yielding to the event loop. */
 export const PAIRS_PER_TURN = 2_000
 
 export function isShort(pairs: Pairs): pairs is readonly KeyValue[] {
@@ -56,7 +56,10 @@ export class LongResponse {
     Object.defineProperty(this, list.name, { enumerable: true, get })
   }
 
-  /** The parts that a transport encodes. */
+  /**
+   * Exposes the message type, the large repeated field and the other fields, so that a transport
+   * can encode them separately.
+   */
   get parts(): { readonly type: string; readonly rest: object; readonly list: LongList } {
     return { type: this.#type, rest: this.#rest, list: this.#list }
   }

@@ -49,8 +49,8 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
         return { header, enabled, authRevision: revision }
       }),
     ),
-    // Skip the usual initial sync wait. The handler has its own read barrier, whose errors
-    // `retryable` translates.
+    // No need to wait for the initial sync, because the handler itself waits until this member has
+    // caught up. This also lets `retryable` convert a failure of that wait.
     Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
       beforeInitialSync: true,
     }),
@@ -170,7 +170,7 @@ function change<Request>(
   }
 }
 
-/** Linearizable, as in etcd, which replicates these reads through the log. */
+/** Defines a method that reads users or roles. As in etcd, the read is linearizable. */
 function read<Request, Response>(
   context: ServiceContext,
   answer: (header: wire.ResponseHeader, request: Request) => Response,
@@ -197,8 +197,8 @@ function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
 }
 
 /**
- * The password is compared on this member and never leaves it; the token is issued through the log.
- * If users or roles changed in between, the password is checked again.
+ * Verifies the password locally, without replicating it, and then issues a token through the Raft
+ * log. If users or roles change between these steps, the password is verified again.
  */
 function authenticate(context: ServiceContext, passwordHashes: Passwords) {
   const { stateMachine } = context.options

@@ -16,7 +16,7 @@ import { memberId, nodeIdOf } from '../../protocol/ids.ts'
 import { isMarkedForPromotion, markForPromotion } from './auto-promotion.ts'
 import { type QuorumCheck, quorumCheck, NEW_MEMBER } from './quorum-check.ts'
 
-/** How a member is added. */
+/** The role in which a new member joins the cluster. */
 export type Admission = 'voter' | 'learner' | 'learner until ready'
 
 /** Each method resolves with the committed membership and rejects with an EtcdError or RaftError. */
@@ -31,8 +31,8 @@ interface MemberChanges {
 }
 
 /**
- * Binds membership operations to a call, so that nothing is proposed if the client cancels during
- * the checks.
+ * Creates the membership operations for one call. If the client cancels during the safety checks,
+ * no change is proposed.
  */
 export type MemberChangesFor = (isWanted: () => boolean) => MemberChanges
 
@@ -136,7 +136,10 @@ class Changes implements MemberChanges {
     }
   }
 
-  /** Polls the local log for the outcome, for a leader that was deposed or removed itself. */
+  /**
+   * Polls the local log to find out whether the change took effect. Used when this member lost
+   * leadership or removed itself.
+   */
   async #awaitOutcome(change: MembershipChange, error: RaftError): Promise<Membership> {
     const { node, environment, electionTimeoutMs } = this.#context.options
     const deadline = environment.now() + 2 * electionTimeoutMs
@@ -149,10 +152,9 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * As in etcd, resolves once a majority of the old voters has persisted the change, which
-   * guarantees that future leaders have it. Waiting for commit could deadlock: the new
-   * configuration applies immediately (§6), and the new voter is usually started only after this
-   * response.
+   * As in etcd, resolves once a majority of the old voters has persisted the change, so that every
+   * future leader has it. Waiting for the commit could deadlock. The new voter counts towards the
+   * quorum immediately (§6), but operators usually start it only after this call returns.
    */
   #persistedByOldQuorum(before: NodeStatus, changed: Promise<Membership>): Promise<Membership> {
     const { node, environment } = this.#context.options

@@ -98,8 +98,8 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
       return { prefix, key, revision, lease: owned, isNew: succeeded, value: stored, header }
     },
     async untilOwner(entry, call) {
-      // Another call with the same lease may already have returned as the owner. A canceled call must not
-      // delete that owner's key.
+      // Delete the key on cancellation only if this call created it or is still waiting in the
+      // queue. Otherwise, another call with the same lease may already hold the lock.
       let mayDelete = entry.isNew
       try {
         for (;;) {
@@ -133,7 +133,10 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
   }
 }
 
-/** Also returns if the events were compacted; the caller then reads the queue again. */
+/**
+ * Waits until the key is deleted. Also returns if the watched revision was compacted, in which case
+ * the caller reads the queue again.
+ */
 async function untilDeleted(
   context: ServiceContext,
   call: Call,

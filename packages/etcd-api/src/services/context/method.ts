@@ -1,7 +1,7 @@
 /**
- * Defines the methods of a service, and the interceptors of every call: initial sync, learner, leader
- * and authorization checks. A service is a plain object of handlers, which take a decoded request and
- * return a response or a promise of one. Any transport can call the resulting {@link Rpc}.
+ * Method definitions and the interceptors that run before every call. A service is a plain object
+ * of handlers, each of which takes a decoded request and returns a response. Wrapping a handler in
+ * the interceptors produces an {@link Rpc} that any transport can call.
  */
 import type { MethodSchema } from '@coracle/etcd-protocol'
 import { type Rule, findRule } from '../access/method-permissions.ts'
@@ -49,7 +49,7 @@ export type Method =
     }
   | { readonly kind: 'duplex'; readonly handle: DuplexHandler<never, never> }
 
-/** Whether a learner serves this request; as in etcd, learners serve very few. */
+/** Returns whether a learner may serve the request. As in etcd, learners reject most requests. */
 type LearnerRule = (request: never) => boolean
 
 interface MethodOptions<Request> {
@@ -74,7 +74,10 @@ export function serverStream<Request, Response extends object>(
   return { kind: 'server-stream', handle: untyped, onLearner, beforeInitialSync }
 }
 
-/** etcd's learners never serve duplex methods. The handler may write encoded messages. */
+/**
+ * Defines a bidirectional streaming method. As in etcd, learners reject such methods. The handler
+ * may write pre-encoded messages.
+ */
 export function duplex<Request, Response extends object>(
   handle: DuplexHandler<Request, Response>,
 ): Method {
@@ -82,9 +85,9 @@ export function duplex<Request, Response extends object>(
 }
 
 /**
- * A method that a transport can call. A request is a decoded message, or the EtcdError that describes
- * why decoding failed. Every failure is an {@link EtcdError}, thrown synchronously or asynchronously:
- * synchronous results avoid the cost of a promise.
+ * A method that a transport can call. The transport passes the decoded request, or an EtcdError if
+ * decoding failed. The method may return or throw synchronously, to avoid the cost of a promise.
+ * Every failure is an {@link EtcdError}.
  */
 export type Rpc =
   | {
@@ -204,7 +207,7 @@ function duplexCall(
   }
 }
 
-/** The stream is open already, so each of its requests waits for the initial sync. */
+/** Delays each request on an open stream until the initial sync completes. */
 function afterInitialSync(
   initialSync: InitialSync,
   permit: Permit<never>,

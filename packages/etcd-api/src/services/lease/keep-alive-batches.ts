@@ -10,14 +10,20 @@ import { outcome } from '../call/outcome.ts'
 import * as errors from '../../protocol/errors.ts'
 
 export interface KeepAliveBatches extends Disposable {
-  /** The granted TTL in seconds; 0 if there is no such lease. */
+  /** Renews a lease. Resolves with its TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number>
 }
 
-/** The batching interval. The cost is per log entry, nearly independent of its size. */
+/**
+ * How long renewals are collected into one batch. A log entry costs about the same regardless of
+ * how many renewals it holds.
+ */
 const BATCH_INTERVAL_MS = 5
 const MAX_PER_ENTRY = 10_000
-/** The encoded size of a renewal, and an upper bound for the rest of the entry. */
+/**
+ * Sizes for estimating a log entry: the bytes per renewal, and an upper bound on the fixed
+ * overhead.
+ */
 const RENEWAL_BYTES = 8
 const ENTRY_OVERHEAD_BYTES = 16
 
@@ -61,7 +67,7 @@ class LeaseBatches implements KeepAliveBatches {
     })
   }
 
-  /** The timer stops when there is nothing to send. */
+  /** Sends the queued renewals, or stops the timer if there are none. */
   #flush(): void {
     if (this.#batch.length === 0) return this.#stop()
     const renewals = this.#batch

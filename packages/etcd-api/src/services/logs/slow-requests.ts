@@ -18,8 +18,8 @@ const BEAT_MS = 100
 const NOTED_SHARE = 1 / 20
 
 /**
- * Methods that are expected to block. Lock and Campaign wait for other clients, and the rest may
- * poll an unreachable member.
+ * Methods that are never logged as slow. Lock and Campaign wait for other clients, and the other
+ * methods may wait for an unreachable member.
  */
 const WAITING = new Set(['Lock', 'Campaign', 'Report', 'Activity', 'Limits'])
 
@@ -60,7 +60,7 @@ export class SlowRequests implements Disposable {
     this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
   }
 
-  /** For every call, before it runs. */
+  /** Must be called before each request runs. */
   noteRequest(request: object): void {
     this.#redaction.noteRequest(request)
   }
@@ -113,7 +113,10 @@ export class SlowRequests implements Disposable {
     this.#applies.advanceTo(now)
   }
 
-  /** `cluster` and `local` add up to `total`. `disk` and `stall` are possible causes of either. */
+  /**
+   * Returns a timing breakdown in which `total` is `cluster` plus `local`. The `disk` and `stall`
+   * times overlap with those two and indicate possible causes.
+   */
   #accountFor(call: Cancellable, startedAt: number, now: number): Record<string, unknown> {
     const total = Math.round(now - startedAt)
     const cluster = Math.min(total, Math.round(this.#waitedMs.get(call) ?? 0))

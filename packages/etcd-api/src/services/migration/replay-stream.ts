@@ -1,4 +1,7 @@
-/** coracle.Migration/Replay: each batch of the source's revisions becomes one command. */
+/**
+ * coracle.Migration/Replay: proposes one Raft command for each batch of revisions from the source
+ * cluster.
+ */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { LeaseGrantRequest, MigrationReplay } from '@coracle/kv-state-machine'
@@ -44,7 +47,7 @@ export function replayStream(
   }
 }
 
-/** The encoded size of a lease, and of an event without key and value. */
+/** The estimated encoded size of one lease or one event, excluding the event's key and value. */
 const ITEM_BYTES = 16
 
 type Change = MigrationReplay['revisions'][number][number]
