@@ -1,4 +1,5 @@
-// The only globals beyond the language that the protocol reaches, by way of the codec. They are pure.
+// The only platform globals that the protocol code may use. The codec needs them, and they have no
+// side effects.
 declare class TextEncoder {
   encode(text: string): Uint8Array
 }

@@ -50,7 +50,7 @@ export function checkMethods<Part>(
   for (const method of methods) checkFunction(`${name}.${method}`, part[method])
 }
 
-/** Requires a safe integer of at least `least`. Throws a RangeError for any other number. */
+/** Checks that `value` is a safe integer >= `least`. Throws a RangeError for any other number. */
 export function checkInteger(name: string, value: unknown, least: number = 0): void {
   if (typeof value !== 'number') throw wrongType(name, 'a number', value)
   if (!Number.isSafeInteger(value) || value < least)

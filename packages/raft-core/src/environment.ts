@@ -6,8 +6,8 @@ export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
   /**
-   * Wall-clock time in milliseconds since the Unix epoch. Raft does not use it, but higher layers
-   * do, for example to advance counters past lost history after a restore.
+   * Wall-clock time in milliseconds since the Unix epoch. Raft itself does not use it. Higher
+   * layers do, for example to avoid reusing counter values after restoring a backup.
    */
   timeOfDay?(): number
   /** Returns a uniformly distributed number in [0, 1). */
@@ -35,8 +35,8 @@ export function systemEnvironment(): Environment {
 const MAX_DELAY_MS = 2 ** 31 - 1
 
 /**
- * Limits a delay to the range of a platform timer, for timeouts that may expire after 24.8 days
- * instead of later. `Environment.every` needs no such limit.
+ * Caps a delay at 24.8 days, the maximum that platform timers support. Use it only where firing
+ * early is acceptable. `Environment.every` supports longer intervals.
  *
  * @internal
  */

@@ -1,5 +1,5 @@
 /**
- * The operator log that `@coracle/cluster` and `@coracle/backup` share.
+ * Logging types and helpers shared by `@coracle/cluster` and `@coracle/backup`.
  *
  * @packageDocumentation
  */
@@ -7,16 +7,19 @@ import { bindContext } from './async-context.ts'
 
 /** An event for operators. The `type` and the `fields` are part of the API; the message may change. */
 export interface LogEvent {
-  /** `warn` and `error` may need an operator. */
+  /** The severity. `warn` and `error` events may require operator action. */
   readonly level: 'info' | 'warn' | 'error'
   /** The kind of event, such as `waiting`. The README lists them. */
   readonly type: string
   readonly message: string
-  /** The facts of the message, for a structured log. */
+  /** Event details as key-value pairs, for structured logging. */
   readonly fields?: Readonly<Record<string, string | number | boolean | null>>
 }
 
-/** Called synchronously with every event. If it throws, the event goes to standard error. */
+/**
+ * A logging callback, called synchronously for every event. If the callback throws, warnings and
+ * errors are printed to standard error instead.
+ */
 export type Log = (event: LogEvent) => void
 
 /** The default log: prints warnings and errors to standard error. */
@@ -26,8 +29,9 @@ export function consoleLog({ level, message }: LogEvent): void {
 }
 
 /**
- * A log that neither throws nor leaves a rejection behind. It reports the first failure of `log`, and
- * prints the warnings and errors that `log` has failed on. It keeps the async context of its creation.
+ * Wraps a logger so that it never throws or causes an unhandled rejection. If the logger fails,
+ * warnings and errors go to the console, and its first failure is reported. The logger runs in the
+ * async context in which it was wrapped.
  *
  * @internal
  */

@@ -44,11 +44,14 @@ export interface Receipt {
 }
 
 /**
- * Lets a follower identify the entries that it forwarded, even after the leader that appended them
- * fails.
+ * Records which log entries came from which forwarded batch. A follower uses these records to find
+ * its own commands in the log, even after a leader change.
  */
 export interface Receipts {
-  /** `batches` covers every forwarded entry in the message at or after this index. */
+  /**
+   * The log index from which `batches` is complete. Earlier entries in the message may have been
+   * forwarded without being listed.
+   */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
   /**
@@ -60,8 +63,8 @@ export interface Receipts {
 
 interface WithReceipts {
   /**
-   * Receipts for forwarded batches, attached by the node and omitted by earlier versions. A leader
-   * that sends receipts appends a {@link Propose} only in the term in which it was sent.
+   * The log positions of batches that followers forwarded. Added by the node layer, and omitted by
+   * older versions. A leader that sets this field rejects any {@link Propose} sent in another term.
    */
   readonly receipts?: Receipts
 }
@@ -113,7 +116,10 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
   readonly prevLog: Position
   readonly entries: readonly Entry[]
   readonly commitIndex: LogIndex
-  /** The leader's latest heartbeat round: a reply confirms its leadership as of that round. */
+  /**
+   * The sequence number of the leader's latest heartbeat. The follower echoes it to confirm that it
+   * still recognizes the leader.
+   */
   readonly round: number
 }
 
@@ -203,7 +209,10 @@ export interface Propose extends Header<'propose'> {
 
 export interface ProposeReply extends Header<'propose-reply'> {
   readonly id: number
-  /** The number of leading commands that were appended, at consecutive indexes. */
+  /**
+   * How many commands the leader appended, counting from the start of the batch. Their log indexes
+   * are consecutive.
+   */
   readonly accepted: number
   /**
    * The log position of the first command. The index is 0 if that command exceeds the leader's size

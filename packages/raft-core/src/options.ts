@@ -138,9 +138,11 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxApplyBytes: number
   /**
-   * Applied bytes that trigger a snapshot. To bound write amplification, the threshold is never
-   * less than the previous snapshot's size or, for a durable state machine, twice the bytes that it
-   * wrote. Default 16 MiB.
+   * A snapshot is taken after this many bytes of commands have been applied. Default 16 MiB.
+   *
+   * To limit write amplification, the threshold is raised to the size of the previous snapshot if
+   * that is larger. For a durable state machine, it is raised to twice the bytes written for the
+   * previous snapshot.
    */
   readonly snapshotBytes: number
   /**
@@ -149,8 +151,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly snapshotEntries: number
   /**
-   * Time in milliseconds since the last snapshot (or startup) that triggers a snapshot, if any
-   * entries were applied. 0 disables this trigger. Default one hour.
+   * A snapshot is taken this many milliseconds after the previous snapshot or startup, provided
+   * that new entries were applied. 0 disables this trigger. Default one hour.
    */
   readonly snapshotAgeMs: number
   /**

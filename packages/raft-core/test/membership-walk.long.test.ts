@@ -120,7 +120,7 @@ function recover(cluster: Cluster): void {
   const [leader] = leading()
   expect(leading()).toHaveLength(1)
   if (leader === undefined) return
-  // A change in progress completes, after which this leader may step down.
+  // Let any pending membership change complete. The change may make the leader step down.
   cluster.tick(30)
   const [last] = leading()
   expect(last?.raft.membership.outgoing).toEqual([])

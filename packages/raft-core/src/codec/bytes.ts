@@ -233,7 +233,8 @@ export class Writer {
   }
 
   /**
-   * Reserves space. This may reallocate the buffer, so access `#bytes` and `#view` only afterwards.
+   * Reserves space for `length` bytes. Call this method before reading `#bytes` or `#view`, because
+   * it may replace both.
    */
   #reserve(length: number): number {
     const at = this.#length

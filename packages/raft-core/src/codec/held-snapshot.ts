@@ -1,7 +1,10 @@
 import type { HeldSnapshot } from '../contracts/transport.ts'
 import type { Reader, Writer } from './bytes.ts'
 
-/** Writes a snapshot receiver's resume state. Must be the last field of a frame. */
+/**
+ * Encodes how much of a snapshot the receiver already has. These fields must come last in the
+ * frame.
+ */
 export function writeHeldSnapshot(writer: Writer, { bytes, checksum, base }: HeldSnapshot): void {
   writer.u64(bytes)
   writer.u32(checksum)

@@ -209,13 +209,13 @@ function writeFields(writer: Writer, message: Message): void {
 const CLUSTERS_SINCE = 4
 /** The first version with incremental snapshots. */
 const INCREMENTAL_SINCE = 5
-/** The first version with receipts. */
+/** The first message version that reports where forwarded commands were appended (`receipts`). */
 const RECEIPTS_SINCE = 6
 /** The first version with batch retransmission. */
 const COPIES_SINCE = 7
 /** The first version with priorities. */
 const PRIORITIES_SINCE = 8
-/** The size of an encoded receipt without the id of its node. */
+/** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
 /** Writes the cluster id, or the reserved value 0 if it is unknown. */

@@ -8,7 +8,7 @@ export function isLarge(value: Uint8Array): boolean {
 /** A writer for vectored I/O, which references large values instead of copying them. */
 export class PartsWriter extends Writer {
   readonly #parts: Uint8Array[] = []
-  /** The written bytes before this offset are in `#parts`. */
+  /** Bytes before this offset have already been added to `#parts`. */
   #taken = 0
 
   override raw(value: Uint8Array): void {

@@ -13,8 +13,9 @@ export interface ApplyBench<Machine extends Applying> {
   /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Asserts that both machines have the same state and return the same results for the commands
-   * starting at `from`. Log indexes continue after `last`, which defaults to index `from`.
+   * Asserts that both state machines have the same state, and return the same results for the
+   * commands from offset `from` onwards. `last` is the log position before those commands; its
+   * index defaults to `from`.
    */
   checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
@@ -142,7 +143,8 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
 }
 
 /**
- * Takes a snapshot the way a node does. A snapshot of live state is read in full before returning.
+ * Takes a snapshot the way a node does. If later commands could alter the snapshot, reads all of it
+ * before returning.
  */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()

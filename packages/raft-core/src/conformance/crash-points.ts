@@ -1,7 +1,10 @@
 import { systemEnvironment } from '../environment.ts'
 import { abandon } from './disk-bench.ts'
 
-/** Lets a write run up to one crash point. Resolves with whether it was acknowledged by then. */
+/**
+ * Waits until it is time to simulate a crash. Resolves with true if the write completed in the
+ * meantime.
+ */
 type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 
 const MICROTASKS = 40

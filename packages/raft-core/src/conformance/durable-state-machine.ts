@@ -207,7 +207,8 @@ function persistTests(test: TestFunction, bench: Bench): void {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
-    // Entries without a command, such as a new leader's no-op, only advance the index.
+    // An entry without a command, such as a no-op, advances the log index but does not change the
+    // state.
     for (const index of [half, half + 1, half + 2])
       await node.machine.persist(metaAt(index), { signal })
     checkEqual(await node.crash(), metaAt(half + 2), 'the snapshot')

@@ -1,4 +1,4 @@
-/** Minimal in-memory components that complete a node around the component under test. */
+/** In-memory fakes for the components that a node needs besides the one under test. */
 import { LogOutline } from '../contracts/log-outline.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'

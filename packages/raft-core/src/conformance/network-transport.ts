@@ -134,7 +134,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     )
     const c = await nodes.start('c')
     a.meet(nowhere, c)
-    // More attempts fail while the other peer is dialed.
+    // Connecting to c gives node a time to retry the unreachable peer.
     await a.reaches(c)
     const told = a.events.filter(({ type }) => type === 'peer-unreachable')
     checkEqual(told, [{ type: 'peer-unreachable', peer: 'b', address: nowhere.address, why }], 'it')

@@ -26,7 +26,7 @@ const OPTIONS = {
   electionTicks: 1_000_000,
   requestTimeoutTicks: 1_000_000,
   maxCommandBytes: 2 ** 30,
-  // Entries are read back from the storage, and a snapshot compacts the entire log.
+  // These options disable the entry cache, and make each snapshot compact the entire log.
   maxWindowBytes: 0,
   keepEntries: 0,
   handOver: false,

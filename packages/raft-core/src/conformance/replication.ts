@@ -17,7 +17,7 @@ const ROLES = [
   { leader: 'b', follower: 'a', lagging: 'c' },
   { leader: 'c', follower: 'b', lagging: 'a' },
 ]
-/** One batch of commands per row of `ROLES`, one before them and one after them. */
+/** The test proposes an initial batch, one batch for each row of `ROLES`, and a final batch. */
 const BATCHES = ROLES.length + 2
 
 /** Compares all results and final states with those of a state machine outside the cluster. */

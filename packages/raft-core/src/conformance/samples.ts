@@ -1,4 +1,7 @@
-/** Sample values. Their types make a new message type or field a compile error until it is covered. */
+/**
+ * Sample messages for tests. Adding a message type or field without a sample causes a compile
+ * error.
+ */
 import type { Message, MessageType, Receipts } from '../messages.ts'
 import type { Membership } from '../types.ts'
 import { embedded, seededBytes } from './check.ts'
@@ -49,8 +52,8 @@ export const MEMBERSHIP: Complete<Membership> = {
 export const SAMPLE_TERM: number = Number.MAX_SAFE_INTEGER
 
 /**
- * Messages of every type from a to b: complete, with zero values, without each optional field, and
- * without any optional field. Each call returns new objects.
+ * Creates sample messages of every type, from node a to node b. The variants have all fields set,
+ * all fields zeroed, one optional field omitted, or all optional fields omitted.
  */
 export function sampleMessages(): Message[] {
   const complete = completeMessages()

@@ -25,8 +25,8 @@ export function restartTests<Machine extends StateMachine>(
     collect(await snapshotOf(await after(count)))
 
   /**
-   * Simulates restarting a node with `count` committed commands, the first `compacted` of which are
-   * in its snapshot.
+   * Simulates a node restart. `count` is the number of committed commands, and `compacted` is the
+   * number included in the snapshot.
    */
   async function restart(previous: Machine, count: number, compacted = 0): Promise<Machine> {
     const machine = await reopen(previous)

@@ -52,7 +52,7 @@ function startTests(test: BenchTest): void {
       await storage.append(batchOf({ entries: entriesOf(1, 3, 1), hardState: HARD_STATE }))
       return owner
     })
-    // A storage that does not support owners never returns one.
+    // Storing the `owner` field (node and cluster id) is optional, so it may be undefined.
     const expected = unnamed === undefined ? undefined : { node: 'a', cluster: 2 ** 53 - 1 }
     await bench.session(async (_, { owner }) => checkEqual(owner, expected, 'the owner'))
   })
@@ -306,7 +306,8 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  // At four parameters per entry, this exceeds the statement limits of SQLite and PostgreSQL.
+  // An SQL storage that binds four parameters per entry cannot insert this batch in one SQLite or
+  // PostgreSQL statement.
   test('20,000 entries can be appended in one batch and compacted in one call', async (bench) => {
     const model = new StorageModel()
     const batch = batchOf({ entries: entriesOf(1, 20_001, 1), hardState: HARD_STATE })
@@ -380,7 +381,8 @@ function sizeTests(test: BenchTest): void {
         for (let reads = 0; write.isPending; reads++) {
           const read = await storage.entries(1, 50, ALL)
           checkEqual(read, entriesOf(1, 50, read[0]?.term === 2 ? 2 : 1), 'entries')
-          // A read that needs no I/O would otherwise starve the write.
+          // Yield to the event loop. Otherwise, reads that need no I/O could keep the write from
+          // running.
           if (reads >= 10) await new Promise<void>((resolve) => schedule(resolve))
         }
       }

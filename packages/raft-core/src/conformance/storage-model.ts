@@ -113,7 +113,7 @@ export async function checkAgainst(
   storage: Storage,
   stored: Stored,
 ): Promise<void> {
-  // Supporting owners is optional, but a returned owner must be correct.
+  // A storage need not store the `owner` field, so check the field only if it is present.
   const { owner = model.owner, ...rest } = stored
   checkEqual(rest, model.stored(), 'stored')
   checkEqual(owner, model.owner, 'the owner')

@@ -53,7 +53,7 @@ function contentTests(promise: ClusterTest): void {
       checkEqual(joined(received.chunks), joined(sent), 'the snapshot')
     })
 
-  // The sizes of socket buffers, frames and flow-control windows.
+  // Test sizes just below, at and just above common buffer, frame and flow-control limits.
   const edges = [16_384, 65_536, 262_144, MIB].flatMap((size) => [size - 1, size, size + 1])
   const readers = {
     slow: { everyBytes: 1, pauseMs: 0 },

@@ -104,7 +104,8 @@ function startTests(promise: ClusterTest): void {
 async function checkDelivery({ a, b }: Cluster, message: Message): Promise<void> {
   const expected = structuredClone(message)
   a.transport.send(message)
-  // Delivery is ordered, so a lost message is detected without a timeout.
+  // Wait for a later message. Delivery is ordered, so by then the test message has either arrived
+  // or been lost.
   await a.reaches(b)
   checkEqual(b.received.splice(0), [expected], `the list of received ${expected.type} messages`)
   checkEqual(message, expected, `the ${expected.type} message after send`)

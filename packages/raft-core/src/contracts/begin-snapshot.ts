@@ -3,7 +3,10 @@ import type { StateMachine } from './state-machine.ts'
 
 export interface BegunSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>
-  /** True if the chunks read live state. No command may be applied until they are consumed. */
+  /**
+   * True if the snapshot reads the current state rather than a copy. In that case, no command may
+   * be applied until all chunks have been read.
+   */
   readonly isLive: boolean
 }
 
@@ -28,7 +31,10 @@ export function beginSnapshot(machine: {
   return { chunks: copiedChunks(pending), isLive: true }
 }
 
-/** Copies each chunk, because the storage may retain it and it may alias live state. */
+/**
+ * Copies each chunk, because the state machine may modify a buffer while the storage is still using
+ * it.
+ */
 async function* copiedChunks(
   pending: Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array> | Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

@@ -95,8 +95,8 @@ export interface AsyncStorage extends Storage {
 export interface Stored {
   readonly hardState: HardState
   /**
-   * The latest snapshot, or null. After a crash between storing it and resetting the log, the log
-   * may not contain its last entry.
+   * The latest snapshot, or null. The snapshot's last entry may be missing from the log if the node
+   * crashed after storing the snapshot but before resetting the log.
    */
   readonly snapshot: SnapshotMeta | null
   /** The position just before the first entry; `ORIGIN` if the log was never compacted. */
@@ -111,8 +111,9 @@ export interface Stored {
   /** Every entry of type `membership` in the log, in ascending order. */
   readonly memberships: readonly Entry[]
   /**
-   * The most recently written owner, or null if none was written. Undefined if the storage does not
-   * record owners, in which case a node cannot detect that it was given another node's storage.
+   * The node and cluster that this storage belongs to, or null if not yet recorded. Undefined if
+   * the storage does not support this field. A node then cannot detect that it was given the wrong
+   * storage.
    */
   readonly owner?: Owner | null
 }

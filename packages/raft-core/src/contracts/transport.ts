@@ -49,8 +49,8 @@ export interface HeldSnapshot {
   readonly bytes: number
   readonly checksum: number
   /**
-   * The `snapshotBase` of the receiver's state machine, if the message was `incremental`. A
-   * transport may drop it: the entire snapshot is sent then.
+   * Describes the snapshot that the receiver already has (see `snapshotBase`). Set only for an
+   * `incremental` transfer. If the transport omits this field, the full snapshot is sent.
    */
   readonly base?: Uint8Array
 }

@@ -11,8 +11,9 @@ import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * Maximum catch-up rounds, because on a slow link no round may be fast enough. In the last round,
- * only `maxPromotionLag` applies.
+ * Limits the number of catch-up rounds, because a learner on a slow link might never finish a round
+ * within an election timeout. At the limit, the learner only needs to be within `maxPromotionLag`
+ * entries of the leader.
  */
 const MAX_ROUNDS = 10
 
@@ -55,7 +56,10 @@ export async function addMember(
   return changeAfterCatchUp(peer, () => [{ type: 'promote-learner', id }], access, waiting)
 }
 
-/** Promotes and removes in one joint change, so that the number of voters never drops. */
+/**
+ * Promotes the new member and removes the old member in one joint consensus change, so that the
+ * number of voters never drops.
+ */
 export async function replaceMember(
   { old, replacement }: Replacement,
   access: NodeContext,
@@ -122,7 +126,7 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
       if (isFast || round.number === MAX_ROUNDS) return true
       round = { number: round.number + 1, startTick: ticker.now, target: raft.lastIndex }
     }
-    // A retried call gets a full timeout, however long the member was unresponsive before.
+    // Count only the time since this call started, so that a retry gets the full timeout.
     if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)
       return null
     throw unknown(

@@ -32,7 +32,8 @@ export class AppliedSizes {
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / SAMPLES_PER_LIMIT) return
     this.#samples.push({ index, bytes })
     const isKept = this.#samples.findIndex((sample) => bytes - sample.bytes <= keepBytes)
-    // Keep one older sample, to show that the log exceeds `keepBytes`.
+    // Keep one sample from beyond the `keepBytes` limit, so that `cut` can tell that the log is too
+    // large.
     this.#samples.splice(0, isKept - 1)
   }
 

@@ -6,7 +6,10 @@ import type { Waiting } from './requests.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 
 const BATCH_BYTES = 4 << 20
-/** Bounds a batch of very small entries, because `maxBytes` counts only their data. */
+/**
+ * Maximum entries per batch. `maxBytes` counts only payloads, so it does not limit a batch of tiny
+ * entries.
+ */
 const BATCH_ENTRIES = 4_096
 
 /**

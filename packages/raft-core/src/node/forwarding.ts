@@ -47,8 +47,8 @@ export class Forwarding<Result> {
   readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
   /**
-   * The latest term whose leader sends receipts. Leaders without receipt support may append a batch
-   * in any term.
+   * The latest term whose leader replicates the log positions of forwarded batches. Only such
+   * leaders are guaranteed to reject a batch from another term.
    */
   #termWithReceipts: Term | null = null
   /** The latest term whose leader deduplicates batches. */
@@ -88,8 +88,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Resends lost batches and sends a probe for overdue batches, provided that the leader is
-   * unchanged and a caller is still waiting.
+   * Resends lost batches, and probes the leader to find out whether overdue batches were lost.
+   * Skips a batch if the leader has changed or no caller is waiting for it.
    */
   resendOverdue(now: number): void {
     const { leader, term } = this.#raft
@@ -130,8 +130,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Handles a reply or receipt from the leader. Records the log position of accepted proposals, and
-   * requeues the rest.
+   * Handles the leader's acknowledgement of a forwarded batch. Records the log position of accepted
+   * proposals, and requeues the rest.
    */
   handleReply({ id, accepted, first }: Pick<ProposeReply, 'id' | 'accepted' | 'first'>): void {
     this.#losses.noteReply(id)
@@ -152,7 +152,10 @@ export class Forwarding<Result> {
     if (accepted > 0 && first.index <= appliedIndex) proposals.skipped(appliedIndex)
   }
 
-  /** Call after the protocol has handled the message, and before its entries are applied. */
+  /**
+   * Reads the log positions of forwarded batches from a leader's message. Call this after the
+   * protocol has handled the message, but before applying the entries.
+   */
   readReceipts(message: AppendEntries | Heartbeat): void {
     const { id, term, leader } = this.#raft
     const { receipts } = message
@@ -192,8 +195,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Appends commands up to the first one that exceeds the leader's size limit. An oversized command
-   * is rejected only when it is first in the batch.
+   * Appends commands, stopping before the first one that exceeds the leader's size limit. That
+   * command is reported as too large only if it is first in the batch.
    */
   #append({ commands }: Propose): Placement {
     const raft = this.#raft
@@ -202,7 +205,9 @@ export class Forwarding<Result> {
     return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
   }
 
-  /** Attaches receipts to an outgoing AppendEntries or heartbeat message. */
+  /**
+   * Adds the log positions of forwarded batches to an outgoing AppendEntries or heartbeat message.
+   */
   addReceipts(message: Message): Message {
     if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
     const { completeFrom, batches } = this.#receipts.select(message)

@@ -3,8 +3,9 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 
 /**
- * Sentinel commit index that marks a storage while `copyStorage` writes to it. It works with any
- * storage implementation, and earlier releases also reject a commit index past the end of the log.
+ * A special commit index that marks a storage as incomplete while `copyStorage` writes to it. Every
+ * storage implementation can store this value. Older releases also refuse to start with it, because
+ * it is past the end of the log.
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 

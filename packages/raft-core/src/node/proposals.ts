@@ -23,8 +23,8 @@ export interface Batch<Result> {
   /** The tick at which the batch times out. */
   deadline: number
   /**
-   * True if the batch can only be appended in its own term, and this node is guaranteed to receive
-   * a receipt if it commits.
+   * True if this node can determine whether the batch committed, even after a leader change. For
+   * that, the leader must reject batches from other terms and replicate each batch's log position.
    */
   isTraceable: boolean
   /** The latest send attempt, or null if the leader does not deduplicate batches. */
@@ -53,7 +53,10 @@ export class Proposals<Result> {
   readonly #placed = new Map<LogIndex, Proposal<Result>>()
   /** Total size of the appended commands that are retained for retries. */
   #placedBytes = 0
-  /** Proposals superseded by the entries being applied. Cleared after each apply batch. */
+  /**
+   * Proposals whose log index was taken by a different entry. Cleared after each batch of entries
+   * is applied.
+   */
   readonly #overwritten: Proposal<Result>[] = []
   /** The term in which proposals were last forwarded or appended. */
   #sentTerm: Term = 0
@@ -212,8 +215,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Registers the proposal at `index`. An earlier proposal at that index fails with an unknown
-   * outcome, because it may survive in another node's log.
+   * Registers the proposal at `index`. If an earlier proposal had the same index, it fails with
+   * `OUTCOME_UNKNOWN`, because another node may still commit it.
    */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
     const earlier = this.#placed.get(index)
@@ -264,15 +267,15 @@ export class Proposals<Result> {
   }
 
   /**
-   * Marks batches from these terms as untraceable, because they may be among entries that arrived
-   * without receipts.
+   * Marks batches forwarded in these terms as unsafe to retry. Entries of unknown origin have
+   * arrived, and they might include those batches.
    */
   markUntraceable(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
       if (terms.has(batch.term)) batch.isTraceable = false
   }
 
-  /** Caps the deadline of batches from `term` that cannot be resent. */
+  /** Makes batches forwarded in `term` time out by `deadline`, unless they can be resent. */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
       if (batch.term === term && batch.sent === null)
@@ -326,8 +329,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Handles a snapshot restore. Forwarded batches become untraceable, because the snapshot may
-   * include them.
+   * Handles a snapshot restore. Forwarded batches are no longer safe to retry, because the snapshot
+   * may already include them.
    */
   restored({ index, term }: Position): void {
     for (const batch of this.#forwarded.values()) batch.isTraceable = false

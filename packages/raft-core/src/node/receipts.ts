@@ -4,8 +4,8 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 
 /**
- * Minimum number of receipts to retain; the maximum is twice this value. Followers rarely lag by
- * more batches.
+ * Minimum number of deduplication records to keep. Up to twice as many may be kept. A follower is
+ * rarely this many batches behind.
  */
 const KEPT_RECEIPTS = 2_048
 
@@ -24,9 +24,12 @@ type LogView = Pick<Raft, 'firstIndex' | 'lastIndex' | 'termAt'>
  */
 export class ReceiptTracker {
   readonly #log: LogView
-  /** Receipts in log order. */
+  /** One deduplication record per forwarded batch, in log order. */
   #receipts: Receipt[] = []
-  /** Every forwarded entry at or after this index has a receipt. Never decreases. */
+  /**
+   * Every forwarded entry at or after this index has a deduplication record. The index never
+   * decreases.
+   */
   #completeFrom: LogIndex
 
   constructor(log: LogView) {
@@ -43,8 +46,8 @@ export class ReceiptTracker {
   }
 
   /**
-   * Copies the receipts from a message that the protocol has processed. Returns the appended
-   * entries whose origin is unknown.
+   * Stores the deduplication records from an AppendEntries message that the protocol has already
+   * handled. Returns the appended entries for which records may be missing.
    */
   copyFrom({ entries, receipts }: AppendEntries): readonly Entry[] {
     const [first] = entries
@@ -59,7 +62,8 @@ export class ReceiptTracker {
   }
 
   /**
-   * Looks up a batch's receipt after the given index. Returns null if the batch is not in the log.
+   * Finds where a forwarded batch was appended, searching after index `after`. Returns null if the
+   * batch is not in the log.
    */
   find({ node, id }: Pick<Receipt, 'node' | 'id'>, after: LogIndex): Receipt | 'unknown' | null {
     const found = this.#receipts.findLast(
@@ -69,7 +73,7 @@ export class ReceiptTracker {
     return this.#completeFrom <= after + 1 ? null : 'unknown'
   }
 
-  /** Selects the receipts to attach to an outgoing message. */
+  /** Selects the deduplication records to attach to an outgoing message. */
   select(message: AppendEntries | Heartbeat): Receipts {
     const completeFrom = this.#completeFrom
     if (message.type === 'heartbeat' || message.entries.length === 0)
@@ -91,8 +95,8 @@ export class ReceiptTracker {
   }
 
   /**
-   * Drops trailing receipts whose entries were truncated, or were compacted and can no longer be
-   * verified.
+   * Removes deduplication records from the end of the list if their log entries were truncated or
+   * compacted.
    */
   #dropReplaced(): void {
     for (let last = this.#receipts.at(-1); last !== undefined; last = this.#receipts.at(-1)) {

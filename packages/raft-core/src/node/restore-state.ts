@@ -20,7 +20,10 @@ export interface RestoredState {
   readonly snapshot: SnapshotMeta | null
   /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /** Bytes to apply before the next snapshot, or 0 if unknown. */
+  /**
+   * The next snapshot is deferred until this many bytes of commands have been applied. 0 if
+   * unknown.
+   */
   readonly interval: SnapshotInterval
 }
 

@@ -44,7 +44,8 @@ export class LossDetector {
 
   isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
     if (tick < this.#drainedAt) return true
-    // Loss reports are rate-limited, so a report may also cover losses shortly after it.
+    // The transport rate-limits its loss reports, so a batch sent just after a report may have been
+    // lost too.
     return this.#reportedAt >= tick - 1 && now - tick >= Math.min(2 ** (number - 1), electionTicks)
   }
 
@@ -68,8 +69,8 @@ export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
 export class AppendedBatches {
   readonly #receipts: ReceiptTracker
   /**
-   * Log index of the latest retransmitted batch. A first attempt can only be a duplicate if a
-   * retransmission overtook it.
+   * The log index of the latest batch that was appended from a retry. The original message may
+   * still arrive, and must then be treated as a duplicate.
    */
   #lastRetransmissionIndex: LogIndex = 0
 
@@ -82,7 +83,10 @@ export class AppendedBatches {
     if (isRetransmission(copy)) this.#lastRetransmissionIndex = first.index
   }
 
-  /** Returns the receipt if this batch was already appended, or null if it was not. */
+  /**
+   * Returns the batch's deduplication record if the batch was already appended, or null if it was
+   * not.
+   */
   find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
     if (copy === undefined) return null
     if (!isRetransmission(copy) && this.#lastRetransmissionIndex <= copy.after) return null

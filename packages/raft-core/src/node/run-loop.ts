@@ -36,7 +36,10 @@ export interface RunLoopDependencies<Result> {
   readonly environment: Environment
   readonly options: NodeOptions
   readonly trace: Trace | null
-  /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
+  /**
+   * The latest snapshot, and how many bytes the log must grow before the next snapshot (0 if
+   * unknown).
+   */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
 }
@@ -205,7 +208,8 @@ export class RunLoop<Result> {
       this.#forwarding.noteLoss(peer, now)
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
-    // Handle down events after messages, or a dead leader's last messages would reinstate it.
+    // Handle peer-down events after messages. Otherwise, a crashed leader's last messages would
+    // make this node follow it again.
     for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
     for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
     this.#scheduler.runJobs()
@@ -224,7 +228,8 @@ export class RunLoop<Result> {
     for (const message of this.#inbox.takeMessages()) {
       if (message.type === 'propose') this.#forwarding.handlePropose(message)
       else if (message.type === 'propose-reply') this.#forwarding.handleReply(message)
-      // A valid install-snapshot arrives only with its stream: see `onSnapshot`.
+      // Ignore install-snapshot messages here. Valid ones arrive through `onSnapshot`, together
+      // with the snapshot data.
       else if (message.type !== 'install-snapshot') {
         this.#raft.step(message)
         if (message.type === 'append-entries' || message.type === 'heartbeat')
@@ -295,8 +300,8 @@ export class RunLoop<Result> {
   #messagesSent(): Promise<void> {
     // Sockets are flushed after the current callback, before the next microtask.
     if (!this.#scheduler.isImmediate) return Promise.resolve()
-    // An immediate iteration runs in a microtask, and sockets are not flushed until the microtask
-    // queue drains.
+    // This iteration is running in a microtask. Wait for a macrotask, because sockets are flushed
+    // only after all microtasks have run.
     return new Promise((sent) => this.#environment.schedule(sent))
   }
 
@@ -350,8 +355,8 @@ export class RunLoop<Result> {
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // If the same leader reconnects, no term change will resolve the lost batches, so time them out
-    // early.
+    // Lost batches are normally detected when the term changes. If the same leader reconnects, the
+    // term stays the same, so shorten their timeout instead.
     this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()

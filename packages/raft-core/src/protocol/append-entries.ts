@@ -135,10 +135,7 @@ export function rejectStaleLeader(raft: RaftState, message: { readonly from: Nod
   answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }
 
-/**
- * The reply is held until the entries that it acknowledges and the term that it carries are
- * durable.
- */
+/** Replies to the leader once the acknowledged entries and the current term are durable. */
 export function answer(
   raft: RaftState,
   { from: to }: { readonly from: NodeId },

@@ -11,9 +11,15 @@ import { membership, progressOf, type RaftState } from './state.ts'
  * failing after each reconnect.
  */
 
-/** Losses must span this many election timeouts, because one outage causes several reports. */
+/**
+ * Replication counts as blocked only if message loss continues for this many election timeouts. A
+ * single brief outage can cause several loss reports.
+ */
 const BLOCKED_TIMEOUTS = 3
-/** The former leader has the longest log, so it delays its campaign to let another node win. */
+/**
+ * After stepping down, the leader delays its next campaign by this many election timeouts.
+ * Otherwise it could be re-elected, because it has the longest log.
+ */
 const CAMPAIGN_DELAY_TIMEOUTS = 3
 
 /** Records message loss to a peer. Snapshot transfers have their own stall detection. */

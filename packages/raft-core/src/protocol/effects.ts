@@ -54,8 +54,8 @@ export function sendWhenDurable(raft: RaftState, message: Message): void {
 }
 
 /**
- * Defers a message, replacing earlier replies to the same leader or candidate. This bounds the
- * queue, however slow the disk is.
+ * Queues a message until the disk write completes. Earlier replies that the message makes redundant
+ * are dropped, so the queue stays bounded on a slow disk.
  */
 function hold(held: Message[], message: Message): void {
   const at = held.findIndex((earlier) => supersedes(message, earlier))

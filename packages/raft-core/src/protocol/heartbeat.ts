@@ -42,8 +42,8 @@ export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolea
 }
 
 /**
- * Whether appends were sent and acknowledged during the last tick, without a backlog. Backlogged
- * appends would deliver the commit index later than a heartbeat.
+ * Whether the follower received and acknowledged entries during the last tick, and has no backlog.
+ * With a backlog, heartbeats are still needed to deliver the commit index promptly.
  */
 function isFlowing({ options }: RaftState, peer: Progress): boolean {
   return (

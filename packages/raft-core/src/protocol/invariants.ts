@@ -150,7 +150,7 @@ export function checkStep(before: Summary, after: Readonly<RaftState>): void {
   assert(after.now >= before.now, 'time never decreases')
   checkEntryStays(before.commit, after, 'a committed entry never changes')
   if (before.isLeader && after.term === before.term)
-    // This also holds after a leader steps down, until it receives a message with a higher term.
+    // A former leader must not truncate its log either, until it sees a higher term.
     checkEntryStays(before.lastLog, after, 'a leader only appends to its log')
   if (before.isLeader && after.role === 'leader') {
     assert(after.term === before.term, 'a leader leads only one term')

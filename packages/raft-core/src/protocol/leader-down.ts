@@ -51,7 +51,8 @@ function campaignByRank(raft: RaftState): void {
 }
 
 /**
- * Ends ranked voting after one election timeout, because the top-ranked node may be unable to win.
+ * Falls back from fast failover to normal elections after one election timeout, because the
+ * preferred candidate may be unable to win.
  */
 export function tickLeaderDown(raft: RaftState): void {
   if (raft.leaderDown === null) return

@@ -17,8 +17,8 @@ import { electionMs, membership, progressOf, type RaftState } from './state.ts'
 // Leader side.
 
 /**
- * With leases every heartbeat begins a new round, so that a reply identifies when its heartbeat was
- * sent. Returns whether a round began.
+ * Starts a new heartbeat round if leases are enabled, and returns whether it did. The round number
+ * in a reply lets the leader look up when the heartbeat was sent.
  */
 export function startLeaseRound(raft: RaftState): boolean {
   const { lease, reads, options } = raft

@@ -6,8 +6,8 @@ import { trackPeers } from './peers.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Log mutations and their side effects. A membership takes effect when appended, and is reverted if
- * truncated (§6). Truncation also lowers the index that an in-flight write makes durable.
+ * Functions that modify the log and update dependent state. A membership takes effect when its
+ * entry is appended, and is reverted if the entry is truncated (§6).
  */
 
 /** Appends to the log. A membership among the entries takes effect immediately (§6). */
@@ -33,7 +33,10 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
   })
 }
 
-/** Truncates the log and lowers the last index of the write in progress. */
+/**
+ * Truncates the log, and ensures that a pending disk write does not mark the truncated indexes as
+ * durable.
+ */
 export function truncateLog(raft: RaftState, index: LogIndex): void {
   assert(index > raft.commitIndex, 'a committed entry is never truncated')
   raft.log.truncate(index)

@@ -28,7 +28,10 @@ export class Log {
   #compacted: Position
   #lastIndex: LogIndex
 
-  /** The window: `#entries[#head]` is the entry at `windowStart`; earlier slots are unused. */
+  /**
+   * Recent entries cached in memory. `#entries[#head]` has log index `windowStart`, and earlier
+   * slots are unused.
+   */
   readonly #entries: Entry[] = []
   /** `#bytesUpTo[i]` is the size of all entries ever pushed up to and including `#entries[i]`. */
   readonly #bytesUpTo: number[] = []
@@ -104,9 +107,8 @@ export class Log {
   }
 
   /**
-   * Finds the last position at which this log may match a log that has `term` at `index`: the
-   * highest index up to `index` whose term is at most `term`. This skips a whole term per probe
-   * (end of §5.3).
+   * Returns the last position with an index <= `index` and a term <= `term`. After a log mismatch,
+   * this lets the leader backtrack a whole term at a time (end of §5.3).
    */
   agreementBefore(index: LogIndex, term: Term): Position {
     const end = Math.min(index, this.#lastIndex)
@@ -166,7 +168,10 @@ export class Log {
     return this.#compacted
   }
 
-  /** Evicts entries from memory until the window has at most `maxBytes`, but none after `index`. */
+  /**
+   * Evicts the oldest cached entries until the cache fits in `maxBytes`. Entries after `index` are
+   * never evicted.
+   */
   evict(index: LogIndex, maxBytes: number): void {
     const floor = Math.min(index, this.#stableIndex, this.#lastIndex)
     let start = this.#windowStart
@@ -174,7 +179,7 @@ export class Log {
     if (start > this.#windowStart) this.#evictBefore(start)
   }
 
-  /** The size of the entries in [from, to) that are in the window. */
+  /** The total size of the cached entries in [from, to), in bytes. */
   bytesBetween(from: LogIndex, to: LogIndex): number {
     const start = Math.max(from, this.#windowStart)
     return to <= start ? 0 : this.#bytesBefore(to) - this.#bytesBefore(start)

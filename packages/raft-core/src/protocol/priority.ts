@@ -20,16 +20,19 @@ import { priorityAsSuccessor, rankSuccessors, startTransfer } from './transfer.t
  * transferred to it.
  */
 const PROBATION_TIMEOUTS = 5
-/** Probation period when the leader has priority 0. */
+/**
+ * How long a leader with priority 0 waits for a follower to prove stable before transferring
+ * leadership, in election timeouts.
+ */
 const SHORT_PROBATION_TIMEOUTS = 1
 /**
- * Maximum probation period, in election timeouts. Each recent transfer to a node doubles its
- * probation.
+ * Maximum wait before transferring leadership to a higher-priority node, in election timeouts. The
+ * wait doubles with each recent transfer to that node.
  */
 const MAX_PROBATION_TIMEOUTS = 320
 /**
- * How long transfer attempts are tracked, in election timeouts. Exceeds the maximum probation
- * period.
+ * How long leadership transfer attempts are remembered, in election timeouts. Longer than the
+ * maximum backoff between attempts.
  */
 const MEMORY_TIMEOUTS = 600
 /**
@@ -40,7 +43,7 @@ const SUCCESS_TIMEOUTS = 60
 // Leader side.
 
 /**
- * Transfers leadership to the best higher-priority voter that has completed its probation period.
+ * Transfers leadership to a higher-priority voter once that voter has been stable for long enough.
  */
 export function tickPriority(raft: RaftState): void {
   const own = ownPriority(raft)
@@ -61,7 +64,8 @@ function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): 
 }
 
 /**
- * Transfers wait for membership changes to complete, or the caller would get an unknown outcome.
+ * A leadership transfer must wait for any membership change to complete. Otherwise, the change
+ * would fail with `OUTCOME_UNKNOWN`.
  */
 function isSettled(raft: RaftState): boolean {
   if (refusesProposals(raft) !== null || !hasCommittedInTerm(raft)) return false
@@ -78,9 +82,8 @@ function probation(raft: RaftState, { id }: Progress): number {
 // All roles.
 
 /**
- * Records a transfer attempt, for backoff. A node might crash whenever it becomes leader, or reach
- * the leader but not a quorum. Each attempt then causes an election that any node may win, so every
- * node tracks the attempts.
+ * Records a leadership transfer attempt, so that retries back off if the target keeps failing as
+ * leader. Every node records attempts, because any node may be elected after a failed one.
  */
 export function noteTakeOver(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
@@ -102,12 +105,13 @@ export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
 // Follower side.
 
 /**
- * A node with priority 0 delays its campaign to let others go first. This cancels the delay when a
- * candidate's log is behind, because this node may be the only one that can win.
+ * Cancels the extra election delay of a priority 0 node if a candidate has an outdated log. In that
+ * case, this node may be the only one that can win.
  */
 export function noteOutdatedCandidate(raft: RaftState, { lastLog }: PreVote | RequestVote): void {
   if (ownPriority(raft) > 0 || raft.role === 'candidate' || hasActiveLeader(raft)) return
-  // Index 0 indicates a removal probe rather than a real candidate (see `probeForRemoval`).
+  // A request with index 0 comes from a learner checking whether it was removed, not from a
+  // candidate (see `probeForRemoval`).
   if (lastLog.index === 0) return
   if (!raft.log.isUpToDate(lastLog)) raft.electionElapsed = raft.electionTimeout
 }

@@ -42,7 +42,7 @@ export interface Progress {
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
   /**
-   * The values of `stalledTicks` at the first and latest message loss in the current stall (see
+   * When message loss was first and last reported, in ticks since `matchIndex` last advanced (see
    * blocked-replication.ts).
    */
   losses: { readonly first: number; readonly last: number } | null

@@ -49,6 +49,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     }
     scratch[at] = value
   }
-  // A majority, floor(n/2) + 1 voters, has reached the value at index floor(n/2).
+  // The values are in descending order, so a majority of them are >= the value at index floor(n/2).
   return scratch[Math.floor(size / 2)] as number
 }

@@ -14,8 +14,8 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 /** The in-flight message count at which the batching threshold reaches `minBatchBytes`. */
 const FULL_FLOOR_MESSAGES = 8
 /**
- * Data that fits in one packet is resent without confirming the loss, because a probe would cost
- * just as much.
+ * Entries up to this size are resent without first checking that they were lost. They fit in one
+ * packet, so checking would cost as much as resending.
  */
 export const MAX_BLIND_RESEND_BYTES = 1_024
 

@@ -196,7 +196,8 @@ function countVotes(raft: RaftState): void {
   const result = tallyVotes(raft)
   if (result === 'won') becomeLeader(raft)
   if (result !== 'lost') return
-  // Keep the timeout, because randomizing it again would undo the tie-break in split-vote.ts.
+  // Keep the election timeout, because it may have been chosen to resolve a split vote (see
+  // split-vote.ts).
   const timeout = Math.max(raft.electionTimeout, raft.options.electionTicks)
   becomeFollower(raft, raft.term, null)
   raft.electionTimeout = timeout

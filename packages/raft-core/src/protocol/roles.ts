@@ -58,7 +58,8 @@ export function becomeLeader(raft: RaftState): void {
   raft.termStart = log.lastIndex + 1
   trackPeers(raft)
   changeRole(raft, 'leader', raft.id)
-  // The no-op announces the new leader, but acquiring a lease requires heartbeat replies.
+  // If leases are enabled, send a heartbeat immediately, because only heartbeat replies grant a
+  // lease.
   if (startLeaseRound(raft)) broadcastHeartbeat(raft)
   const noop: Entry = {
     index: raft.termStart,

@@ -66,9 +66,11 @@ export function tickStalledDisk(raft: RaftState): void {
 }
 
 /**
- * Records a completed write. After an isolated stall, cancels the forced leadership transfer unless
- * TimeoutNow was already sent. After consecutive stalls the transfer continues, because on a slow
- * link it can take longer than a write.
+ * Records a completed disk write. If a single slow write triggered a leadership transfer, cancels
+ * the transfer unless TimeoutNow was already sent.
+ *
+ * After several slow writes in a row, the transfer is not cancelled. Otherwise, a transfer that
+ * takes longer than one write could never finish.
  */
 export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0

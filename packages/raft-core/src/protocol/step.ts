@@ -74,8 +74,8 @@ function leaderOf(message: ProtocolMessage): NodeId | null {
 }
 
 /**
- * Whether a message is handled even if its term is stale. Requests are, so that the reply updates
- * the sender's term. Removal notices are valid in any term.
+ * Whether to handle a message even if its term is stale. Stale requests get a reply, so that the
+ * sender learns the current term. Removal notices are valid in any term.
  */
 function isAnsweredInAnyTerm({ type }: ProtocolMessage): boolean {
   return (

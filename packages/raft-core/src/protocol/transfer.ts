@@ -76,7 +76,8 @@ export function rankSuccessors(raft: RaftState): readonly Progress[] {
 }
 
 /**
- * A transfer blocks proposals, so a peer's priority applies only if it can take over immediately.
+ * Returns the priority used to choose the next leader. A peer's configured priority counts only if
+ * the peer can take over immediately, because proposals are blocked during the transfer.
  */
 export function priorityAsSuccessor({ log, options }: RaftState, peer: Progress): number {
   const isClose = peer.matchIndex + options.maxPromotionLag >= log.lastIndex

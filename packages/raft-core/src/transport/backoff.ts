@@ -18,8 +18,8 @@ export class Backoff {
   }
 
   /**
-   * Returns the next delay. Half of it is scaled by `random`, a number in [0, 1), so that peers do
-   * not all reconnect simultaneously.
+   * Returns the next delay, with jitter so that peers do not all reconnect at once. `random`, in
+   * [0, 1), selects between 50% and 100% of the full delay.
    */
   nextMs(random: number): number {
     // Without a limit, repeated doubling would reach Infinity.

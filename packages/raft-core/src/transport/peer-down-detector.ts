@@ -1,6 +1,6 @@
 /**
- * Hang-ups required to consider a peer down. A single hang-up could be a proxy reload or a
- * connection limit.
+ * A peer is considered down after it closes this many connections without sending data. A single
+ * closed connection could be due to a proxy reload or a connection limit.
  */
 const HANG_UPS = 3
 
@@ -23,7 +23,10 @@ export type Failure = 'refused' | 'hung up' | 'other'
  */
 export class PeerDownDetector {
   readonly #round = new Set<Failure>()
-  /** Consecutive rounds with no sign that the peer is running. */
+  /**
+   * How many times in a row all of the peer's addresses were tried without any sign that it is
+   * running.
+   */
   #rounds = 0
 
   note(failure: Failure): void {

@@ -32,7 +32,10 @@ export interface Wire<Tls extends object> {
     onGreeting?: (peer: NodeId, incarnation: string) => void,
     offersBulk?: () => boolean,
   ): WireInbound<Tls>
-  /** The link must not connect until its reconnector is opened. */
+  /**
+   * Creates the outbound link to a peer. The link must not connect until `Reconnector.open` is
+   * called.
+   */
   createLink(peer: Peer, reports: PeerReports): WireLink
   sendSnapshot(transfer: SnapshotTransfer): Promise<void>
   /** Throws if a key or a certificate is invalid. */

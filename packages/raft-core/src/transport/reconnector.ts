@@ -9,9 +9,8 @@ import type { TransportEvent } from './event.ts'
 const LOST_EVERY_MS = 100
 
 /**
- * Number of immediate reconnect attempts after a disconnect. An exiting process may close its
- * connections before its listener, so the first attempt is accepted and then reset. A proxy accepts
- * and closes every attempt.
+ * Number of immediate reconnect attempts after a disconnect. One attempt is not enough to detect
+ * that the peer is down, because an exiting process or a proxy may still accept the connection.
  */
 const PROBES = 3
 
@@ -186,8 +185,8 @@ export class Reconnector {
   }
 
   /**
-   * Reports the peer as down, unless it still has an inbound connection. In that case, the cause is
-   * a proxy, a firewall or a duplicate node id.
+   * Reports the peer as down, unless it is still connected to this node. If it is, the failed
+   * connection attempts are due to a proxy, a firewall or a duplicate node id.
    */
   #reportDown(): void {
     const { peer, onDown, isHeard } = this.#parts

@@ -16,7 +16,10 @@ async function killLeader(world: World): Promise<void> {
 
 const fromLeaderToB = ({ from, to }: Message): boolean => from === 'a' && to === 'b'
 
-/** Strips receipts from the node's incoming messages, to simulate older peers. */
+/**
+ * Removes the `receipts` field from the node's incoming messages, to simulate peers running an
+ * older version.
+ */
 function dropReceipts(world: World, id: string): void {
   const handlers = world.receiver(id)
   const { onMessage } = handlers

@@ -3,7 +3,7 @@ import type { AppendEntries, Receipt } from '../../src/messages.ts'
 import { ReceiptTracker } from '../../src/node/receipts.ts'
 import { text } from '../support/messages.ts'
 
-/** Creates a fake log and its receipt tracker. */
+/** Creates a fake log and a `ReceiptTracker` for it. */
 function open() {
   const terms: number[] = []
   const log = {

@@ -8,7 +8,10 @@ const isBatch = ({ type }: Message): boolean => type === 'propose'
 const toFollower = ({ to }: Message): boolean => to === 'b'
 const copies = (world: World) => only(world.sent, 'propose').filter(({ from }) => from === 'b')
 
-/** Follower b proposes x while these messages are lost, and its transport reports a loss. */
+/**
+ * Proposes x on follower b while dropping the messages that match `loses`, then reports the loss to
+ * b.
+ */
 async function proposeLosing(world: World, loses: (message: Message) => boolean) {
   world.loses = loses
   const outcome = watchOutcome(world.at('b').node.propose(text('x')))

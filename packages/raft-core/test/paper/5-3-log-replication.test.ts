@@ -15,7 +15,7 @@ import {
 } from '../support/messages.ts'
 import { diskWith, type Server, server } from '../support/server.ts'
 
-/** A leader whose only entry after the no-op is durable only on the leader itself. */
+/** Creates a leader with one command that is persisted locally but not yet replicated. */
 function leaderWithEntryInFlight(): Server {
   const a = server()
   a.lead()

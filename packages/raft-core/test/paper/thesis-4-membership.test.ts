@@ -19,7 +19,8 @@ import {
 import { diskWith, Server, server, type ServerOptions } from '../support/server.ts'
 
 /**
- * Asserts that the server sends only removal probes, which are pre-votes that cannot be granted.
+ * Asserts that the server does not campaign. It may only send the dummy pre-votes that check
+ * whether it was removed.
  */
 function expectNoCampaign(a: Server): void {
   for (const message of a.tick(100))

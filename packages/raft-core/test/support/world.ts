@@ -108,7 +108,10 @@ export class TestStorage implements Storage {
     return { meta, bytes: bytes.length, chunks: this.#chunksOf(bytes) }
   }
 
-  /** Counts the reader as open before its first read, like a storage that pins files. */
+  /**
+   * Counts the reader as open as soon as it is created, to mimic a storage that holds a file
+   * handle.
+   */
   #chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
     const chunks = [bytes.slice(0, 3), bytes.slice(3)]
     let isOpen = true

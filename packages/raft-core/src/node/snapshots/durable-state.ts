@@ -5,7 +5,10 @@ import type { Lifetime } from '../lifetime.ts'
 import { ResumableChunks } from './resumable-chunks.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
-/** Log bytes to apply before the next snapshot, per byte written by the previous snapshot. */
+/**
+ * The log must grow by this multiple of the previous snapshot's size before the next snapshot is
+ * taken.
+ */
 const LOG_PER_SNAPSHOT = 2
 
 /** An incoming snapshot that the state machine is still writing. */
@@ -44,7 +47,8 @@ export class DurableState implements StateSnapshots {
     const { chunks: all, stored } = this.#receiving
     await Promise.race([stored, all.continueWith(chunks)])
     this.#receiving = null
-    // The snapshot cost is unknown until this node takes one itself.
+    // The snapshot interval depends on how many bytes `persist` writes, which is unknown for a
+    // received snapshot.
     return 0
   }
 

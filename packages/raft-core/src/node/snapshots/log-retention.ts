@@ -4,7 +4,10 @@ import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
-/** Maximum log growth per catch-up round, as a multiple of the snapshot size. */
+/**
+ * Limits the log kept for a lagging follower. During one catch-up round, the log may grow by at
+ * most this multiple of the snapshot size.
+ */
 const GROWTH_PER_ROUND = 2
 
 interface Round {

@@ -100,7 +100,8 @@ export class SnapshotReceiver {
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     if (this.#count >= MAX_PENDING_TRANSFERS)
       return { failure: new Error('an earlier snapshot is still being stored: check the disk') }
-    // A sender runs one transfer at a time, so it has abandoned the previous one.
+    // A sender runs one transfer at a time, so a new transfer means that it gave up on the previous
+    // one.
     if (this.#stream?.from === message.from)
       this.#stream.end.abort(new Error('the sender has restarted the snapshot transfer'))
     this.#count += 1
@@ -154,8 +155,8 @@ export class SnapshotReceiver {
         ),
       }
     const counter: Counter = offset === 0 ? { ...NOTHING_HELD } : { ...held }
-    // Abort upstream of the byte counter. Every counted byte must reach the store, or the resume
-    // offset would be wrong.
+    // Check for an abort before counting each chunk. If a chunk were counted but not stored, the
+    // transfer would resume at the wrong offset.
     const { chunks } = watchFailure(rest.chunks, end.signal)
     const stream = watchFailure(verified(chunks, counter), this.#signal)
     try {

@@ -38,7 +38,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Bytes to apply before the next snapshot, or 0 if there is no snapshot or its cost is unknown.
+   * How many bytes the log must grow before the next snapshot. 0 if there is no snapshot yet or its
+   * size is unknown.
    */
   get interval(): SnapshotInterval {
     return this.#interval

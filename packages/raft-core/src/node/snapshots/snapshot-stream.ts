@@ -172,7 +172,8 @@ export function watchFailure(
     hasFailed: () => failed,
     close: () => {
       release(chunks)
-      // A generator that has not started skips its `finally`.
+      // Release the source explicitly if it was never read, because a generator's `finally` block
+      // runs only if the generator has started.
       if (!isTaken) release(source[Symbol.asyncIterator]())
       isTaken = true
     },

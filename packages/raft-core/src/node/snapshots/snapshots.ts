@@ -50,7 +50,10 @@ export class Snapshots {
     readonly lifetime: Lifetime
     readonly writes: WriteQueue
     readonly applier: Restorer & AppliedState
-    /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
+    /**
+     * The latest snapshot, and how many bytes the log must grow before the next snapshot (0 if
+     * unknown).
+     */
     readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   }) {
     this.#raft = parts.raft

@@ -2,8 +2,8 @@ import type { StoredSnapshot } from '../../contracts/storage.ts'
 import type { SnapshotMeta } from '../../types.ts'
 
 /**
- * Minimum number of bytes to apply between snapshots. Bounds write amplification regardless of the
- * state size.
+ * How many bytes of commands must be applied between two snapshots. Limits write amplification when
+ * the state is large.
  */
 export type SnapshotInterval = number
 
