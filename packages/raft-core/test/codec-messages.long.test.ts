@@ -335,7 +335,7 @@ describe('a message from an older version', () => {
     },
   )
 
-  test('has no receipts before version 6', () => {
+  test('has no `receipts` field before version 6', () => {
     const node = fc.string({ minLength: 1 })
     const batches = fc.array(fc.record({ node, id: integer, accepted: fc.nat(), first: position }))
     const carrier = fc.oneof(messageOf('heartbeat'), messageOf('append-entries'))
@@ -363,7 +363,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('decodes as in the current version if its type has not changed', () => {
+  test('decodes normally if the format of its message type has not changed', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(

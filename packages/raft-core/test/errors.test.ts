@@ -13,7 +13,7 @@ test('instanceof RaftError matches errors from another copy of the package', asy
   expect(new Error('the disk is full')).not.toBeInstanceOf(RaftError)
 })
 
-test('a branded error from another package copy matches only its own class', async () => {
+test('instanceof distinguishes error classes across duplicate copies of the package', async () => {
   const copy = (await import(COPY)) as typeof Errors
   expect(copy.InvariantError).not.toBe(InvariantError)
   const error = new copy.InvariantError('broken')
@@ -23,7 +23,7 @@ test('a branded error from another package copy matches only its own class', asy
     expect(other).not.toBeInstanceOf(InvariantError)
 })
 
-test('a subclass of a branded error matches only its own instances', () => {
+test('an error is not an instanceof a subclass of its class', () => {
   class Special extends InvariantError {}
   expect(new Special()).toBeInstanceOf(InvariantError)
   expect(new Special()).toBeInstanceOf(Special)

@@ -28,7 +28,7 @@ function successors({ servers }: Cluster): string[] {
 
 describe('fast failover when the leader is reported down', () => {
   test.each(['b c', 'c b', 'b | c', 'c | b'])(
-    'elects the lower id when nodes are notified in the order %s',
+    'elects the node with the lower id (notification order: %s)',
     (order) => {
       const cluster = ledByA(THREE)
       cluster.crash('a')
@@ -41,7 +41,7 @@ describe('fast failover when the leader is reported down', () => {
   )
 
   test.each(['b c', 'b | c', 'c | b'])(
-    'elects the longer log when nodes are notified in the order %s',
+    'elects the node with the longer log (notification order: %s)',
     (order) => {
       const cluster = ledByA(THREE)
       cluster.propose('a', 'x')
@@ -112,7 +112,7 @@ describe('a false leader-down report', () => {
   test.each([
     [THREE, ['b']],
     [FIVE, ['b', 'c']],
-  ])('does not change the term in cluster %j when sent to %j', (ids, wrong) => {
+  ])('does not change the term (members: %j, nodes that get the report: %j)', (ids, wrong) => {
     const cluster = ledByA(ids)
     for (let round = 0; round < 20; round++) {
       report(cluster, ...wrong)

@@ -251,7 +251,7 @@ describe('Log', () => {
     [{ term: 3, index: 1 }, true],
     [{ term: 2, index: 1 }, false],
     [{ term: 1, index: 9 }, false],
-  ])('a log that ends with %o is at least as up-to-date: %s', (last, expected) => {
+  ])('for a log that ends at %o, isUpToDate returns %s', (last, expected) => {
     const log = empty()
     log.append({ index: 1, term: 1, type: 'command', data: new Uint8Array(1) })
     log.append({ index: 2, term: 2, type: 'command', data: new Uint8Array(1) })

@@ -57,7 +57,7 @@ describe('priority-based leadership transfer', () => {
     expect(ticksUntilLeader(ledByA({ a: 0, b: 1, c: 0 }), 'b')).toBe(T)
   })
 
-  test('detects a priority change while appends are replacing heartbeats', () => {
+  test('detects a priority change even when heartbeats are skipped under write load', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 1 })
     const writeAndTick = (): void => {
       cluster.propose('a', 'x')

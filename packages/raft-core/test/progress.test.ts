@@ -73,7 +73,7 @@ describe('Progress', () => {
     expect(peer.sentCommit).toBe(4)
   })
 
-  test('matching entries are never probed again', () => {
+  test("the leader never backtracks past a follower's matchIndex", () => {
     const peer = createProgress('b', 9, 4)
     peer.matchIndex = 6
     becomeProbe(peer, 2)

@@ -70,7 +70,7 @@ export function restartTests<Machine extends StateMachine>(
     }
   })
 
-  test('durableIndex does not cover a snapshot whose restore was interrupted', async () => {
+  test("an interrupted restore does not advance durableIndex to the snapshot's index", async () => {
     const snapshot = await snapshotAfter(half)
     async function* interrupted(): AsyncGenerator<Uint8Array> {
       yield snapshot.subarray(0, snapshot.length >> 1)

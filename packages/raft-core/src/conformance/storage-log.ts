@@ -45,7 +45,7 @@ function startTests(test: BenchTest): void {
     })
   })
 
-  test('load returns the most recently written owner, if owners are supported', async (bench) => {
+  test('load returns the last written node and cluster ids, if the storage records them', async (bench) => {
     const unnamed = await bench.session(async (storage, { owner }) => {
       await storage.append(batchOf({ owner: { node: 'a', cluster: null } }))
       await storage.append(batchOf({ owner: { node: 'a', cluster: 2 ** 53 - 1 } }))
@@ -243,7 +243,7 @@ function rangeTests(test: BenchTest): void {
     })
   })
 
-  test('entries returns up to maxBytes of data, but at least one entry', async (bench) => {
+  test('entries() respects maxBytes, but always returns at least one entry', async (bench) => {
     const entries: readonly Entry[] = [10, 20, 30, 0, 40].map((length, i) => ({
       index: i + 1,
       term: 1,
@@ -274,7 +274,7 @@ function rangeTests(test: BenchTest): void {
     })
   })
 
-  test('entries rejects with a RangeError if the range is empty or exceeds the log', async (bench) => {
+  test('entries() rejects with a RangeError if the range is empty or extends past the log', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 4, 1) }))
       for (const [from, to] of [
@@ -369,7 +369,7 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  test('entries never observes a partially written batch', async (bench) => {
+  test('entries() never returns a partially written batch', async (bench) => {
     const { schedule } = systemEnvironment()
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 50, 1) }))

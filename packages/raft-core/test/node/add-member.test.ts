@@ -60,7 +60,7 @@ test('a responsive learner with a stalled disk is not promoted, however small it
   expect([voters, outcome.value()?.voters]).toEqual([ids, [...ids, 'd']])
 })
 
-test('an uncommitted voter is not reported as added', async () => {
+test('addMember does not succeed while the promotion is uncommitted', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   world.isolate('a')
@@ -73,7 +73,7 @@ test.each([
   ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
   ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
   ['a', 'd' as never, { name: 'TypeError' }],
-])('node %s rejects addMember(%o) with %o', async (id, peer, error) => {
+])('on node %s, addMember(%o) fails with error %o', async (id, peer, error) => {
   await using world = await startWorld()
   await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
 })

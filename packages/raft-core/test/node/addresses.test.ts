@@ -37,7 +37,7 @@ describe('addresses learned from messages', () => {
     expect(world.sent.some(({ to }) => to === 'd')).toBe(true)
   })
 
-  test("the leader's advertised address is used immediately, and other members' only as a fallback", async () => {
+  test('a new address is used immediately for the leader, but only as a fallback for other members', async () => {
     await using world = await alone()
     const addressOfB = () => world.peers.get('a')?.find(({ id }) => id === 'b')?.address
     const before = addressOfB()

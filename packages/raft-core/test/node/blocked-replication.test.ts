@@ -26,7 +26,7 @@ test('the leader is replaced if replication to a majority keeps failing', async 
   expect(outcome.state()).toBe('done')
 })
 
-test('a leader keeps waiting for slow entries after a single reconnect', async () => {
+test('the leader does not step down if replication is slow after a single reconnect', async () => {
   await using world = await withBlocked('b', 'c')
   await reconnect(world)
   await world.tick(100)

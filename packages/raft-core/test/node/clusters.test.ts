@@ -132,7 +132,7 @@ describe('storage ownership', () => {
     expect(disk.load()).toEqual(before)
   })
 
-  test('a storage without an owner is accepted', async () => {
+  test('a node accepts a storage that has no recorded node id', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const { disk } = world.at('b').storage
     disk.owner = null

@@ -119,7 +119,7 @@ test('an empty source is rejected before the target is created', async () => {
   expect(load).not.toHaveBeenCalled()
 })
 
-test('a target without owner support is rejected only if the source has an owner', async () => {
+test('the target must support the owner field only if the source has that field set', async () => {
   const [from, to] = [source(), empty()]
   Object.assign(to.disk, { owner: undefined })
   await expect(copyStorage(from, to)).rejects.toMatchObject(wrongStorage('supports `owner`'))

@@ -69,7 +69,7 @@ describe('a forwarded proposal during failover', () => {
     )
   })
 
-  test('is not confused with a receipt from before the follower restarted', async () => {
+  test('is not mistaken for a proposal sent before the follower restarted', async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')
@@ -120,7 +120,7 @@ describe('a forwarded proposal during failover', () => {
     ])
   })
 
-  test('is applied exactly once if the first attempt arrives after the old leader is re-elected', async () => {
+  test('is applied exactly once if the original message is delayed until the old leader is re-elected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'propose'
     propose(world, 'b', 'x')
@@ -170,17 +170,17 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   }
 
-  test('fails with OUTCOME_UNKNOWN if the new leader lost the receipt in a restart', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader lost the deduplication record in a restart', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, () => world.restart('c'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the new leader does not support receipts', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader does not track forwarded proposals', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, async () => dropReceipts(world, 'b'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the new leader received the entry without its receipt', async () => {
+  test('fails with OUTCOME_UNKNOWN if the entry was replicated without its deduplication record', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'c')
     await expectUnknown(world, async () => {})
@@ -192,7 +192,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.streams).toMatchObject([{ to: 'b' }])
   })
 
-  test('fails with OUTCOME_UNKNOWN if the old leader does not support receipts', async () => {
+  test('fails with OUTCOME_UNKNOWN if the old leader does not track forwarded proposals', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

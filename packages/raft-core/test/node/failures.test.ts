@@ -211,17 +211,20 @@ describe('startNode failures', () => {
 })
 
 describe('a node with checkInvariants', () => {
-  test.each([true, false])('stops when an invariant is violated: %s', async (checkInvariants) => {
-    const found = new InvariantError('a term never decreases')
-    const spy = vi.spyOn(CheckedRaft.prototype, 'tick').mockImplementation(() => {
-      throw found
-    })
-    onTestFinished(() => spy.mockRestore())
-    await using world = new World()
-    await world.start('a', { membership: voters('a'), checkInvariants })
-    await world.tick()
-    if (checkInvariants) await expectFailed(world, 'a', found)
-    else expect(world.at('a').node.status().role).toBe('leader')
-    expect(spy).toHaveBeenCalledTimes(checkInvariants ? 1 : 0)
-  })
+  test.each([true, false])(
+    'stops on an invariant violation only if enabled (checkInvariants: %s)',
+    async (checkInvariants) => {
+      const found = new InvariantError('a term never decreases')
+      const spy = vi.spyOn(CheckedRaft.prototype, 'tick').mockImplementation(() => {
+        throw found
+      })
+      onTestFinished(() => spy.mockRestore())
+      await using world = new World()
+      await world.start('a', { membership: voters('a'), checkInvariants })
+      await world.tick()
+      if (checkInvariants) await expectFailed(world, 'a', found)
+      else expect(world.at('a').node.status().role).toBe('leader')
+      expect(spy).toHaveBeenCalledTimes(checkInvariants ? 1 : 0)
+    },
+  )
 })

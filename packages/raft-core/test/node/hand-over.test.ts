@@ -47,7 +47,7 @@ describe('closing a leader', () => {
   })
 
   test.each(['timeout-now', 'request-vote-reply'])(
-    'abandons the transfer after an election timeout if every %s is lost',
+    'gives up the leadership transfer after an election timeout if all %s messages are lost',
     async (lost) => {
       await using world = await World.of(['a', 'b', 'c'], OPTIONS)
       world.loses = ({ type }) => type === lost

@@ -54,7 +54,7 @@ test('commands do not wait for a snapshot that has captured the state', async ()
   expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
 })
 
-test('a returned generator starts immediately, even if the storage is slow', async () => {
+test('a snapshot generator starts running immediately, even if the storage is slow', async () => {
   await using world = await worldWith(function () {
     return (async function* (machine) {
       yield encoded(machine)

@@ -49,7 +49,7 @@ describe('read', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a response to the first attempt completes a read after retries and a rejection', async () => {
+  test('accepts a late response to the first attempt, even after a retry was rejected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index-reply'
     const outcome = reading(world, 'b')

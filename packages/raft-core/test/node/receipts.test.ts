@@ -37,13 +37,13 @@ function open() {
   return { log, append, select: (from: number, to: number) => book.select(message(from, to)) }
 }
 
-test('a message carries a receipt for every batch that overlaps its entries', () => {
+test('AppendEntries includes a deduplication record for each forwarded batch among its entries', () => {
   const { append, select } = open()
   const [, second, third] = [append(1, 1, 2), append(1, 3, 3), append(1, 6, 2), append(1, 8, 1)]
   expect(select(5, 7)).toEqual({ completeFrom: 1, batches: [second, third] })
 })
 
-test('receipts for truncated entries are replaced, even by receipts from an earlier term', () => {
+test('overwriting log entries replaces their deduplication records, regardless of term', () => {
   const { append, select } = open()
   const kept = append(1, 1, 1)
   append(3, 2, 1)
@@ -60,7 +60,7 @@ test('a partially compacted batch is not reported as never forwarded', () => {
   expect(select(2, 5)).toEqual({ completeFrom: 4, batches: [next] })
 })
 
-test('evicting the oldest receipts advances completeFrom', () => {
+test('evicting the oldest deduplication records advances completeFrom', () => {
   const { append, select } = open()
   for (let index = 1; index <= 5_000; index++) append(1, index, 1)
   const { completeFrom, batches } = select(1, 5_001)

@@ -47,7 +47,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('is not resent until a probe confirms the loss, if it is large', async () => {
+  test('is resent only after the loss is confirmed, if the batch is large', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x'.repeat(5_000))))
@@ -86,7 +86,7 @@ describe('an unacknowledged forwarded batch', () => {
     await expectOnce(world)
   })
 
-  test('is applied only once if the leader evicted its receipt', async () => {
+  test('is applied only once even if the leader evicted the deduplication record', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, toFollower)
     const batch = { ...copies(world)[0]!, from: 'c', commands: [text('other')] }

@@ -93,7 +93,7 @@ test('a follower whose snapshot write hangs queues a bounded number of transfers
   expect(offers.map(({ state }) => state())).toEqual(['waiting', 'waiting', 'waiting', 'failed'])
 })
 
-test('the leader does not replace a snapshot that it has just offered', async () => {
+test('the leader defers a new snapshot while a snapshot transfer is starting', async () => {
   await using world = await withLaggingFollower()
   const { node, storage } = world.at('a')
   const { snapshotIndex } = node.status()

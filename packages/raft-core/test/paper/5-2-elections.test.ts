@@ -52,7 +52,7 @@ describe('§5.2 elections', () => {
     [4, 1, 'candidate'],
     [4, 2, 'leader'],
   ] as const)(
-    'with %i servers, a candidate with %i other votes ends up as %s',
+    'election outcome (servers: %i, votes from peers: %i, expected role: %s)',
     (size, others, role) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const a = server({ members: voters(...members) }, plain)

@@ -55,7 +55,7 @@ describe('§5.3 log replication: the leader', () => {
     [5, ['b', 'c'], true],
     [5, ['b', 'c', 'd', 'e'], true],
   ] as const)(
-    'with %i servers and acknowledgements from %j, committed is %s',
+    'commits only with a majority (servers: %i, acknowledged by: %j, committed: %s)',
     (size, acks, committed) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const a = server({ members: voters(...members) })
@@ -220,7 +220,7 @@ describe('§5.3 log replication: the follower', () => {
     [[1, 3], false],
     [[3, 3], false],
     [[2, 4], false],
-  ])('replies to AppendEntries at prevLog %j with accepted = %s', (prev, taken) => {
+  ])('accepts AppendEntries only if prevLog matches (prevLog: %j, accepted: %s)', (prev, taken) => {
     const a = server({ term: 4, terms: [1, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev }))
     expect(reply).toMatchObject({ accepted: taken, index: taken ? Math.max(1, prev[1]) : prev[1] })
@@ -246,14 +246,17 @@ describe('§5.3 log replication: the follower', () => {
       [1, 3],
     ],
     [[1, 2], [3], [1, 1, 3]],
-  ])('at prevLog %j, appending terms %j produces the log %j', (prev, terms, log) => {
-    const a = server({ term: 4, terms: [1, 2] })
-    const entries = commands(prev[1] + 1, ...terms)
-    const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev, entries }))
-    expect(reply).toMatchObject({ accepted: true, index: prev[1] + terms.length })
-    expect(a.terms).toEqual(log)
-    expect(a.disk.entries.map((entry) => entry.term)).toEqual(log)
-  })
+  ])(
+    'merges new entries into its log (prevLog: %j, new terms: %j, resulting terms: %j)',
+    (prev, terms, log) => {
+      const a = server({ term: 4, terms: [1, 2] })
+      const entries = commands(prev[1] + 1, ...terms)
+      const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev, entries }))
+      expect(reply).toMatchObject({ accepted: true, index: prev[1] + terms.length })
+      expect(a.terms).toEqual(log)
+      expect(a.disk.entries.map((entry) => entry.term)).toEqual(log)
+    },
+  )
 
   test.each([
     [1, 3, 1],

@@ -25,15 +25,18 @@ describe('§5.4.1 election restriction', () => {
     [[0, 0], false],
   ]
 
-  test.each(ballots)('a candidate whose log ends at %j gets the vote: %s', (last, granted) => {
-    const a = server({ terms: [1, 3, 3] }, plain)
-    const [reply] = a.receive(requestVote({ from: 'b', term: 5, last }))
-    expect(reply).toMatchObject({ granted })
-    expect(a.votedFor).toBe(granted ? 'b' : null)
-  })
+  test.each(ballots)(
+    "a vote requires an up-to-date log (candidate's last entry: %j, granted: %s)",
+    (last, granted) => {
+      const a = server({ terms: [1, 3, 3] }, plain)
+      const [reply] = a.receive(requestVote({ from: 'b', term: 5, last }))
+      expect(reply).toMatchObject({ granted })
+      expect(a.votedFor).toBe(granted ? 'b' : null)
+    },
+  )
 
   test.each(ballots)(
-    'a pre-candidate whose log ends at %j gets the pre-vote: %s',
+    "a pre-vote requires an up-to-date log (candidate's last entry: %j, granted: %s)",
     (last, granted) => {
       const a = server({ terms: [1, 3, 3] })
       const [reply] = a.receive(preVote({ from: 'b', term: 4, last }))

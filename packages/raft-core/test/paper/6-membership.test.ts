@@ -91,23 +91,29 @@ describe('§6 joint consensus combines both memberships', () => {
     [['d'], 3, 2],
     [['b', 'd'], 3, 3],
     [['c', 'e'], 3, 3],
-  ] as const)('when %j acknowledge entry %i, the commit index is %i', (others, index, commit) => {
-    const a = inJoint()
-    for (const id of others) a.receive(accepted({ from: id, term: 2, index }))
-    expect(a.raft.commitIndex).toBe(commit)
-  })
+  ] as const)(
+    'a commit needs both majorities (followers: %j, acknowledged index: %i, commit index: %i)',
+    (others, index, commit) => {
+      const a = inJoint()
+      for (const id of others) a.receive(accepted({ from: id, term: 2, index }))
+      expect(a.raft.commitIndex).toBe(commit)
+    },
+  )
 
   test.each([
     [['b', 'c'], 'candidate'],
     [['d', 'e'], 'candidate'],
     [['b', 'd'], 'leader'],
     [['c', 'e'], 'leader'],
-  ] as const)('a candidate with votes from %j ends up as %s', (others, role) => {
-    const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
-    a.tick(10)
-    for (const id of others) a.receive(vote({ from: id, term: 2 }))
-    expect(a.raft.role).toBe(role)
-  })
+  ] as const)(
+    'an election needs both majorities (votes from: %j, expected role: %s)',
+    (others, role) => {
+      const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
+      a.tick(10)
+      for (const id of others) a.receive(vote({ from: id, term: 2 }))
+      expect(a.raft.role).toBe(role)
+    },
+  )
 
   test('a candidate loses if either majority rejects it', () => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
@@ -143,7 +149,7 @@ describe('§6 joint consensus combines both memberships', () => {
     [['b', 'c'], 'follower'],
     [['b', 'e'], 'leader'],
   ] as const)(
-    'a leader that gets replies only from %j for an election timeout ends up as %s',
+    'CheckQuorum needs both majorities (replies from: %j, expected role: %s)',
     (others, role) => {
       const a = inJoint()
       a.tick(10)
@@ -214,7 +220,7 @@ describe('§6 memberships in the log', () => {
     expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([3, 'ade', ''])
   })
 
-  test('if the leader crashes first, a server without the joint membership may win with the old majority alone', () => {
+  test('the old majority can elect a server that has not received the joint membership', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)

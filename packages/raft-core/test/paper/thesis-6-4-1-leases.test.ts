@@ -85,7 +85,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('starts the lease at the last acknowledged round, not at the latest', () => {
+  test('measures the lease from the last heartbeat acknowledged, not the last heartbeat sent', () => {
     const a = leader()
     a.clock(1500)
     a.tick()

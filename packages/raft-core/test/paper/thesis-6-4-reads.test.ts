@@ -76,7 +76,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(only(answered, 'read-index-reply')).toMatchObject([{ to: 'c', id: 3, index: 2 }])
   })
 
-  test('a round does not confirm reads that arrive after its start', () => {
+  test('a heartbeat sent before a read arrived does not confirm that read', () => {
     const a = leader()
     a.readIndex(1)
     a.readIndex(2)

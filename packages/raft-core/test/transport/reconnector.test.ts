@@ -187,7 +187,7 @@ describe('peer-down detection', () => {
     },
   )
 
-  test('reports the peer immediately after three consecutive hang-ups', () => {
+  test('reports the peer as down after it closes three connections in a row without sending data', () => {
     const { reconnector, called, down } = ended('b:1')
     for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
     expect([called.length, down]).toEqual([4, []])
@@ -196,7 +196,7 @@ describe('peer-down detection', () => {
   })
 
   test.each(['connected', 'failed'] as const)(
-    'resets the hang-up count when %s() is called',
+    'calling %s() resets the count of connections closed by the peer',
     (sign) => {
       const { reconnector, down } = ended('b:1')
       for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
@@ -206,7 +206,7 @@ describe('peer-down detection', () => {
     },
   )
 
-  test('reports the peer when its handshake has a new incarnation id', () => {
+  test('reports the peer as down when its handshake shows that it restarted', () => {
     const { reconnector, down } = ended('b:1')
     for (const incarnation of ['x', 'x']) reconnector.greeted(incarnation)
     expect(down).toEqual([])
@@ -214,7 +214,7 @@ describe('peer-down detection', () => {
     expect(down).toEqual(['b'])
   })
 
-  test('ignores hang-ups and new incarnations while the peer has an inbound connection', () => {
+  test('ignores signs of a crash or restart while the peer still has an inbound connection', () => {
     const { reconnector, down } = ended('b:1', () => true)
     for (const incarnation of ['x', 'y', 'z']) {
       reconnector.hungUp('closed')

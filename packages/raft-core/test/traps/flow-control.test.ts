@@ -37,7 +37,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').inflight.bytes).toBe(text('small').length)
   })
 
-  test('heartbeats do not overflow a full window, and their replies reopen it', () => {
+  test('heartbeat replies resume replication without exceeding the in-flight limit', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { maxInflightMessages: 2, minBatchBytes: 0 })
     cluster.elect('a')
     for (let i = 1; i <= 6; i++) cluster.propose('a', `${i}`)
@@ -276,7 +276,7 @@ describe('heartbeats', () => {
     return a.tick().flatMap((left) => (left.to === 'b' ? [left.type] : []))
   }
 
-  test('a steady flow of acknowledged appends replaces heartbeats', () => {
+  test('are skipped while the follower keeps acknowledging new entries', () => {
     const a = leader()
     a.tick(2)
     expect(flow(a)).toEqual(['heartbeat'])
@@ -405,7 +405,7 @@ describe('on a slow link', () => {
     expect(retries.map(({ entries }) => entries.length)).toEqual([0, 0, 0])
   })
 
-  test('backlogged appends do not replace heartbeats', () => {
+  test('heartbeats are still sent while AppendEntries messages are backlogged', () => {
     const a = leader()
     a.propose('backlog')
     for (let index = 3; index < 8; index++) {

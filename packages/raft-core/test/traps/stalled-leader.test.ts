@@ -165,7 +165,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.propose('y').accepted).toBe(1)
   })
 
-  test('coalesces only equivalent deferred replies', () => {
+  test('merges replies waiting for a disk write only if they are equivalent', () => {
     const a = server({}, { slowDisk: true })
     const append = (prev: readonly [number, number], terms: readonly number[]) =>
       appendEntries({
