@@ -16,7 +16,8 @@ import type {
 } from './types.ts'
 
 /**
- * Sent by leaders and candidates, so that nodes of another cluster neither follow nor elect them.
+ * The cluster id that leaders and candidates include in their messages. Nodes reject messages from
+ * other clusters.
  */
 interface WithClusterId {
   /** The sender's cluster id. Omitted if unknown, and by earlier versions. */
@@ -24,7 +25,8 @@ interface WithClusterId {
 }
 
 /**
- * Sent by leaders and candidates, so that a receiver with an outdated membership can still reply.
+ * Leaders and candidates include their address in messages, so that a receiver with an outdated
+ * membership can still reply.
  */
 interface WithAddress extends WithClusterId {
   /** The sender's address, or an empty string if unknown. */
@@ -69,7 +71,10 @@ interface WithReceipts {
   readonly receipts?: Receipts
 }
 
-/** Sent by followers, so that the leader can transfer leadership to a higher-priority node. */
+/**
+ * Followers include their priority in replies, so that the leader can transfer leadership to a
+ * higher-priority node.
+ */
 interface WithPriority {
   /** The sender's `leaderPriority`, or 0 while it is unable to serve as leader. Defaults to 1. */
   readonly priority?: number
@@ -88,7 +93,7 @@ interface Header<Type extends string> {
  */
 export interface PreVote extends Header<'pre-vote'>, WithAddress {
   readonly lastLog: Position
-  /** The sender's `leaderPriority`. Missing in earlier versions, which rank candidates without it. */
+  /** The sender's `leaderPriority`. Omitted by older versions, which do not support priorities. */
   readonly priority?: number
 }
 
@@ -126,8 +131,8 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
 export interface AppendEntriesReply extends Header<'append-entries-reply'>, WithPriority {
   readonly accepted: boolean
   /**
-   * On success, the index up to which the log matches the leader's. On rejection, the mismatched
-   * `prevLog.index`.
+   * On success, the last index at which the follower's log is known to match the leader's. On
+   * rejection, the `prevLog.index` of the rejected request.
    */
   readonly index: LogIndex
   /** On rejection, the last position at which the logs may match (end of §5.3). */
@@ -192,8 +197,8 @@ export interface BatchCopy {
   /** The attempt number, starting at 1. */
   readonly number: number
   /**
-   * The follower's commit index at the first attempt. The batch can only be appended after this
-   * index.
+   * The follower's commit index when it first sent the batch. The leader only needs to search for a
+   * duplicate after this index.
    */
   readonly after: LogIndex
 }
@@ -222,8 +227,8 @@ export interface ProposeReply extends Header<'propose-reply'> {
 }
 
 /**
- * Notifies a node that it was removed, in reply to any of its requests. A node that was down during
- * its removal has no other way to find out, because it no longer receives the log.
+ * Tells a node that it was removed from the cluster. Sent in reply to any request from that node,
+ * which may have been down when it was removed.
  */
 export interface Removed extends Header<'removed'> {
   /** The log index of `membership`, which is committed. */

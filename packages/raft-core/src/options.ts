@@ -268,7 +268,8 @@ function complete(options: Partial<NodeOptions>, base: NodeOptions): NodeOptions
   if (heartbeatTicks >= electionTicks)
     throw new RangeError('heartbeatTicks must be less than electionTicks')
 
-  // Without both options, a node with an active leader could still vote for another candidate.
+  // Leases are safe only if a node with an active leader refuses to vote, which requires both
+  // `preVote` and `checkQuorum`.
   if (reads === 'lease' && !(preVote && checkQuorum))
     throw new RangeError("reads: 'lease' needs preVote and checkQuorum")
   return resolved as NodeOptions

@@ -52,7 +52,7 @@ export interface Entry {
 /** The persistent state of a node, apart from the log (Fig. 2). */
 export interface HardState {
   readonly term: Term
-  /** The candidate that received this node's vote in `term`, or null. */
+  /** The candidate that this node voted for in `term`, or null. */
   readonly votedFor: NodeId | null
   /**
    * The commit index at the time of the write. It may be stale, because a commit alone does not

@@ -94,8 +94,8 @@ const OVER = 'ignored: its term is over'
 const noElection: Expected = { same: ELECTION, stale: OVER, newer: `follower of 6, ${ELECTION}` }
 const noAnswers: Expected = { same: ANSWERS, stale: OVER, newer: `follower of 6, ${ANSWERS}` }
 /**
- * All other roles accept a leader's messages. A stale leader gets a rejection with the current
- * term.
+ * Non-leaders accept messages from a current leader. They reject messages from a stale leader,
+ * replying with the current term.
  */
 const REFUSES = `refuses, ${OVER}`
 const appends: Expected = {

@@ -20,7 +20,8 @@ const TWO_32 = 2 ** 32
 const MAX_HIGH = 2 ** 21 - 1
 const SHORT_TEXT_BYTES = 24
 /**
- * Extra capacity after a large field, so that small trailing fields do not force a reallocation.
+ * Extra bytes to allocate when the buffer grows, so that a small field written after a large one
+ * does not cause another reallocation.
  */
 const SPARE_BYTES = 256
 

@@ -1,6 +1,6 @@
 /**
- * Encodes the consecutive entries of an AppendEntries message, using the `writeEntry` layout. On
- * this hot path, checking bounds per entry instead of per field doubles the speed.
+ * Encodes the entries of an AppendEntries message in the same format as `writeEntry`. Bounds are
+ * checked once per entry instead of once per field, which doubles the speed.
  */
 import type { Entry, EntryType, Position } from '../types.ts'
 import { CodecError } from './bytes.ts'

@@ -187,7 +187,7 @@ function writeFields(writer: Writer, message: Message): void {
       return writer.u64(message.id)
     case 'read-index-reply':
       writer.u64(message.id)
-      // The index is at least -1, so the encoded value is never negative.
+      // Add 1 because the index may be -1 and the wire field is unsigned.
       return writer.u64(message.index + 1)
     case 'propose':
       return writePropose(writer, message)

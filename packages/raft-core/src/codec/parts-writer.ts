@@ -1,6 +1,6 @@
 import { Writer } from './bytes.ts'
 
-/** Whether a value is large enough that a separate buffer is cheaper than copying it. */
+/** Whether a value is large enough to send as a separate buffer instead of copying it. */
 export function isLarge(value: Uint8Array): boolean {
   return value.byteLength >= 8_192
 }

@@ -269,7 +269,7 @@ function areSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, i) => i === 0 || (ids[i - 1] as NodeId) < id)
 }
 
-/** Terms never decrease along a log, and each run has a new term (§5.3). */
+/** Checks that both the start index and the term increase from each run to the next (§5.3). */
 function areAscending(runs: readonly TermRun[]): boolean {
   return runs.every((run, i) => {
     const previous = runs[i - 1]

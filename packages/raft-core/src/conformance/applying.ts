@@ -68,7 +68,7 @@ export async function applyEach(
 /** Registers the `apply` tests. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
-  // Copied before any test runs, because the tests share the commands.
+  // Copy the commands before any test runs, so that a modification by any test is detected.
   const copies = commands.map((command) => command.data.slice())
 
   test('applies committed commands in order and returns one result for each', async () => {

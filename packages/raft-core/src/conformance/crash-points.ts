@@ -10,9 +10,9 @@ type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 const MICROTASKS = 40
 
 /**
- * Yields progressively later crash points, until a write completes before the crash. Delays are
- * counted in microtasks and then event-loop iterations. They grow exponentially, so a few points
- * cover a write of any duration.
+ * Yields increasing delays between the start of a write and a simulated crash. Stops once a write
+ * completes before the crash. The delays grow exponentially, first in microtasks and then in
+ * event-loop iterations.
  */
 export function* crashPoints(): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()

@@ -1,4 +1,4 @@
-/** Nodes with network transports, which record their trace events. */
+/** Test nodes that use a network transport and record its trace events. */
 import type { TransportHandlers } from '../contracts/transport.ts'
 import type { TransportEvent } from '../transport/event.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'

@@ -11,7 +11,10 @@ import { NODE_IDS } from './transport-cluster.ts'
 export const REPLICATION_TEST =
   'three Raft nodes agree after restarts, snapshot transfers and leader changes'
 
-/** Each node leads once, forwards proposals once, and catches up by snapshot once. */
+/**
+ * Rotates the nodes through three roles: leader, follower that forwards proposals, and follower
+ * that needs a snapshot.
+ */
 const ROLES = [
   { leader: 'a', follower: 'c', lagging: 'b' },
   { leader: 'b', follower: 'a', lagging: 'c' },

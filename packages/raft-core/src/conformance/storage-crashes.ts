@@ -189,7 +189,7 @@ function snapshotTests(test: BenchTest): void {
       await bench.crash()
       await bench.session((reopened) => checkSnapshot(reopened, 1, OLD))
     }
-    // Data left over from the crashes must not leak into a later snapshot.
+    // Partial data from the interrupted writes must not appear in a later snapshot.
     const short = seededBytes(9_001, 3)
     await bench.session((storage) => storage.writeSnapshot(metaAt(3), chunksOf(short, 9_000)))
     await bench.session((storage) => checkSnapshot(storage, 3, short))

@@ -32,8 +32,8 @@ export interface StorageConformance<Disk> {
   /** Whether a disk rejects a second storage while one is open. Default false. */
   readonly exclusive?: boolean
   /**
-   * Whether several disks can exist at the same time. If so, all three nodes of the cluster test use
-   * this storage; otherwise one does. Default false.
+   * Set to true if several disks can exist at once. The cluster test then uses this storage on all
+   * three nodes instead of only one. Default false.
    */
   readonly multipleDisks?: boolean
 }

@@ -1,4 +1,6 @@
-/** Three nodes that record all delivered messages, and functions that wait for them. */
+/**
+ * A three-node test cluster that records delivered messages, plus helpers that wait for delivery.
+ */
 import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Heartbeat, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -77,7 +79,7 @@ export class Member<Kind extends Transport = Transport> {
       this.transport.send(heartbeat(this.id, to, round))
   }
 
-  /** The heartbeat rounds received from a peer, in arrival order. */
+  /** Returns the sequence numbers of the heartbeats received from a peer, in arrival order. */
   rounds(from: NodeId): number[] {
     const beats = this.received.filter(
       (message): message is Heartbeat => message.type === 'heartbeat' && message.from === from,

@@ -2,7 +2,8 @@
 import { StorageError } from './storage-error.ts'
 
 /**
- * Whether a file is normally found at the root of a mounted volume, and can be ignored.
+ * Whether a file is a system file that mounted volumes normally contain. Such files are ignored in
+ * a data directory.
  *
  * @internal
  */

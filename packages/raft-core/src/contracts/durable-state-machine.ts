@@ -68,7 +68,7 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
   adopt(options: { readonly signal: AbortSignal }): Promise<void>
 }
 
-/** Whether a state machine keeps its state on disk itself. */
+/** Whether a state machine manages its own persistence. */
 export function isDurable<Result>(
   machine: StateMachine<Result> | DurableStateMachine<Result>,
 ): machine is DurableStateMachine<Result> {

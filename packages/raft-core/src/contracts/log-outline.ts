@@ -43,7 +43,7 @@ export class LogOutline {
     return this.#lastIndex
   }
 
-  /** The term of the entry at `index`, which is in the log. */
+  /** Returns the term of the entry at `index`. The index must be within the log. */
   termAt(index: LogIndex): Term | undefined {
     return this.#termRuns.findLast((run) => run.from <= index)?.term
   }

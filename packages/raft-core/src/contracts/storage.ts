@@ -131,7 +131,7 @@ export interface AppendBatch {
    */
   readonly entries: readonly Entry[]
   readonly hardState: HardState | null
-  /** The new owner of the storage. Missing if it has not changed. */
+  /** The node and cluster that this storage belongs to. Omitted if unchanged. */
   readonly owner?: Owner
 }
 

@@ -20,7 +20,7 @@ const MAX_ROUNDS = 10
 export interface Replacement {
   /** The member to remove. */
   readonly old: NodeId
-  /** The new member: a node that was never a member, or is a learner already. */
+  /** The new member. It must be either a new node or an existing learner. */
   readonly replacement: Peer
 }
 

@@ -9,7 +9,9 @@ import type { NodeId, Peer } from '../types.ts'
  */
 const MAX_LEARNED = 64
 
-/** A member's fallback address, and the tick at which its current address was selected. */
+/**
+ * A member's fallback address, and the tick at which this node started using the current address.
+ */
 interface Alternative {
   readonly address: string
   readonly since: number

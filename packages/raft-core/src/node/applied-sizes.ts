@@ -6,7 +6,10 @@ interface Sample {
   readonly bytes: number
 }
 
-/** Number of samples per `keepBytes`, which determines how precise the compaction index is. */
+/**
+ * How many size samples to take for every `keepBytes` of log. More samples make compaction more
+ * precise.
+ */
 const SAMPLES_PER_LIMIT = 64
 
 /**

@@ -148,7 +148,7 @@ export class Forwarding<Result> {
     const { term, appliedIndex } = this.#raft
     proposals.place(batch.slice(0, accepted), first)
     proposals.refused(batch.slice(accepted), term)
-    // The reply arrived after the entries were applied: their results are lost.
+    // The reply arrived after the entries were applied, so their results are no longer available.
     if (accepted > 0 && first.index <= appliedIndex) proposals.skipped(appliedIndex)
   }
 

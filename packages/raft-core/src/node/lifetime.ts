@@ -70,7 +70,7 @@ export class Lifetime {
     try {
       this.#onFailure(cause)
     } catch (again) {
-      // The trace callback threw. It may also have caused the original failure.
+      // The trace callback threw while reporting the failure, so stop with both errors.
       this.end({ cause: new AggregateError([cause, again], `the trace threw ${String(again)}`) })
     }
     this.end({ cause })

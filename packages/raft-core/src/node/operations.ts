@@ -37,7 +37,7 @@ export class Operations {
     this.#ticker = parts.ticker
   }
 
-  /** Counts an operation against `maxPendingOperations` until it is done. */
+  /** Runs an operation, subject to the `maxPendingOperations` concurrency limit. */
   async count<Value>(operation: () => Promise<Value>): Promise<Value> {
     const { maxPendingOperations } = this.#options
     if (this.#count >= maxPendingOperations)

@@ -12,9 +12,12 @@ export interface Proposal<Result> {
   readonly serial: number
   /** The tick at which the proposal times out. */
   readonly deadline: number
-  /** The current stage in `Proposals`, or null during a transition. */
+  /** The proposal's lifecycle stage, or null while it is moving between stages. */
   stage: Stage | null
-  /** The term in which the proposal was last forwarded or appended. Initially 0. */
+  /**
+   * The term in which the proposal was last forwarded to the leader or appended to the log.
+   * Initially 0.
+   */
   term: Term
   /** Whether the caller's promise has settled. Later results are ignored. */
   settled: boolean

@@ -17,7 +17,10 @@ interface Request {
   readonly requestedAtMs: number
 }
 
-/** Reads waiting for `index`, which covers every write acknowledged before `requestedAtMs`. */
+/**
+ * Reads that can be served once `index` is applied. That index includes every write acknowledged
+ * before `requestedAtMs`.
+ */
 interface ConfirmedReads {
   readonly index: LogIndex
   readonly requestedAtMs: number
@@ -49,7 +52,9 @@ export class Reads {
   #isRetryDue = false
   /** Reads waiting for their index to be applied, in ascending index order. */
   #confirmedReads: ConfirmedReads[] = []
-  /** The number of reads in the lists above. Includes aborted ones until they are removed. */
+  /**
+   * The number of reads in the lists above, including aborted reads that have not been removed yet.
+   */
   #count = 0
   #requestId: number
   /** The latest read index. It covers every write acknowledged before `requestedAtMs`. */
@@ -127,7 +132,7 @@ export class Reads {
     // Ignore responses to requests sent before this node restarted.
     if (id > this.#requestId) return
     if (index < 0) {
-      // Only this attempt was rejected: an earlier one may still succeed.
+      // Retry instead of failing the reads, because an earlier attempt may still succeed.
       if (id === this.#requestId) this.#retryAtTick = 0
       return
     }

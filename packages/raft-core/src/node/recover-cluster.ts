@@ -19,8 +19,8 @@ import { checkOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
- * Recovery advances the term by this amount. This fences off any old members that are still
- * running, because they cannot reach the new term through elections.
+ * Recovery increases the term by this amount to fence off old members that are still running. Their
+ * own elections will not reach such a high term.
  */
 const TERM_STEP = 1_000_000
 

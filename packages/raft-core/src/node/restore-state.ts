@@ -8,7 +8,10 @@ import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
-/** Placeholder written to the storage once its snapshot has moved to the state machine. */
+/**
+ * An empty snapshot that replaces the storage's snapshot after a durable state machine has imported
+ * it.
+ */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
   membership: bootstrapMembership([]),

@@ -27,7 +27,7 @@ export interface SentCopy extends BatchCopy {
 export class LossDetector {
   /** The tick at which the transport last reported a loss. */
   #reportedAt = -Infinity
-  /** No batch that was sent before this tick is still in transit. */
+  /** Every batch sent before this tick has either arrived or been lost. */
   #drainedAt = -Infinity
   #probe: { readonly id: number; readonly tick: number } | null = null
   #probedAt = -Infinity
@@ -50,8 +50,8 @@ export class LossDetector {
   }
 
   /**
-   * Returns a probe id if a probe is due, otherwise null. Retries reuse the id, so a reply to any
-   * attempt is valid.
+   * Returns the id for a loss-detection probe, or null if no probe is due. Retries reuse the id, so
+   * a reply to any attempt counts.
    */
   takeProbe(now: number, electionTicks: number, createId: () => number): number | null {
     if (now - this.#probedAt < electionTicks) return null

@@ -251,8 +251,8 @@ export class RunLoop<Result> {
   }
 
   /**
-   * A leader appends its proposals; a follower forwards them to the leader; without a leader they
-   * wait.
+   * Appends queued proposals if this node is the leader, and otherwise forwards them. They stay
+   * queued if there is no leader.
    */
   #sendProposals(): void {
     const raft = this.#raft
@@ -317,8 +317,8 @@ export class RunLoop<Result> {
     const entries = await this.#storage.entries(from, end, { maxBytes }).catch((error: unknown) => {
       // The log was compacted during the read, so the follower will receive a snapshot.
       if (error instanceof RaftError && error.code === 'COMPACTED') return null
-      // This node lost leadership and a new leader replaced the entries: a leader never truncates
-      // its own log (§5.3).
+      // The entries were truncated during the read. That is expected only if this node lost
+      // leadership, because a leader never truncates its own log (§5.3).
       if (error instanceof RangeError && !this.#raft.awaitsFetch(id)) return null
       throw error
     })
@@ -328,8 +328,8 @@ export class RunLoop<Result> {
   /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
-      // Under sustained load, this is the only point at which an asynchronous state machine is
-      // idle. If a snapshot starts, defer applying to the next iteration.
+      // Check for a due snapshot here, because a busy asynchronous state machine is idle only
+      // between batches. If a snapshot starts, apply the next batch in the next iteration.
       if (this.#snapshots.takeIfDue()) return this.#scheduler.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()

@@ -76,7 +76,7 @@ export class Scheduler {
           resolve(job())
         } catch (error) {
           reject(error)
-          // A RaftError concerns only the caller; any other error also stops the node.
+          // A RaftError fails only this request. Any other error also stops the node.
           if (!(error instanceof RaftError)) throw error
         }
       }

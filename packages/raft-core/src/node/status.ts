@@ -12,8 +12,8 @@ export interface NodeStatus {
   /** The leader of the current term, or null if unknown. */
   readonly leader: NodeId | null
   /**
-   * Set while this voter runs an early election, because the leader's process exited or this node
-   * just started.
+   * Set while this voter is campaigning without waiting for the election timeout. That happens
+   * after the leader's process exits, or just after this node starts.
    */
   readonly isLeaderDown?: true
   /** The index of the first log entry, or `lastIndex + 1` if the log is empty. */

@@ -90,7 +90,8 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // Committed entries match in all logs, even if they are compacted on this node.
+    // A mismatch at a committed index is valid only if this node has compacted that entry, because
+    // committed entries are identical in all logs.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = dropKnown(raft, entries)

@@ -29,7 +29,10 @@ export function noteLoss({ log, options }: RaftState, peer: Progress): void {
   peer.losses = { first: peer.losses?.first ?? peer.stalledTicks, last: peer.stalledTicks }
 }
 
-/** Part of CheckQuorum: steps down unless entries can reach a majority. Returns whether it did. */
+/**
+ * Steps down if the leader cannot replicate entries to a majority (part of CheckQuorum). Returns
+ * true if it stepped down.
+ */
 export function stepDownIfBlocked(raft: RaftState): boolean {
   if (!raft.peers.some((peer) => isBlocked(raft, peer))) return false
   const reachable = quorumValue(membership(raft), (id) => {

@@ -25,8 +25,8 @@ export function isRecentlyActive(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Ticks stop while the process is paused, so after a pause only replies to a new heartbeat round
- * count as recent.
+ * Whether the peer replied within the last `ticks` ticks. Ticks stop during a process pause, so
+ * after a pause the peer must also have answered a new heartbeat.
  */
 function hasRepliedWithin(raft: RaftState, peer: Progress, ticks: number): boolean {
   return peer.silentTicks <= ticks && peer.ackedRound >= raft.confirmingRound

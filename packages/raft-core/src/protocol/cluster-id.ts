@@ -23,7 +23,7 @@ export function noOpData(raft: RaftState): Uint8Array {
   return encodeClusterId(1 + Math.floor(raft.random() * (Number.MAX_SAFE_INTEGER - 1)))
 }
 
-/** Reads the cluster id from an appended entry. It is valid only after the entry is committed. */
+/** Reads the cluster id from an appended entry. The id takes effect once the entry is committed. */
 export function readClusterId(raft: RaftState, { index, type, data }: Entry): void {
   if (index === CLUSTER_ID_INDEX && type === 'no-op')
     setClusterId(raft, data.length === 0 ? null : decodeClusterId(data))
@@ -86,7 +86,8 @@ export function rejectForeign(raft: RaftState, message: Message): void {
 }
 
 /**
- * Flags a member as having a cluster id mismatch, until it sends a valid message for this cluster.
+ * Marks a member as belonging to another cluster. The mark is cleared when the member sends a valid
+ * message.
  */
 function markForeign(raft: RaftState, id: NodeId): void {
   if (raft.foreignMembers.has(id) || !membership(raft).peers.some((peer) => peer.id === id)) return

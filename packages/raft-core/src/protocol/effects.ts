@@ -8,8 +8,8 @@ import type { RaftState } from './state.ts'
 export type { FetchWork, ReadOutcome } from './pending-effects.ts'
 
 /**
- * The effects that the protocol requests, as data. The driver executes each once and reports its
- * completion.
+ * The side effects that the protocol needs, such as disk writes and outgoing messages. The caller
+ * must perform each effect once and report its completion.
  */
 export interface Effects {
   /** Messages to send immediately, in order. */
@@ -27,13 +27,13 @@ export interface Effects {
   /** The peers that the transport must connect to, or null if they have not changed. */
   readonly peers: readonly Peer[] | null
   /**
-   * True if low-priority effects remain. Call `effects` again in the next iteration, even without
-   * new input.
+   * True if some low-priority work was deferred. Call `effects` again in the next iteration, even
+   * without new input.
    */
   readonly more: boolean
 }
 
-/** Sends a message that does not depend on this node's disk. */
+/** Sends a message without waiting for pending disk writes. */
 export function send(raft: RaftState, message: Message): void {
   raft.trace?.({
     type: 'message-sent',

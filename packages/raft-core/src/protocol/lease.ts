@@ -25,7 +25,8 @@ export function startLeaseRound(raft: RaftState): boolean {
   if (options.reads !== 'lease') return false
   reads.round += 1
   lease.rounds.push({ round: reads.round, sentAt: raft.now })
-  // A lease lasts at most `electionTicks`, and at most one heartbeat is sent per tick.
+  // Keep only the last `electionTicks` heartbeat rounds. At most one round starts per tick, so
+  // older rounds can no longer extend the lease.
   if (lease.rounds.length > options.electionTicks) lease.rounds.shift()
   return true
 }
@@ -40,7 +41,10 @@ export function holdsLease(raft: RaftState): boolean {
   return now < leaseStart(raft) + electionMs(raft) * (1 - options.maxClockDrift)
 }
 
-/** The start time of the latest heartbeat round in which a majority extended the lease. */
+/**
+ * Returns when the lease started: the send time of the latest heartbeat for which a majority
+ * granted a lease.
+ */
 function leaseStart(raft: RaftState): number {
   const promised = quorumValue(membership(raft), (id) =>
     id === raft.id ? raft.reads.round : (progressOf(raft, id)?.leaseRound ?? 0),
@@ -80,8 +84,8 @@ export function promiseMs(raft: RaftState): number {
 }
 
 /**
- * Whether a lease granted by this node may still be valid. Neither a higher term nor losing the
- * leader revokes it.
+ * Whether a lease that this node granted may still be valid. The lease stays valid even if this
+ * node sees a higher term or loses contact with the leader.
  */
 export function isLeaseGranted(raft: RaftState): boolean {
   return raft.now < raft.leaderContactAt + promiseMs(raft)

@@ -4,12 +4,14 @@ import type { Entry, LogIndex, Position, Term } from '../types.ts'
 import { TermRuns } from './term-runs.ts'
 
 /**
- * Per-entry memory overhead. It counts towards every size limit, so that empty commands are also
- * bounded.
+ * Estimated memory overhead per entry. Every size limit includes it, so that empty commands cannot
+ * use unbounded memory.
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
-/** The accounted size of an entry with this payload, used for all memory limits. */
+/**
+ * Returns the size that an entry counts for in memory limits: its payload plus a fixed overhead.
+ */
 export function entryBytes(data: Uint8Array): number {
   return data.length + ENTRY_OVERHEAD_BYTES
 }
@@ -98,8 +100,8 @@ export class Log {
   }
 
   /**
-   * Whether a log that ends with `last` is at least as up-to-date as this one: the later last term
-   * wins; with equal terms, the longer log (§5.4.1).
+   * Whether a log that ends at `last` is at least as up-to-date as this log. Compares the last
+   * terms first, then the lengths (§5.4.1).
    */
   isUpToDate(last: Position): boolean {
     const own = this.#terms.lastTerm
@@ -228,8 +230,8 @@ export class Log {
   }
 
   /**
-   * Moves the start of the window. The arrays are trimmed when more than half of their slots are
-   * unused.
+   * Evicts cached entries before `index`. The arrays are trimmed once more than half of their slots
+   * are unused.
    */
   #evictBefore(index: LogIndex): void {
     this.#bytesEvicted = this.#bytesBefore(index)

@@ -82,8 +82,8 @@ function assemble(
 ): Membership {
   const joined = [...voters].filter((id) => !current.voters.includes(id)).length
   const left = current.voters.filter((id) => !voters.has(id)).length
-  // Majorities before and after a change of one voter always overlap; larger changes need joint
-  // consensus.
+  // Joint consensus is needed only if more than one voter changes. Otherwise, the old and new
+  // majorities always overlap.
   const outgoing = joined + left > 1 ? current.voters : []
   const members = new Set([...voters, ...learners, ...outgoing])
   return {

@@ -11,9 +11,9 @@ import type { LogIndex, NodeId, Position, Term } from '../types.ts'
  */
 export interface PendingEffects {
   messages: Message[]
-  /** Messages that depend on the next write. */
+  /** Messages to send once the next disk write completes. */
   held: Message[]
-  /** The write in progress, with the messages that depend on it. */
+  /** The disk write in progress, and the messages to send when it completes. */
   writing: Writing | null
   hardStateChanged: boolean
   /**

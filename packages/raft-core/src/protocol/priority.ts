@@ -88,8 +88,8 @@ function probation(raft: RaftState, { id }: Progress): number {
 export function noteTakeOver(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
   const earlier = raft.takeOvers.get(id)
-  // Avoid counting twice: the leader that started the transfer also receives the resulting vote
-  // request.
+  // Ignore a repeat within one election timeout. The old leader sees each transfer twice: when
+  // starting it, and when the target requests its vote.
   if (earlier !== undefined && earlier.ticksAgo <= raft.options.electionTicks) return
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }

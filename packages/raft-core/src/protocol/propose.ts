@@ -29,7 +29,7 @@ export function propose(raft: RaftState, commands: readonly Uint8Array[]): Propo
   const settled = Math.min(raft.commitIndex, log.stableIndex)
   let bytes = log.bytesBetween(settled + 1, log.lastIndex + 1)
   for (const data of commands) {
-    // A single command is always accepted, or a large one could never be proposed.
+    // Allow a lone command to exceed the limit. Otherwise, a large command could never be proposed.
     const size = entryBytes(data)
     if (bytes > 0 && bytes + size > options.maxUncommittedBytes) break
     bytes += size

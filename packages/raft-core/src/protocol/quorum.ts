@@ -33,7 +33,7 @@ export function isOnlyVoter({ voters, outgoing }: Membership, id: NodeId): boole
   return voters.length === 1 && voters[0] === id && outgoing.length === 0
 }
 
-/** Reused between calls, which never nest: `valueOf` must not compute a quorum itself. */
+/** A scratch array shared between calls. `valueOf` must therefore not call the quorum functions. */
 const scratch: number[] = []
 
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {

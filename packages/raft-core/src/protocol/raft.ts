@@ -145,8 +145,8 @@ export class Raft {
   }
 
   /**
-   * Requests a read index: the index that must be applied before a read that starts now is
-   * linearizable. The result is an effect.
+   * Requests a read index for a linearizable read. The result is returned by a later call to
+   * `effects()`. The read can be served once that index is applied.
    */
   readIndex(id: number): void {
     requestRead(this.#raft, id)

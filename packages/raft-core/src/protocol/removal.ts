@@ -14,9 +14,7 @@ import { membership, progressOf, type RaftState } from './state.ts'
 /** How long to keep replying to a removed node after its last request, in election timeouts. */
 const REPLY_TIMEOUTS = 4
 
-/**
- * The maximum number of removed nodes that get replies at the same time: each needs a connection.
- */
+/** Limits how many removed nodes this node replies to at once, because each needs a connection. */
 const MAX_REMOVED_SENDERS = 16
 
 /**
@@ -24,8 +22,8 @@ const MAX_REMOVED_SENDERS = 16
  * it.
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
-  // Fast path: nearly all messages come from the leader or a tracked peer. A leader that removed
-  // itself stays leader until it transfers leadership.
+  // Fast path for the leader and tracked peers, which send nearly all messages. Even a leader that
+  // removed itself is accepted until it transfers leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }
@@ -49,9 +47,9 @@ export function rejectRemoved(raft: RaftState, message: Message): void {
 }
 
 /**
- * Lets a learner detect its removal, since it never campaigns. When it has no leader, it sends
- * pre-vote requests with an empty log. Voters never grant these, but all versions reply with a
- * removal notice if one applies.
+ * Lets a learner without a leader check whether it was removed. Learners never campaign, so it
+ * sends a dummy pre-vote that claims an empty log. Voters never grant that pre-vote, but reply with
+ * a removal notice if the learner was removed.
  */
 export function probeForRemoval(raft: RaftState): void {
   if (raft.removedAt !== null) return

@@ -11,7 +11,10 @@ import type { RaftState } from './state.ts'
  */
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
-/** The in-flight message count at which the batching threshold reaches `minBatchBytes`. */
+/**
+ * The minimum batch size grows with the number of in-flight messages, and reaches `minBatchBytes`
+ * at this count.
+ */
 const FULL_FLOOR_MESSAGES = 8
 /**
  * Entries up to this size are resent without first checking that they were lost. They fit in one
@@ -84,9 +87,7 @@ function sizeOf(entries: readonly Entry[]): number {
   return bytes
 }
 
-/**
- * Requests entries from the storage that a slow follower needs and that are no longer in memory.
- */
+/** Reads entries from the storage for a slow follower, when they are no longer cached in memory. */
 function fetchEntries(raft: RaftState, peer: Progress): void {
   const { log, effects, options } = raft
   effects.fetchId += 1

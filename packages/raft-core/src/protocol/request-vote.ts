@@ -97,7 +97,7 @@ export function handleRequestVote(raft: RaftState, message: RequestVote): void {
 
 function castVote(raft: RaftState, candidate: NodeId): void {
   restartElectionTimer(raft)
-  // A repeated vote for the same candidate is already durable or being written.
+  // This node already voted for this candidate, so the vote does not need to be persisted again.
   if (raft.votedFor === candidate) return
   raft.votedFor = candidate
   raft.effects.hardStateChanged = true

@@ -2,7 +2,10 @@ import type { RequestVote } from '../messages.ts'
 import { outranks } from './leader-down.ts'
 import type { RaftState } from './state.ts'
 
-/** A candidate waits at least one whole tick for a rival to win. */
+/**
+ * Ticks to wait before retrying after a split vote. Two ticks give the other candidate at least one
+ * full tick to win.
+ */
 const SPLIT_VOTE_TICKS = 2
 
 /**

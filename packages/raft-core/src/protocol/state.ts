@@ -14,7 +14,7 @@ export interface RaftState {
   readonly random: () => number
   readonly trace: Trace | null
 
-  /** The address this node advertises if it differs from the membership's; null if they agree. */
+  /** The address that this node advertises, or null to use its address in the membership. */
   readonly address: string | null
 
   // Server variables: persistent.
@@ -77,7 +77,7 @@ export interface RaftState {
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
 
-  /** Ticks for which the state machine has made no progress on committed entries. */
+  /** How many ticks the state machine has been stalled while committed entries are waiting. */
   unappliedTicks: number
   /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
@@ -103,8 +103,8 @@ export interface RaftState {
 /** Linearizable reads that wait for the leader (thesis 6.4). */
 export interface Reads {
   /**
-   * The latest heartbeat round, sent with every message to a follower. Rounds only increase, so a
-   * reply to an old round can never confirm a new read, however often a client retries.
+   * The sequence number of the latest heartbeat round, which is sent to followers. It only
+   * increases, so a delayed reply can never confirm a newer read.
    */
   round: number
   /** Reads that arrived after the current round started, and must wait for the next round. */
@@ -157,8 +157,8 @@ export interface RaftInit {
    */
   readonly bootstrap: Membership | null
   /**
-   * The last index that the state machine has applied, from its own disk or a snapshot. It is
-   * committed.
+   * The last index already applied to the state machine, restored from its own disk or a snapshot.
+   * Entries up to this index are known to be committed.
    */
   readonly appliedIndex: LogIndex
   /** Returns a uniform random number in [0, 1). Used for election timeouts and the cluster id. */
@@ -238,11 +238,10 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
 }
 
 /**
- * Returns the priority to report in replies (see priority.ts).
+ * Returns the leader priority that this node reports in replies (see priority.ts).
  *
- * The leader cannot observe a follower's state machine or disk, so a node that is unfit to lead
- * reports 0. A disk is considered slow until a fast write completes, because as leader the node
- * would step down on its first write.
+ * A node with a stalled state machine or slow disk reports 0, so that it is not made leader. The
+ * disk counts as slow until a write completes quickly.
  */
 export function statedPriority(raft: RaftState): { readonly priority?: number } {
   const { maxPromotionLag, electionTicks } = raft.options

@@ -46,8 +46,8 @@ export function continueTransfer(raft: RaftState): void {
 }
 
 /**
- * Resets the transfer timeout when the transferee acknowledges entries and the rest of the log is
- * already in flight. A transferee that is further behind gets no extension, because it would block
+ * Resets the leadership transfer timeout when the target acknowledges entries, provided that all
+ * remaining entries have been sent. Waiting for a target that is further behind would block
  * proposals for too long.
  */
 export function extendTransfer({ transfer, log }: RaftState, peer: Progress): void {

@@ -42,11 +42,12 @@ export class ConnectionLimit {
     }
     const isLocal = socket.remoteAddress === undefined
     const key = isLocal ? `local ${(this.#localCallers += 1)}` : addressOf(socket)
-    // The permissions of the socket file already restrict access.
+    // Trust Unix socket connections immediately, because file permissions already restrict access.
     if (isLocal) this.#identified.add(key)
     else this.#unidentified.set(key, socket)
     socket.once('close', () => {
-      // Another connection may have the same address by now.
+      // Remove the entry only if it still refers to this socket, because a new connection may have
+      // reused the address.
       if (this.#unidentified.get(key) === socket) this.#unidentified.delete(key)
       this.#identified.delete(key)
     })

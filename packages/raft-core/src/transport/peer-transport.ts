@@ -10,8 +10,8 @@ import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
 
 /**
- * One connection each for control messages, bulk messages and snapshots. With a lower limit, the
- * bulk connection is disabled.
+ * Each peer uses separate connections for control messages, bulk messages and snapshots. If
+ * `maxConnections` is below this number, the bulk connection is disabled.
  */
 const CONNECTIONS_PER_PEER = 3
 
@@ -65,7 +65,8 @@ export interface WireInbound<Tls extends object> {
 export interface WireLink {
   readonly reconnector: Reconnector
   /**
-   * Whether the peer accepted a bulk connection. Only needed if snapshot transfers depend on it.
+   * Whether the peer accepted a separate connection for bulk messages. A transport may omit this
+   * property if its snapshot code does not use it.
    */
   readonly hasBulk?: boolean
   send(message: Message): void

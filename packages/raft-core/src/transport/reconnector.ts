@@ -131,8 +131,9 @@ export class Reconnector {
   }
 
   /**
-   * Reports an inbound handshake, before the connection delivers messages. `incarnation` changes
-   * each time the peer starts, so a new value means that its previous process exited.
+   * Reports a handshake from the peer. Call this before delivering messages from the new
+   * connection. `incarnation` identifies the peer's process, so a new value means that the peer
+   * restarted.
    */
   greeted(incarnation: string): void {
     const hasRestarted = this.#incarnation !== null && this.#incarnation !== incarnation

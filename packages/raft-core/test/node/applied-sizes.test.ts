@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AppliedSizes } from '../../src/node/applied-sizes.ts'
 
-/** The sizes of entries that are applied together. */
+/** Generates batches of entry sizes. Each batch is applied in one call. */
 const batches = fc.array(fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 5 }), {
   maxLength: 200,
 })

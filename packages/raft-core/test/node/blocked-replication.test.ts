@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
-/** Leader a has an entry that does not reach these followers, which still respond to heartbeats. */
+/**
+ * Starts a cluster in which the given followers receive heartbeats from leader a, but not its
+ * latest entry.
+ */
 async function withBlocked(...ids: readonly string[]): Promise<World> {
   const world = await World.of(['a', 'b', 'c'])
   world.loses = ({ type, from, to }) =>

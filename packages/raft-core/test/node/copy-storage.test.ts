@@ -57,7 +57,8 @@ test.each([
   expect(Math.max(...append.mock.calls.map(([{ entries }]) => entries.length))).toBe(limit)
 })
 
-// The five writes are the marker, the snapshot, two batches of entries, and the hard state.
+// A copy makes five writes: the "incomplete" marker, the snapshot, two batches of entries, and the
+// hard state.
 test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', async (completed) => {
   const [from, to] = [source(), empty()]
   const cause = new Error('disk full')

@@ -28,7 +28,7 @@ describe('write failures', () => {
     expect(
       only(world.sent.slice(before), 'append-entries-reply').filter(({ from }) => from === 'b'),
     ).toEqual([])
-    // The other two are a majority.
+    // The other two nodes still form a majority, so the command commits.
     expect(world.at('a').machine.state).toEqual(['x'])
   })
 
@@ -159,7 +159,8 @@ describe('state machine failures', () => {
 describe('reading entries from disk for a follower', () => {
   test('tolerates a new leader overwriting the entries during the read', async () => {
     await using world = await World.of(ids)
-    // The log grows without followers, and after a restart its entries are only on disk.
+    // Isolate the leader so that followers miss its new entries. After a restart, it must read them
+    // from disk.
     world.isolate('a')
     for (const word of ['x', 'y', 'z']) watchOutcome(world.at('a').node.propose(text(word)))
     await world.settle()

@@ -266,7 +266,8 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
     world.heal()
     await world.tick(12)
-    // Each attempt delivers seven bytes, of which four are held back as a possible checksum.
+    // Each attempt delivers seven bytes but advances by only three. The receiver holds back the
+    // last four, which could be the checksum.
     expect(world.offsets).toEqual([0, 3, 6, 9])
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
     expect(world.at('c').storage.unfinished).toEqual([])

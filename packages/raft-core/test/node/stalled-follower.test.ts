@@ -10,7 +10,7 @@ async function write(world: World, commands: number): Promise<void> {
   await world.tick()
 }
 
-/** Follower c needs a snapshot, and is reachable again. */
+/** Starts a cluster in which follower c has just reconnected and needs a snapshot. */
 async function withLaggingFollower(): Promise<World> {
   const options = { snapshotEntries: 5, snapshotBytes: 500, keepEntries: 0 }
   const world = await World.of(['a', 'b', 'c'], options)

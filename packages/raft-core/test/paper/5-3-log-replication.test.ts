@@ -227,7 +227,7 @@ describe('§5.3 log replication: the follower', () => {
   })
 
   test.each<[At, readonly Term[], readonly Term[]]>([
-    // The log here is 1 1 2 (the first entry is the membership).
+    // The log's entries have terms 1, 1 and 2. The first entry is the initial membership.
     [[2, 3], [3], [1, 1, 2, 3]],
     [
       [1, 1],

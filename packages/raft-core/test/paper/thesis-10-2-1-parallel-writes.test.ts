@@ -68,7 +68,8 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     })
     a.input((raft) => raft.campaign())
     expect(a.raft.role).toBe('candidate')
-    // The write in progress contains the entry, but not the vote of the election.
+    // The pending write contains the entry but not the candidate's vote, so RequestVote must wait
+    // for the next write.
     expect(only(a.persist(), 'request-vote')).toEqual([])
     expect(only(a.persist(), 'request-vote')).toMatchObject([
       { lastLog: { term: 1, index: 2 } },

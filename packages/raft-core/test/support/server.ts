@@ -35,11 +35,11 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
   readonly now?: number
   /** Defaults to a constant 0, which makes every election timeout exactly `electionTicks`. */
   readonly random?: () => number
-  /** Writes wait for `persist`. */
+  /** If true, disk writes complete only when the test calls `persist`. */
   readonly slowDisk?: boolean
-  /** Committed entries wait for `apply`. */
+  /** If true, committed entries are applied only when the test calls `apply`. */
   readonly slowMachine?: boolean
-  /** Fetches wait for `answerFetch`. */
+  /** If true, storage reads complete only when the test calls `answerFetch`. */
   readonly slowReads?: boolean
 }
 
@@ -142,7 +142,7 @@ export class Server {
     this.input((raft) => raft.appendDone())
   }
 
-  /** Completes the write in progress. Returns the messages that it released. */
+  /** Completes the pending disk write, and returns the messages that were waiting for it. */
   persist(): readonly Message[] {
     this.#sent = []
     this.#persist()

@@ -36,7 +36,10 @@ export class DurableState implements StateSnapshots {
     return LOG_PER_SNAPSHOT * (await this.#machine.persist(meta, { signal }))
   }
 
-  /** The state machine sees one stream, even if its chunks come from several transfers. */
+  /**
+   * Passes a received snapshot to the state machine as one stream, even if the transfer is
+   * interrupted and resumed.
+   */
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,

@@ -11,7 +11,7 @@ import type { WriteQueue } from '../write-queue.ts'
 const GROWTH_PER_ROUND = 2
 
 interface Round {
-  /** The round is complete when the follower has acknowledged this entry. */
+  /** The log index that the follower must acknowledge to complete this catch-up round. */
   readonly target: LogIndex
   readonly bytesAtStart: number
   ticks: number

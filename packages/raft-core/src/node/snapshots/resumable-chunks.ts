@@ -12,7 +12,10 @@ export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #failure: { readonly reason: unknown } | null = null
   #wake: () => void = () => {}
 
-  /** Adds the next source. Never resolves; rejects with the error of the source if it fails. */
+  /**
+   * Continues the stream from a new source. The returned promise never resolves, and rejects if
+   * that source fails.
+   */
   continueWith(chunks: AsyncIterable<Uint8Array>): Promise<never> {
     return new Promise((_, interrupted) => {
       this.#next = { chunks, interrupted }

@@ -186,7 +186,7 @@ export class SnapshotSender {
       if (sending.source.hasFailed() && !lifetime.signal.aborted) throw cause
       return { cause }
     } finally {
-      // The connection may fail while the snapshot is opened, or before it is read.
+      // Clean up even if the connection failed before any snapshot data was read.
       sending.isOver = true
       sending.source.close()
     }

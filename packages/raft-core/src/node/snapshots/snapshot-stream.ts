@@ -115,7 +115,7 @@ export async function* verified(
   chunks: AsyncIterable<Uint8Array>,
   counter: Counter,
 ): AsyncGenerator<Uint8Array> {
-  // The last bytes received so far may be part of the checksum.
+  // Hold back the last few bytes, because they may turn out to be the trailing checksum.
   let kept = new Uint8Array(0)
   for await (const chunk of chunks) {
     const isShort = chunk.length < CHECKSUM_BYTES

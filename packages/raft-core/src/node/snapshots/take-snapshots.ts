@@ -106,8 +106,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * True during log replay at startup. Snapshots are deferred, because they would keep clients
-   * waiting longer.
+   * True while the log is being replayed at startup. No snapshots are taken then, because they
+   * would slow down startup.
    */
   get #isReplaying(): boolean {
     return this.#raft.appliedIndex < Math.min(this.#lastIndexAtStart, this.#raft.commitIndex)

@@ -27,7 +27,7 @@ export class TransferBackoff {
     return factor * STALL_TIMEOUTS * this.#options.electionTicks
   }
 
-  /** Resets the failure count if the resume offset advanced since the previous attempt. */
+  /** Resets the backoff if the previous transfer attempt made progress. */
   noteResumed(bytes: number): void {
     if (bytes > this.#resumedAtBytes) this.#failures = 0
     this.#resumedAtBytes = bytes
