@@ -107,7 +107,7 @@ function crcByBits(bytes: Uint8Array): number {
 }
 
 describe('crc32', () => {
-  test('gives the published check value', () => {
+  test('returns the standard CRC-32 check value', () => {
     expect(crc32(new TextEncoder().encode('123456789'))).toBe(0xcb_f4_39_26)
     expect(crc32(new Uint8Array())).toBe(0)
   })

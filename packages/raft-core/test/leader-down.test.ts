@@ -123,7 +123,7 @@ describe('a false leader-down report', () => {
       expect([raft.leader, raft.term]).toEqual(['a', 2])
   })
 
-  test("is cleared by the leader's next message", () => {
+  test('is disregarded once another message arrives from the leader', () => {
     const cluster = ledByA(THREE)
     report(cluster, 'b')
     expect(cluster.at('b').raft.isLeaderDown).toBe(true)

@@ -228,7 +228,7 @@ describe('Log', () => {
     expect(log.slice(1, 2, 1000)).toMatchObject([{ term: 2 }])
   })
 
-  test('evicted entries no longer count towards the size of the window', () => {
+  test('evicted entries no longer count towards the cache size', () => {
     const log = empty()
     for (let index = 1; index <= 10_000; index++) {
       log.append({ index, term: 1, type: 'command', data: new Uint8Array(1) })

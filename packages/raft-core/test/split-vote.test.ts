@@ -9,7 +9,7 @@ test('candidates with identical random timeouts split the vote only once', () =>
   expect([role, term]).toEqual(['leader', 3])
 })
 
-test('candidates keep their tie-break order after a majority rejects both', () => {
+test('two candidates retry in the same order after both lose an election', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.tick(30)
   const { role, term } = cluster.at('a').raft

@@ -43,7 +43,7 @@ test('the promotion is retried if the learner falls behind again', async () => {
   expect(outcome.value()?.voters).toEqual([...ids, 'd'])
 })
 
-test('a responsive learner with a stalled disk is not promoted, however small its lag', async () => {
+test('a learner with a stalled disk is not promoted, even if it is only slightly behind', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   world.heal()

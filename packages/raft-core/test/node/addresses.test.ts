@@ -5,7 +5,7 @@ import { World } from '../support/world.ts'
 const peer = (id: string) => ({ id, address: `${id}:1` })
 
 describe('addresses learned from messages', () => {
-  test('a node that was down while all others were replaced follows the new leader and catches up', async () => {
+  test('a node catches up even if all other members were replaced while it was down', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     world.isolate('c')
     await world.start('d', { contacts: [peer('a')] })

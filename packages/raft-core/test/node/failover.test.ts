@@ -84,7 +84,7 @@ describe('a forwarded proposal during failover', () => {
     expect(outcome.value()).toMatchObject({ result: 'after is number 2' })
   })
 
-  test('is applied exactly once if one leader lacks it and the next commits it (Fig. 8)', async () => {
+  test('is applied exactly once if it commits only after two leader changes (Fig. 8)', async () => {
     await using world = await World.of([...ids, 'd', 'e'])
     world.loses = ({ from, to }) => from === 'a' && to !== 'e'
     const outcome = propose(world, 'b', 'x')
@@ -205,7 +205,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('fails with OUTCOME_UNKNOWN one election timeout after an older-version leader reconnects', async () => {
+  test('fails with OUTCOME_UNKNOWN after an election timeout if the leader is too old to deduplicate retries', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

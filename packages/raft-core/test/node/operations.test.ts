@@ -98,7 +98,7 @@ describe('reconfigure', () => {
     expect(await settled(world, node.reconfigure({}))).toMatchObject({ electionTicks: 10 })
   })
 
-  test('a change that conflicts with an earlier one is rejected, and the node continues', async () => {
+  test('rejects an option that conflicts with an earlier change, without stopping the node', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const first = watchOutcome(node.reconfigure({ heartbeatTicks: 5 }))

@@ -124,7 +124,7 @@ describe('a proposal that does not take effect', () => {
     }
   })
 
-  test('fails with PROPOSAL_DROPPED if it is overwritten and was not retained for retry', async () => {
+  test('fails with PROPOSAL_DROPPED if a new leader overwrites it and it cannot be retried', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
     propose(world, 'a', 'again')

@@ -79,7 +79,7 @@ describe('taking snapshots', () => {
     expect([before, world.at('a').node.status().snapshotIndex]).toEqual([0, 4])
   })
 
-  test("the next snapshot waits until the log reaches the previous snapshot's size, even after a restart", async () => {
+  test('snapshots are deferred until the log is as large as the last snapshot, even after a restart', async () => {
     const options = { snapshotBytes: 1_000, keepEntries: 0 }
     await using world = await World.of(['a'], options)
     const indexAfter = async (bytes: number): Promise<number> => {
@@ -273,7 +273,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').storage.unfinished).toEqual([])
   })
 
-  test('a transfer that fails before the snapshot is read releases its reader', async () => {
+  test('the snapshot reader is closed if a transfer fails before reading any data', async () => {
     await using world = await lagging()
     const { storage } = world.at('a')
     let attempts = 0
@@ -286,7 +286,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a transfer that fails while the snapshot is opened releases its reader', async () => {
+  test('the snapshot reader is closed if a transfer fails while opening the snapshot', async () => {
     await using world = await lagging()
     const { storage } = world.at('a')
     let attempts = 0

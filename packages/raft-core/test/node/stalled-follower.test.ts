@@ -28,7 +28,7 @@ function countRetained(world: World): number {
 const eventsOf = (world: World, wanted: RaftEvent['type']) =>
   world.at('a').events.filter(({ type }) => type === wanted)
 
-test('the log retained for the receiver of a snapshot is bounded', async () => {
+test('the leader limits how much log it keeps for a follower that is receiving a snapshot', async () => {
   await using world = await withLaggingFollower()
   world.at('c').storage.snapshotWrites.isShut = true
   await world.tick(5)

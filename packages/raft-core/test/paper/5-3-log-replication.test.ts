@@ -202,7 +202,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('skips one term per rejection to find where the logs match', () => {
+  test('backtracks one term per rejection to find the last matching entry', () => {
     const a = server({ terms: [2, 2, 2, 5, 5] })
     a.lead()
     const way = { from: 'b', term: 6 }

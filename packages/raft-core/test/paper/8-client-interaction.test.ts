@@ -39,7 +39,7 @@ describe('§8 client interaction', () => {
     expect(a.state).toEqual(['x', 'y', 'z'])
   })
 
-  test('the uncommitted size limit can be exceeded only by a single command', () => {
+  test('maxUncommittedBytes limits proposals, but allows a single oversized command', () => {
     const a = server({}, { maxUncommittedBytes: 500 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

@@ -30,14 +30,17 @@ describe('replies to a removed node', () => {
     ['request-vote', requestVote({ from: 'c', term: 9, last: [9, 9] })],
     ['append-entries', appendEntries({ from: 'c', term: 9, prev: [0, 0] })],
     ['heartbeat', heartbeat({ from: 'c', term: 9 })],
-  ])('replies to %s with the committed membership, and otherwise ignores it', (_, question) => {
-    const a = withoutC({ commit: 2 })
-    const left = a.receive(question)
-    expect(left).toEqual([
-      removed({ from: 'a', to: 'c', term: 1, index: 2, membership: without('c') }),
-    ])
-    expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
-  })
+  ])(
+    'answers a %s message with the committed membership, without processing the message',
+    (_, question) => {
+      const a = withoutC({ commit: 2 })
+      const left = a.receive(question)
+      expect(left).toEqual([
+        removed({ from: 'a', to: 'c', term: 1, index: 2, membership: without('c') }),
+      ])
+      expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
+    },
+  )
 
   test('does not respond to replies from a removed node', () => {
     const a = withoutC({ commit: 2 })
@@ -148,7 +151,7 @@ describe('ids of removed nodes cannot be reused', () => {
     expect(applyChanges(left, [{ type, peer: peer('c') }], all)).toMatch(/c was removed/)
   })
 
-  test('rejects ids removed in a joint change or as learners', () => {
+  test('the ids of removed learners and of nodes removed by joint consensus cannot be reused', () => {
     const left = change(
       change(voters('a', 'b', 'c'), { type: 'add-learner', peer: peer('x') }),
       { type: 'remove', id: 'b' },

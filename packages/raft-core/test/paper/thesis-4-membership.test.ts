@@ -271,7 +271,7 @@ describe('thesis 4.2.2 removing the leader', () => {
     expectNoCampaign(a)
   })
 
-  test('a leader whose removal was committed before its term steps down too', () => {
+  test('a new leader steps down if its own removal was committed in an earlier term', () => {
     const a = server({}, { preVote: false })
     const next = membershipEntry(2, 2, voters('b', 'c'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
@@ -402,7 +402,7 @@ describe('membership persistence', () => {
     expect(b.raft.membership.outgoing).toEqual(['a', 'b', 'c'])
   })
 
-  test('a voter that a snapshot demotes to learner no longer campaigns', () => {
+  test('a voter stops campaigning after installing a snapshot that lists it as a learner', () => {
     const a = server({}, { preVote: false })
     const membership: Membership = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 2, at: [2, 5], membership }), text('[]'))

@@ -121,7 +121,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('does not count shorter lease grants or AppendEntries replies towards the lease', () => {
+  test('does not renew the lease from AppendEntries replies or from followers that grant a shorter lease', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)

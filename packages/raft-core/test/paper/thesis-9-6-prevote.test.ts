@@ -107,7 +107,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
     expect(cluster.at('c').state).toEqual(['x'])
   })
 
-  test('a server with a stale log loses the pre-vote without a new term', () => {
+  test('a server with a stale log loses the pre-vote and does not increment its term', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.isolate('c')
@@ -209,7 +209,7 @@ describe('thesis 6.2 leaders without a majority', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('a single server is its own majority', () => {
+  test('the leader of a single-node cluster always passes the quorum check', () => {
     const cluster = new Cluster(['a'])
     cluster.elect('a')
     cluster.tick(50)

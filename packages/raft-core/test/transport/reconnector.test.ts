@@ -179,7 +179,7 @@ describe('peer-down detection', () => {
   })
 
   test.each(['read ECONNRESET', 'certificate has expired', 'connect EHOSTUNREACH'])(
-    'retries three times immediately after %s, without reporting the peer',
+    'after the error "%s", retries three times immediately and does not report the peer as down',
     (why) => {
       const { reconnector, time, called, down } = ended('b:1')
       for (let attempt = 0; attempt < 3; attempt++) reconnector.failed(why)

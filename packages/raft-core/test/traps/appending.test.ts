@@ -32,7 +32,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(1)
   })
 
-  test('a follower acknowledges the entries of the message, not its entire log', () => {
+  test('a follower acknowledges only up to the last entry in the message, even if its log is longer', () => {
     const a = server({ term: 3, terms: [1, 2, 2, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 2], entries: [] }))
     expect(reply).toMatchObject({ accepted: true, index: 2 })
@@ -89,7 +89,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     ])
   })
 
-  test('an overwritten index is durable only after its last write', () => {
+  test('an overwritten log index counts as durable only once the new entry is persisted', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const first = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     a.receive(first)
@@ -104,7 +104,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.disk.entries.map(({ term }) => term)).toEqual([1, 2])
   })
 
-  test("a write from a leader's earlier term does not count after it is re-elected", () => {
+  test('a re-elected leader does not count a disk write from its earlier term towards a commit', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -116,7 +116,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.terms).toEqual([1, 3])
   })
 
-  test('the no-op of a new leader counts only after it is durable', () => {
+  test('a new leader counts itself towards committing its no-op only once the entry is durable', () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.persist()
@@ -229,7 +229,7 @@ describe('appending (§5.3)', () => {
     expect(() => a.receive(append)).not.toThrow()
   })
 
-  test('a rejection hint before the first index triggers a snapshot', () => {
+  test("the leader sends a snapshot if a follower's rejection points to compacted entries", () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.lead()

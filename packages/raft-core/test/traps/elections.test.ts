@@ -109,7 +109,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(['b', 'c'].map((id) => cluster.at(id).raft.role)).toContain('leader')
   })
 
-  test('stepping down within a term keeps the vote', () => {
+  test('a server that steps down without a term change keeps its vote', () => {
     const a = server()
     a.lead()
     a.tick(20)

@@ -396,7 +396,7 @@ describe('on a slow link', () => {
     })
   }
 
-  test('a large probe is retried without its entries', () => {
+  test('an unanswered log probe with large entries is retried as an empty AppendEntries', () => {
     const a = leader()
     a.propose('x'.repeat(5_000))
     a.input((raft) => raft.peerUnreachable('b'))
@@ -415,7 +415,7 @@ describe('on a slow link', () => {
     }
   })
 
-  test('a leadership transfer continues while the entries in flight are acknowledged', () => {
+  test('a leadership transfer does not time out while the target keeps acknowledging entries', () => {
     const a = leader()
     for (const words of ['1', '2', '3']) a.propose(words)
     a.input((raft) => raft.transferLeadership('b'))

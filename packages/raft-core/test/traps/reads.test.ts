@@ -75,7 +75,7 @@ describe('reads (thesis 6.4)', () => {
     expect(cluster.at('b').state).toEqual(['x'])
   })
 
-  test('all reads of a round fail when leadership is lost', () => {
+  test('all reads waiting for heartbeat replies fail when leadership is lost', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

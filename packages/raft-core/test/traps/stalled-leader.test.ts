@@ -94,7 +94,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('continues the transfer for three election timeouts after two consecutive slow writes', () => {
+  test('allows three election timeouts for the leadership transfer if the disk stays slow', () => {
     const a = stalled()
     for (let i = 0; i < 12; i++) tick(a)
     a.persist()
