@@ -23,7 +23,7 @@ test('instanceof distinguishes error classes across duplicate copies of the pack
     expect(other).not.toBeInstanceOf(InvariantError)
 })
 
-test('an error is not an instanceof a subclass of its class', () => {
+test('instanceof works normally for subclasses of InvariantError', () => {
   class Special extends InvariantError {}
   expect(new Special()).toBeInstanceOf(InvariantError)
   expect(new Special()).toBeInstanceOf(Special)
