@@ -228,7 +228,7 @@ describe('Log', () => {
     expect(log.slice(1, 2, 1000)).toMatchObject([{ term: 2 }])
   })
 
-  test('evicted entries no longer count towards the size of the window', () => {
+  test('evicted entries no longer count towards the cache size', () => {
     const log = empty()
     for (let index = 1; index <= 10_000; index++) {
       log.append({ index, term: 1, type: 'command', data: new Uint8Array(1) })
@@ -251,7 +251,7 @@ describe('Log', () => {
     [{ term: 3, index: 1 }, true],
     [{ term: 2, index: 1 }, false],
     [{ term: 1, index: 9 }, false],
-  ])('a log that ends with %o is at least as up-to-date: %s', (last, expected) => {
+  ])('for a log that ends at %o, isUpToDate returns %s', (last, expected) => {
     const log = empty()
     log.append({ index: 1, term: 1, type: 'command', data: new Uint8Array(1) })
     log.append({ index: 2, term: 2, type: 'command', data: new Uint8Array(1) })

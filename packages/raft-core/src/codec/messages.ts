@@ -187,7 +187,7 @@ function writeFields(writer: Writer, message: Message): void {
       return writer.u64(message.id)
     case 'read-index-reply':
       writer.u64(message.id)
-      // The index is at least -1, so the encoded value is never negative.
+      // Add 1 because the index may be -1 and the wire field is unsigned.
       return writer.u64(message.index + 1)
     case 'propose':
       return writePropose(writer, message)
@@ -209,13 +209,13 @@ function writeFields(writer: Writer, message: Message): void {
 const CLUSTERS_SINCE = 4
 /** The first version with incremental snapshots. */
 const INCREMENTAL_SINCE = 5
-/** The first version with receipts. */
+/** The first message version that reports where forwarded commands were appended (`receipts`). */
 const RECEIPTS_SINCE = 6
 /** The first version with batch retransmission. */
 const COPIES_SINCE = 7
 /** The first version with priorities. */
 const PRIORITIES_SINCE = 8
-/** The size of an encoded receipt without the id of its node. */
+/** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
 /** Writes the cluster id, or the reserved value 0 if it is unknown. */

@@ -1,6 +1,6 @@
 import { Writer } from './bytes.ts'
 
-/** Whether a value is large enough that a separate buffer is cheaper than copying it. */
+/** Whether a value is large enough to send as a separate buffer instead of copying it. */
 export function isLarge(value: Uint8Array): boolean {
   return value.byteLength >= 8_192
 }
@@ -8,7 +8,7 @@ export function isLarge(value: Uint8Array): boolean {
 /** A writer for vectored I/O, which references large values instead of copying them. */
 export class PartsWriter extends Writer {
   readonly #parts: Uint8Array[] = []
-  /** The written bytes before this offset are in `#parts`. */
+  /** Bytes before this offset have already been added to `#parts`. */
   #taken = 0
 
   override raw(value: Uint8Array): void {

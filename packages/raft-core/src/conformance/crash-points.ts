@@ -1,15 +1,18 @@
 import { systemEnvironment } from '../environment.ts'
 import { abandon } from './disk-bench.ts'
 
-/** Lets a write run up to one crash point. Resolves with whether it was acknowledged by then. */
+/**
+ * Waits until it is time to simulate a crash. Resolves with true if the write completed in the
+ * meantime.
+ */
 type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 
 const MICROTASKS = 40
 
 /**
- * Yields progressively later crash points, until a write completes before the crash. Delays are
- * counted in microtasks and then event-loop iterations. They grow exponentially, so a few points
- * cover a write of any duration.
+ * Yields increasing delays between the start of a write and a simulated crash. Stops once a write
+ * completes before the crash. The delays grow exponentially, first in microtasks and then in
+ * event-loop iterations.
  */
 export function* crashPoints(): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()

@@ -11,13 +11,16 @@ import { NODE_IDS } from './transport-cluster.ts'
 export const REPLICATION_TEST =
   'three Raft nodes agree after restarts, snapshot transfers and leader changes'
 
-/** Each node leads once, forwards proposals once, and catches up by snapshot once. */
+/**
+ * Rotates the nodes through three roles: leader, follower that forwards proposals, and follower
+ * that needs a snapshot.
+ */
 const ROLES = [
   { leader: 'a', follower: 'c', lagging: 'b' },
   { leader: 'b', follower: 'a', lagging: 'c' },
   { leader: 'c', follower: 'b', lagging: 'a' },
 ]
-/** One batch of commands per row of `ROLES`, one before them and one after them. */
+/** The test proposes an initial batch, one batch for each row of `ROLES`, and a final batch. */
 const BATCHES = ROLES.length + 2
 
 /** Compares all results and final states with those of a state machine outside the cluster. */

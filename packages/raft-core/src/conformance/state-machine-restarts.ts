@@ -25,8 +25,8 @@ export function restartTests<Machine extends StateMachine>(
     collect(await snapshotOf(await after(count)))
 
   /**
-   * Simulates restarting a node with `count` committed commands, the first `compacted` of which are
-   * in its snapshot.
+   * Simulates a node restart. `count` is the number of committed commands, and `compacted` is the
+   * number included in the snapshot.
    */
   async function restart(previous: Machine, count: number, compacted = 0): Promise<Machine> {
     const machine = await reopen(previous)
@@ -70,7 +70,7 @@ export function restartTests<Machine extends StateMachine>(
     }
   })
 
-  test('durableIndex does not cover a snapshot whose restore was interrupted', async () => {
+  test("an interrupted restore does not advance durableIndex to the snapshot's index", async () => {
     const snapshot = await snapshotAfter(half)
     async function* interrupted(): AsyncGenerator<Uint8Array> {
       yield snapshot.subarray(0, snapshot.length >> 1)

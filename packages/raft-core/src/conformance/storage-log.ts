@@ -45,14 +45,14 @@ function startTests(test: BenchTest): void {
     })
   })
 
-  test('load returns the most recently written owner, if owners are supported', async (bench) => {
+  test('load returns the last written node and cluster ids, if the storage records them', async (bench) => {
     const unnamed = await bench.session(async (storage, { owner }) => {
       await storage.append(batchOf({ owner: { node: 'a', cluster: null } }))
       await storage.append(batchOf({ owner: { node: 'a', cluster: 2 ** 53 - 1 } }))
       await storage.append(batchOf({ entries: entriesOf(1, 3, 1), hardState: HARD_STATE }))
       return owner
     })
-    // A storage that does not support owners never returns one.
+    // Storing the `owner` field (node and cluster id) is optional, so it may be undefined.
     const expected = unnamed === undefined ? undefined : { node: 'a', cluster: 2 ** 53 - 1 }
     await bench.session(async (_, { owner }) => checkEqual(owner, expected, 'the owner'))
   })
@@ -243,7 +243,7 @@ function rangeTests(test: BenchTest): void {
     })
   })
 
-  test('entries returns up to maxBytes of data, but at least one entry', async (bench) => {
+  test('entries() respects maxBytes, but always returns at least one entry', async (bench) => {
     const entries: readonly Entry[] = [10, 20, 30, 0, 40].map((length, i) => ({
       index: i + 1,
       term: 1,
@@ -274,7 +274,7 @@ function rangeTests(test: BenchTest): void {
     })
   })
 
-  test('entries rejects with a RangeError if the range is empty or exceeds the log', async (bench) => {
+  test('entries() rejects with a RangeError if the range is empty or extends past the log', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 4, 1) }))
       for (const [from, to] of [
@@ -306,7 +306,8 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  // At four parameters per entry, this exceeds the statement limits of SQLite and PostgreSQL.
+  // An SQL storage that binds four parameters per entry cannot insert this batch in one SQLite or
+  // PostgreSQL statement.
   test('20,000 entries can be appended in one batch and compacted in one call', async (bench) => {
     const model = new StorageModel()
     const batch = batchOf({ entries: entriesOf(1, 20_001, 1), hardState: HARD_STATE })
@@ -368,7 +369,7 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  test('entries never observes a partially written batch', async (bench) => {
+  test('entries() never returns a partially written batch', async (bench) => {
     const { schedule } = systemEnvironment()
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 50, 1) }))
@@ -380,7 +381,8 @@ function sizeTests(test: BenchTest): void {
         for (let reads = 0; write.isPending; reads++) {
           const read = await storage.entries(1, 50, ALL)
           checkEqual(read, entriesOf(1, 50, read[0]?.term === 2 ? 2 : 1), 'entries')
-          // A read that needs no I/O would otherwise starve the write.
+          // Yield to the event loop. Otherwise, reads that need no I/O could keep the write from
+          // running.
           if (reads >= 10) await new Promise<void>((resolve) => schedule(resolve))
         }
       }

@@ -6,7 +6,10 @@ interface Sample {
   readonly bytes: number
 }
 
-/** Number of samples per `keepBytes`, which determines how precise the compaction index is. */
+/**
+ * How many size samples to take for every `keepBytes` of log. More samples make compaction more
+ * precise.
+ */
 const SAMPLES_PER_LIMIT = 64
 
 /**
@@ -32,7 +35,8 @@ export class AppliedSizes {
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / SAMPLES_PER_LIMIT) return
     this.#samples.push({ index, bytes })
     const isKept = this.#samples.findIndex((sample) => bytes - sample.bytes <= keepBytes)
-    // Keep one older sample, to show that the log exceeds `keepBytes`.
+    // Keep one sample from beyond the `keepBytes` limit, so that `cut` can tell that the log is too
+    // large.
     this.#samples.splice(0, isKept - 1)
   }
 

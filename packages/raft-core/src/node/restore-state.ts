@@ -8,7 +8,10 @@ import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
-/** Placeholder written to the storage once its snapshot has moved to the state machine. */
+/**
+ * An empty snapshot that replaces the storage's snapshot after a durable state machine has imported
+ * it.
+ */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
   membership: bootstrapMembership([]),
@@ -20,7 +23,10 @@ export interface RestoredState {
   readonly snapshot: SnapshotMeta | null
   /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /** Bytes to apply before the next snapshot, or 0 if unknown. */
+  /**
+   * The next snapshot is deferred until this many bytes of commands have been applied. 0 if
+   * unknown.
+   */
   readonly interval: SnapshotInterval
 }
 

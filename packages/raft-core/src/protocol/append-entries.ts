@@ -90,7 +90,8 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // Committed entries match in all logs, even if they are compacted on this node.
+    // A mismatch at a committed index is valid only if this node has compacted that entry, because
+    // committed entries are identical in all logs.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = dropKnown(raft, entries)
@@ -135,10 +136,7 @@ export function rejectStaleLeader(raft: RaftState, message: { readonly from: Nod
   answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }
 
-/**
- * The reply is held until the entries that it acknowledges and the term that it carries are
- * durable.
- */
+/** Replies to the leader once the acknowledged entries and the current term are durable. */
 export function answer(
   raft: RaftState,
   { from: to }: { readonly from: NodeId },

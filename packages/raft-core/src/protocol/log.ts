@@ -4,12 +4,14 @@ import type { Entry, LogIndex, Position, Term } from '../types.ts'
 import { TermRuns } from './term-runs.ts'
 
 /**
- * Per-entry memory overhead. It counts towards every size limit, so that empty commands are also
- * bounded.
+ * Estimated memory overhead per entry. Every size limit includes it, so that empty commands cannot
+ * use unbounded memory.
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
-/** The accounted size of an entry with this payload, used for all memory limits. */
+/**
+ * Returns the size that an entry counts for in memory limits: its payload plus a fixed overhead.
+ */
 export function entryBytes(data: Uint8Array): number {
   return data.length + ENTRY_OVERHEAD_BYTES
 }
@@ -28,7 +30,10 @@ export class Log {
   #compacted: Position
   #lastIndex: LogIndex
 
-  /** The window: `#entries[#head]` is the entry at `windowStart`; earlier slots are unused. */
+  /**
+   * Recent entries cached in memory. `#entries[#head]` has log index `windowStart`, and earlier
+   * slots are unused.
+   */
   readonly #entries: Entry[] = []
   /** `#bytesUpTo[i]` is the size of all entries ever pushed up to and including `#entries[i]`. */
   readonly #bytesUpTo: number[] = []
@@ -95,8 +100,8 @@ export class Log {
   }
 
   /**
-   * Whether a log that ends with `last` is at least as up-to-date as this one: the later last term
-   * wins; with equal terms, the longer log (§5.4.1).
+   * Whether a log that ends at `last` is at least as up-to-date as this log. Compares the last
+   * terms first, then the lengths (§5.4.1).
    */
   isUpToDate(last: Position): boolean {
     const own = this.#terms.lastTerm
@@ -104,9 +109,8 @@ export class Log {
   }
 
   /**
-   * Finds the last position at which this log may match a log that has `term` at `index`: the
-   * highest index up to `index` whose term is at most `term`. This skips a whole term per probe
-   * (end of §5.3).
+   * Returns the last position with an index <= `index` and a term <= `term`. After a log mismatch,
+   * this lets the leader backtrack a whole term at a time (end of §5.3).
    */
   agreementBefore(index: LogIndex, term: Term): Position {
     const end = Math.min(index, this.#lastIndex)
@@ -166,7 +170,10 @@ export class Log {
     return this.#compacted
   }
 
-  /** Evicts entries from memory until the window has at most `maxBytes`, but none after `index`. */
+  /**
+   * Evicts the oldest cached entries until the cache fits in `maxBytes`. Entries after `index` are
+   * never evicted.
+   */
   evict(index: LogIndex, maxBytes: number): void {
     const floor = Math.min(index, this.#stableIndex, this.#lastIndex)
     let start = this.#windowStart
@@ -174,7 +181,7 @@ export class Log {
     if (start > this.#windowStart) this.#evictBefore(start)
   }
 
-  /** The size of the entries in [from, to) that are in the window. */
+  /** The total size of the cached entries in [from, to), in bytes. */
   bytesBetween(from: LogIndex, to: LogIndex): number {
     const start = Math.max(from, this.#windowStart)
     return to <= start ? 0 : this.#bytesBefore(to) - this.#bytesBefore(start)
@@ -223,8 +230,8 @@ export class Log {
   }
 
   /**
-   * Moves the start of the window. The arrays are trimmed when more than half of their slots are
-   * unused.
+   * Evicts cached entries before `index`. The arrays are trimmed once more than half of their slots
+   * are unused.
    */
   #evictBefore(index: LogIndex): void {
     this.#bytesEvicted = this.#bytesBefore(index)

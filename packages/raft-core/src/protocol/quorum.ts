@@ -33,7 +33,7 @@ export function isOnlyVoter({ voters, outgoing }: Membership, id: NodeId): boole
   return voters.length === 1 && voters[0] === id && outgoing.length === 0
 }
 
-/** Reused between calls, which never nest: `valueOf` must not compute a quorum itself. */
+/** A scratch array shared between calls. `valueOf` must therefore not call the quorum functions. */
 const scratch: number[] = []
 
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {
@@ -49,6 +49,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     }
     scratch[at] = value
   }
-  // A majority, floor(n/2) + 1 voters, has reached the value at index floor(n/2).
+  // The values are in descending order, so a majority of them are >= the value at index floor(n/2).
   return scratch[Math.floor(size / 2)] as number
 }

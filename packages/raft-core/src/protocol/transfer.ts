@@ -46,8 +46,8 @@ export function continueTransfer(raft: RaftState): void {
 }
 
 /**
- * Resets the transfer timeout when the transferee acknowledges entries and the rest of the log is
- * already in flight. A transferee that is further behind gets no extension, because it would block
+ * Resets the leadership transfer timeout when the target acknowledges entries, provided that all
+ * remaining entries have been sent. Waiting for a target that is further behind would block
  * proposals for too long.
  */
 export function extendTransfer({ transfer, log }: RaftState, peer: Progress): void {
@@ -76,7 +76,8 @@ export function rankSuccessors(raft: RaftState): readonly Progress[] {
 }
 
 /**
- * A transfer blocks proposals, so a peer's priority applies only if it can take over immediately.
+ * Returns the priority used to choose the next leader. A peer's configured priority counts only if
+ * the peer can take over immediately, because proposals are blocked during the transfer.
  */
 export function priorityAsSuccessor({ log, options }: RaftState, peer: Progress): number {
   const isClose = peer.matchIndex + options.maxPromotionLag >= log.lastIndex

@@ -9,9 +9,8 @@ import type { TransportEvent } from './event.ts'
 const LOST_EVERY_MS = 100
 
 /**
- * Number of immediate reconnect attempts after a disconnect. An exiting process may close its
- * connections before its listener, so the first attempt is accepted and then reset. A proxy accepts
- * and closes every attempt.
+ * Number of immediate reconnect attempts after a disconnect. One attempt is not enough to detect
+ * that the peer is down, because an exiting process or a proxy may still accept the connection.
  */
 const PROBES = 3
 
@@ -132,8 +131,9 @@ export class Reconnector {
   }
 
   /**
-   * Reports an inbound handshake, before the connection delivers messages. `incarnation` changes
-   * each time the peer starts, so a new value means that its previous process exited.
+   * Reports a handshake from the peer. Call this before delivering messages from the new
+   * connection. `incarnation` identifies the peer's process, so a new value means that the peer
+   * restarted.
    */
   greeted(incarnation: string): void {
     const hasRestarted = this.#incarnation !== null && this.#incarnation !== incarnation
@@ -186,8 +186,8 @@ export class Reconnector {
   }
 
   /**
-   * Reports the peer as down, unless it still has an inbound connection. In that case, the cause is
-   * a proxy, a firewall or a duplicate node id.
+   * Reports the peer as down, unless it is still connected to this node. If it is, the failed
+   * connection attempts are due to a proxy, a firewall or a duplicate node id.
    */
   #reportDown(): void {
     const { peer, onDown, isHeard } = this.#parts

@@ -5,7 +5,7 @@ import { World } from '../support/world.ts'
 const peer = (id: string) => ({ id, address: `${id}:1` })
 
 describe('addresses learned from messages', () => {
-  test('a node that was down while all others were replaced follows the new leader and catches up', async () => {
+  test('a node catches up even if all other members were replaced while it was down', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     world.isolate('c')
     await world.start('d', { contacts: [peer('a')] })
@@ -37,7 +37,7 @@ describe('addresses learned from messages', () => {
     expect(world.sent.some(({ to }) => to === 'd')).toBe(true)
   })
 
-  test("the leader's advertised address is used immediately, and other members' only as a fallback", async () => {
+  test('a new address is used immediately for the leader, but only as a fallback for other members', async () => {
     await using world = await alone()
     const addressOfB = () => world.peers.get('a')?.find(({ id }) => id === 'b')?.address
     const before = addressOfB()

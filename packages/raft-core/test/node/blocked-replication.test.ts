@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
-/** Leader a has an entry that does not reach these followers, which still respond to heartbeats. */
+/**
+ * Starts a cluster in which the given followers receive heartbeats from leader a, but not its
+ * latest entry.
+ */
 async function withBlocked(...ids: readonly string[]): Promise<World> {
   const world = await World.of(['a', 'b', 'c'])
   world.loses = ({ type, from, to }) =>
@@ -26,7 +29,7 @@ test('the leader is replaced if replication to a majority keeps failing', async 
   expect(outcome.state()).toBe('done')
 })
 
-test('a leader keeps waiting for slow entries after a single reconnect', async () => {
+test('the leader does not step down if replication is slow after a single reconnect', async () => {
   await using world = await withBlocked('b', 'c')
   await reconnect(world)
   await world.tick(100)

@@ -57,7 +57,8 @@ test.each([
   expect(Math.max(...append.mock.calls.map(([{ entries }]) => entries.length))).toBe(limit)
 })
 
-// The five writes are the marker, the snapshot, two batches of entries, and the hard state.
+// A copy makes five writes: the "incomplete" marker, the snapshot, two batches of entries, and the
+// hard state.
 test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', async (completed) => {
   const [from, to] = [source(), empty()]
   const cause = new Error('disk full')
@@ -119,7 +120,7 @@ test('an empty source is rejected before the target is created', async () => {
   expect(load).not.toHaveBeenCalled()
 })
 
-test('a target without owner support is rejected only if the source has an owner', async () => {
+test('the target must support the owner field only if the source has that field set', async () => {
   const [from, to] = [source(), empty()]
   Object.assign(to.disk, { owner: undefined })
   await expect(copyStorage(from, to)).rejects.toMatchObject(wrongStorage('supports `owner`'))

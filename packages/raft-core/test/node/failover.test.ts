@@ -16,7 +16,10 @@ async function killLeader(world: World): Promise<void> {
 
 const fromLeaderToB = ({ from, to }: Message): boolean => from === 'a' && to === 'b'
 
-/** Strips receipts from the node's incoming messages, to simulate older peers. */
+/**
+ * Removes the `receipts` field from the node's incoming messages, to simulate peers running an
+ * older version.
+ */
 function dropReceipts(world: World, id: string): void {
   const handlers = world.receiver(id)
   const { onMessage } = handlers
@@ -66,7 +69,7 @@ describe('a forwarded proposal during failover', () => {
     )
   })
 
-  test('is not confused with a receipt from before the follower restarted', async () => {
+  test('is not mistaken for a proposal sent before the follower restarted', async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')
@@ -81,7 +84,7 @@ describe('a forwarded proposal during failover', () => {
     expect(outcome.value()).toMatchObject({ result: 'after is number 2' })
   })
 
-  test('is applied exactly once if one leader lacks it and the next commits it (Fig. 8)', async () => {
+  test('is applied exactly once if it commits only after two leader changes (Fig. 8)', async () => {
     await using world = await World.of([...ids, 'd', 'e'])
     world.loses = ({ from, to }) => from === 'a' && to !== 'e'
     const outcome = propose(world, 'b', 'x')
@@ -117,7 +120,7 @@ describe('a forwarded proposal during failover', () => {
     ])
   })
 
-  test('is applied exactly once if the first attempt arrives after the old leader is re-elected', async () => {
+  test('is applied exactly once if the original message is delayed until the old leader is re-elected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'propose'
     propose(world, 'b', 'x')
@@ -167,17 +170,17 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   }
 
-  test('fails with OUTCOME_UNKNOWN if the new leader lost the receipt in a restart', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader lost the deduplication record in a restart', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, () => world.restart('c'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the new leader does not support receipts', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader does not track forwarded proposals', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, async () => dropReceipts(world, 'b'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the new leader received the entry without its receipt', async () => {
+  test('fails with OUTCOME_UNKNOWN if the entry was replicated without its deduplication record', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'c')
     await expectUnknown(world, async () => {})
@@ -189,7 +192,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.streams).toMatchObject([{ to: 'b' }])
   })
 
-  test('fails with OUTCOME_UNKNOWN if the old leader does not support receipts', async () => {
+  test('fails with OUTCOME_UNKNOWN if the old leader does not track forwarded proposals', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')
@@ -202,7 +205,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('fails with OUTCOME_UNKNOWN one election timeout after an older-version leader reconnects', async () => {
+  test('fails with OUTCOME_UNKNOWN after an election timeout if the leader is too old to deduplicate retries', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

@@ -10,7 +10,7 @@ async function write(world: World, commands: number): Promise<void> {
   await world.tick()
 }
 
-/** Follower c needs a snapshot, and is reachable again. */
+/** Starts a cluster in which follower c has just reconnected and needs a snapshot. */
 async function withLaggingFollower(): Promise<World> {
   const options = { snapshotEntries: 5, snapshotBytes: 500, keepEntries: 0 }
   const world = await World.of(['a', 'b', 'c'], options)
@@ -28,7 +28,7 @@ function countRetained(world: World): number {
 const eventsOf = (world: World, wanted: RaftEvent['type']) =>
   world.at('a').events.filter(({ type }) => type === wanted)
 
-test('the log retained for the receiver of a snapshot is bounded', async () => {
+test('the leader limits how much log it keeps for a follower that is receiving a snapshot', async () => {
   await using world = await withLaggingFollower()
   world.at('c').storage.snapshotWrites.isShut = true
   await world.tick(5)
@@ -93,7 +93,7 @@ test('a follower whose snapshot write hangs queues a bounded number of transfers
   expect(offers.map(({ state }) => state())).toEqual(['waiting', 'waiting', 'waiting', 'failed'])
 })
 
-test('the leader does not replace a snapshot that it has just offered', async () => {
+test('the leader defers a new snapshot while a snapshot transfer is starting', async () => {
   await using world = await withLaggingFollower()
   const { node, storage } = world.at('a')
   const { snapshotIndex } = node.status()

@@ -85,7 +85,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('starts the lease at the last acknowledged round, not at the latest', () => {
+  test('measures the lease from the last heartbeat acknowledged, not the last heartbeat sent', () => {
     const a = leader()
     a.clock(1500)
     a.tick()
@@ -121,7 +121,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('does not count shorter lease grants or AppendEntries replies towards the lease', () => {
+  test('does not renew the lease from AppendEntries replies or from followers that grant a shorter lease', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)

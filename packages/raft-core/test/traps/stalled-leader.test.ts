@@ -94,7 +94,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('continues the transfer for three election timeouts after two consecutive slow writes', () => {
+  test('allows three election timeouts for the leadership transfer if the disk stays slow', () => {
     const a = stalled()
     for (let i = 0; i < 12; i++) tick(a)
     a.persist()
@@ -165,7 +165,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.propose('y').accepted).toBe(1)
   })
 
-  test('coalesces only equivalent deferred replies', () => {
+  test('merges replies waiting for a disk write only if they are equivalent', () => {
     const a = server({}, { slowDisk: true })
     const append = (prev: readonly [number, number], terms: readonly number[]) =>
       appendEntries({

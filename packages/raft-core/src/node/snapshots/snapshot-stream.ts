@@ -115,7 +115,7 @@ export async function* verified(
   chunks: AsyncIterable<Uint8Array>,
   counter: Counter,
 ): AsyncGenerator<Uint8Array> {
-  // The last bytes received so far may be part of the checksum.
+  // Hold back the last few bytes, because they may turn out to be the trailing checksum.
   let kept = new Uint8Array(0)
   for await (const chunk of chunks) {
     const isShort = chunk.length < CHECKSUM_BYTES
@@ -172,7 +172,8 @@ export function watchFailure(
     hasFailed: () => failed,
     close: () => {
       release(chunks)
-      // A generator that has not started skips its `finally`.
+      // Release the source explicitly if it was never read, because a generator's `finally` block
+      // runs only if the generator has started.
       if (!isTaken) release(source[Symbol.asyncIterator]())
       isTaken = true
     },
