@@ -60,7 +60,7 @@ test('indexes each distinct array element, even if the writer does not declare t
   expect(await listEntries('byTag')).toEqual(['y b'])
 })
 
-test('backfills an array index and enforces uniqueness across rows', async () => {
+test('backfills a multi-valued index and enforces uniqueness across rows', async () => {
   const lines = (...parts: number[]) => ({ lines: parts.map((part) => ({ part })) })
   const earlier = server.open(EARLIER)
   await earlier.transaction(({ tickets }) => {

@@ -427,7 +427,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
-  test('counts, paginates and migrates rows with an array index, then expires them in a full database', async () => {
+  test('counts, paginates and migrates rows with a multi-valued index, then expires the rows in a full database', async () => {
     const notes = table({
       key: typed<number>(),
       schema: typed<{ tags: string[]; until?: number }>(),
