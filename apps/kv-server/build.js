@@ -27,8 +27,8 @@ const shared = {
   banner: {
     js: "import { createRequire as _of } from 'node:module'; const require = _of(import.meta.url)",
   },
-  // Node decodes and hashes the entire source at startup, even with the compile cache. Identifiers
-  // and short lines are kept for readable stack traces.
+  // Strip whitespace to speed up startup: Node decodes and hashes the entire source, even with the
+  // compile cache. Identifiers and short lines are kept for readable stack traces.
   minifyWhitespace: true,
   lineLimit: 120,
   metafile: true,
@@ -49,8 +49,8 @@ const builds = await Promise.all([
     splitting: true,
     plugins: [httpByRequire(), leaveTo('./client-commands.js', /\/client\/commands\.ts$/)],
   }),
-  // Client commands often run in shell loops, and Node loads one file faster than thirty shared
-  // chunks.
+  // Bundle the client commands into a single file, which Node loads faster than thirty shared
+  // chunks. Startup time matters because these commands often run in shell loops.
   build({
     ...shared,
     entryPoints: { 'client-commands': 'src/client/commands.ts' },

@@ -64,7 +64,7 @@ test('an agent becomes ready after its certificate is renewed and its archive is
   expect((await agent.ended).code).toBe(0)
 })
 
-// The SDK imports each provider dynamically, which bundling can break.
+// The AWS SDK imports credential providers dynamically, and bundling can break those imports.
 test.each(['profile', 'container', 'web'] as const)(
   'the bundle loads %s credentials',
   async (kind) => {

@@ -126,7 +126,10 @@ describe('a restore in progress', () => {
 })
 
 describe('the data directory of a killed member', () => {
-  /** `a` and `b` are only in the state, `c` and `d` only in the log. */
+  /**
+   * Writes four keys, so that `a` and `b` are stored only in the state files, and `c` and `d` only
+   * in the Raft log.
+   */
   async function fill({ client, address }: TestMember): Promise<void> {
     using admin = adminOf(address)
     for (const key of ['a', 'b', 'c', 'd']) {

@@ -31,7 +31,10 @@ async function startAlone(member: TestMember): Promise<void> {
   await putSomewhere([member], 'key', 'acknowledged')
 }
 
-/** Stops all members, and leaves the only copy of a write on the third. */
+/**
+ * Simulates a disk loss. Afterwards, all members are stopped, and one write exists only on the
+ * `intact` member.
+ */
 async function loseDisk([emptied, lagging, intact]: Three): Promise<void> {
   await Promise.all([emptied, lagging, intact].map((member) => member.ready()))
   await eventually(() => lagging.client.get('key'))
@@ -73,7 +76,8 @@ test('a wiped member that starts first does not elect a lagging member', async (
   await logged(emptied.start(), 'started member')
   lagging.start()
   await expect(emptied.ready()).rejects.toThrow('has already been bootstrapped')
-  // The data directory is initialized now, which must not disable the check.
+  // The bootstrap check must still fail on a restart, although the data directory is now
+  // initialized.
   await expect(emptied.restart()).rejects.toThrow('has already been bootstrapped')
   await Promise.all([intact.restart(), lagging.ready()])
   await expectAllHold([lagging, intact], 'key', DATA)

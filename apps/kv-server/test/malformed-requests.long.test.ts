@@ -20,8 +20,8 @@ const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
 /**
- * Transferring a body allocates up to 10 times its size. Parsing a body with many values would add
- * another 20 times.
+ * The allocation limit detects whether a body was parsed. Receiving a body allocates up to 10 times
+ * its size, and parsing a body with many values would allocate a further 20 times its size.
  */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 

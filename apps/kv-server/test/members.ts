@@ -7,7 +7,7 @@ import { directClient, fetchHash, listTexts } from './direct-client.ts'
 
 export { builtProgram } from '@coracle/tooling-processes'
 
-/** Half of the defaults, for tests that wait for many elections. */
+/** Flags that halve the default Raft timeouts, to speed up tests with many elections. */
 export const SHORT_TIMEOUTS: readonly string[] = [
   '--heartbeat-interval=50',
   '--election-timeout=500',

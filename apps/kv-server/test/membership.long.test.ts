@@ -173,7 +173,7 @@ describe('membership changes under write load', () => {
     expect(dead.log.slice(seen).map(({ msg }) => msg)).toContain(REMOVED)
     for (const member of members) member.resume()
 
-    // It cannot rejoin without its data either.
+    // The removed member cannot rejoin with an empty data directory either.
     await rm(dead.plan.dataDir, { recursive: true })
     await expect(dead.restart()).rejects.toThrow('has already been removed from the cluster')
     await expect(dead.restart({ flags: EXISTING })).rejects.toThrow(

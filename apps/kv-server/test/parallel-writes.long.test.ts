@@ -104,7 +104,7 @@ test('the leader sends appends to followers before writing to its own disk', asy
     for (const { data } of batch.entries) {
       blockUntilReplicated(data)
       written.push(Buffer.from(data).toString())
-      // This proposal is sent by the loop iteration that immediately follows the write.
+      // The node sends this proposal in the first loop iteration after the disk write.
       if (written.length < 4)
         answers.push(node.propose(Buffer.from(`${written.length + 1}`.repeat(9))))
     }

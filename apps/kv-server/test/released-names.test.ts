@@ -47,7 +47,10 @@ async function listPresent(): Promise<string[]> {
   ]
 }
 
-/** Returns the released names of the given kind that the predicate reports as unknown. */
+/**
+ * Returns the names from earlier releases that this version no longer recognises, according to the
+ * predicate.
+ */
 async function unknown(
   kind: string,
   isUnknown: (name: string) => Promise<boolean>,

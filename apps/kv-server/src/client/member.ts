@@ -65,8 +65,9 @@ const add: ClientCommand<AddFlags> = {
 }
 
 /**
- * Adds a version hint. An older leader rejects the unknown RPC as "not leader", so the forwarding
- * follower waits for a new leader and the outcome is unknown.
+ * Adds a hint about the required server version to the error. With an older leader, the error only
+ * reports an unknown outcome: the leader rejects the unsupported RPC as "not leader", so the
+ * follower that forwarded it keeps waiting for a new leader.
  */
 function adviseOnPromotion(error: unknown): never {
   const mayBeUnknown =

@@ -27,7 +27,8 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
         etcd.leases.renew(id, { signal, timeoutMs: ttlMs * ANSWER_WITHIN }),
       ),
     )
-    // Keep the first request in flight, because every retry may time out on a slow cluster.
+    // Do not cancel the first request when retrying. On a slow cluster, it may still succeed even
+    // though every retry times out.
     const first = renewBefore(deadline, () =>
       etcd.leases.renew(id, { signal, timeoutMs: Infinity }),
     )

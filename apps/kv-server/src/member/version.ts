@@ -1,4 +1,7 @@
-/** The `--version` output. The last line matches etcd's first line, which installers search for. */
+/**
+ * The `--version` output. It ends with an `etcd Version:` line, because installers search for that
+ * string.
+ */
 import { ETCD_VERSION } from '@coracle/etcd-api'
 import manifest from '../../package.json' with { type: 'json' }
 

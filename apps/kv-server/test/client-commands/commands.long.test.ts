@@ -274,7 +274,8 @@ describe('lock', () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
-    // The watchdog starts just after the child. A forwarded signal confirms that it is running.
+    // Wait until a signal is forwarded to the child. By then the watchdog process, which starts
+    // just after the child, is also running.
     holder.child.kill('SIGINT')
     await holder.printed('passed on')
     holder.child.kill('SIGKILL')

@@ -34,7 +34,7 @@ async function onEach(block: string | undefined): Promise<void> {
 const copy = (file: string, to: Machine, as = file): Promise<void> =>
   cp(join(own.root, file), join(to.root, as), { recursive: true })
 
-/** For commands that the guide says to retry. */
+/** Retries a code block until it succeeds. Used where the guide tells the reader to retry. */
 const repeat = (block: string | undefined): Promise<string> => eventually(() => own.run(block))
 
 const greetingAt = (host: number): Promise<string> =>

@@ -40,7 +40,10 @@ export interface Pod extends Resource {
   }
 }
 
-/** Each member has its own address, and other pods share one. The process ID separates concurrent runs. */
+/**
+ * Returns a pod's loopback address. Each member pod has its own address, and all other pods share
+ * one. Addresses are derived from the process ID, so that concurrent test runs do not collide.
+ */
 export function addressOf(pod: string): string {
   const ordinal = /^coracle-(\d)$/.exec(pod)?.[1] ?? 99
   return `127.22.${process.pid % 256}.${Number(ordinal) + 1}`

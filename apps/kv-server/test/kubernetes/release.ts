@@ -96,7 +96,9 @@ export class Release implements AsyncDisposable {
     }
   }
 
-  /** Writes to every pod, even if it is not ready, until the result is disposed. */
+  /**
+   * Writes continuously to all pods, including unready pods. Dispose the returned object to stop.
+   */
   startLoad(): AsyncDisposable {
     const stop = new AbortController()
     const writers = this.#clients.map(async (client) => {

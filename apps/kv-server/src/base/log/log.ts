@@ -70,7 +70,11 @@ function resolveOutput(output: string): number | string {
   return ['default', 'stderr', 'systemd/journal'].includes(output) ? 2 : output
 }
 
-/** A child process inherits `$JOURNAL_STREAM` even if its output goes elsewhere (systemd.exec(5)). */
+/**
+ * Whether the output is connected to the systemd journal. The presence of `$JOURNAL_STREAM` is not
+ * enough, because a child process inherits the variable even if its output is redirected
+ * (systemd.exec(5)).
+ */
 function isJournal(target: number | string): boolean {
   const journal = process.env['JOURNAL_STREAM']
   if (journal === undefined || typeof target !== 'number') return false

@@ -23,7 +23,8 @@ export async function readLine(): Promise<Buffer | null> {
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
-    // Avoid concatenating a long line repeatedly. A UTF-16 line feed may span two chunks.
+    // Wait for a line feed before concatenating, to avoid copying a long line repeatedly. Check the
+    // last two chunks, because a UTF-16 line feed may span both.
     if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
     const bytes = Buffer.concat(chunks)
     const end = findUnit(bytes, LINE_FEED[encoding])

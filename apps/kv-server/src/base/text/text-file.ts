@@ -19,7 +19,10 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-/** Every other byte of ASCII text in UTF-16 is zero. UTF-8 text has no zero bytes. */
+/**
+ * Detects the encoding from the first two bytes. A zero byte indicates UTF-16, because UTF-8 text
+ * contains no zero bytes.
+ */
 export function detectEncoding([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'

@@ -22,7 +22,9 @@ export interface BackupFacts {
   readonly warnings?: readonly string[]
   /** Time since the last gap in the backup ended, or null if there was no gap. */
   readonly gapAgeMs: number | null
-  /** Prefixes of the `@coracle/tables` databases that are closed for an in-place restore. */
+  /**
+   * Prefixes of the `@coracle/tables` databases whose requests are blocked by an in-place restore.
+   */
   readonly closed: readonly string[]
 }
 
@@ -64,7 +66,10 @@ export async function fetchBackup(
   }
 }
 
-/** Checks each database's catalog, because the marker key of an in-place restore may be stale. */
+/**
+ * Finds the databases that an in-place restore is blocking. Reads each database's catalog, because
+ * the key that marks a restore as in progress may be stale.
+ */
 async function findClosed(
   etcd: EtcdClient,
   pairs: readonly Pair[],

@@ -61,8 +61,8 @@ type Answering = MemberFacts & { readonly status: StatusFacts }
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
 /**
- * Two heartbeat intervals, because the reported latency is a histogram bucket bound and can be
- * twice the actual value.
+ * The threshold for the slow disk warning. It is two heartbeat intervals rather than one, because
+ * the reported latency is rounded up to a histogram bucket and can be twice the actual value.
  */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
@@ -89,7 +89,7 @@ export function diagnose(facts: ClusterFacts): readonly Finding[] {
   return findings.length > 0 ? findings : [healthy(facts)]
 }
 
-/** Returns the leader with the highest term among the leaders that members report. */
+/** Returns the current leader. If members report different leaders, the highest term wins. */
 export function findLeader({ members }: ClusterFacts): MemberFacts | null {
   const led = members.filter(isWorking).sort((a, b) => b.status.term - a.status.term)
   return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
@@ -279,8 +279,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
-  // Only warn for a newly restored cluster, which inherits the old backup age but has no archive
-  // until an agent starts.
+  // A stale backup is critical, except in a newly restored cluster. Such a cluster inherits the old
+  // cluster's backup age, and has no archive until a backup agent starts.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
   if (problem !== null)
     yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')

@@ -127,7 +127,10 @@ function toLoadKey({ client, prefix }: Load): string {
   return `${client}\0${prefix}`
 }
 
-/** Sums loads by group, busiest first. Each group keeps the client and prefix of its first load. */
+/**
+ * Sums request statistics by group, busiest group first. A group's `client` and `prefix` fields
+ * come from its first entry.
+ */
 function summed(loads: readonly Load[], toGroup: (load: Load) => string): Load[] {
   const groups = new Map<string, Load>()
   for (const load of loads) {

@@ -39,7 +39,8 @@ export async function children(
     }
     let left = count - pairs.length
     const last = found.at(-1)
-    // The limit may have truncated the last prefix, so count its keys separately.
+    // The range limit may have cut off some keys under the last prefix, so count that prefix with a
+    // separate request.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
       const whole = await etcd.range(ofLast, { ...local, countOnly: true })

@@ -1,6 +1,6 @@
 /**
- * Key operations. Reads need no quorum, and writes use compare-and-swap on the revision that was
- * read.
+ * Console operations on keys. Reads need no quorum. Writes use compare-and-swap, so they fail if
+ * the key changed after it was read.
  */
 import type { Condition, Operation } from '@coracle/etcd-client'
 import { children } from './children.ts'

@@ -1,7 +1,7 @@
 /**
  * Writes the audit log as JSON lines without blocking requests. Records are buffered in a bounded
- * queue while the destination is full or slow. On overflow, records are dropped and a marker line
- * reports the count.
+ * queue while the destination is full or slow. On overflow, records are dropped, and the number of
+ * dropped records is logged.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { AuditLog, CallRecord } from '@coracle/etcd-api'
@@ -67,7 +67,9 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   #encodedBytes = 0
   /** The number of records dropped since the last enqueued record. */
   #lost = 0
-  /** The number of records not yet written or counted in a written marker line. */
+  /**
+   * The number of records that have been neither written nor reported in the audit log as dropped.
+   */
   #unwritten = 0
   #writing: Promise<void> | null = null
   #isClosed = false

@@ -42,7 +42,9 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly discovery: DiscoveryService | null
   /** False if this member was added to an existing cluster. */
   readonly isNewCluster: boolean
-  /** Whether this member adds itself to its peers' cluster if the data directory is empty. */
+  /**
+   * Whether this member automatically joins the existing cluster if its data directory is empty.
+   */
   readonly autoJoin: boolean
   /**
    * Identifies the snapshot that the cluster was restored from, if any. Read from the data
@@ -61,7 +63,7 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly electionMs: number
   readonly leaderPriority: number
   readonly preVote: boolean
-  /** Whether to fast-forward most of the first election timeout at startup. */
+  /** Whether to shorten the first election timeout after startup. */
   readonly electsEarly: boolean
   readonly snapshotEntries: number
   readonly keepEntries: number

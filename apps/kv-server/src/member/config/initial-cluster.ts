@@ -31,8 +31,8 @@ export function resolveInitialCluster(settings: InitialClusterSettings): Initial
 }
 
 /**
- * Lenient variant for an initialized data directory. Ignores conflicting flags, because addresses
- * may have changed since bootstrap.
+ * Resolves the initial cluster for an already initialized data directory. Ignores conflicting
+ * flags, because addresses may have changed since bootstrap.
  */
 export function tryResolveInitialCluster(settings: Settings): InitialCluster {
   try {
@@ -95,7 +95,10 @@ function ownMember(
   return own
 }
 
-/** Different host names may resolve to the same address. This is verified during bootstrap. */
+/**
+ * Whether the mismatched URLs could still resolve to the same addresses. The DNS lookup happens
+ * later, during bootstrap.
+ */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
   const isName = (url: string): boolean =>
     isIP(parseHost(url)) === 0 && parseHost(url) !== 'localhost'

@@ -37,7 +37,7 @@ export interface TlsConfig {
   readonly ciphers: string | null
 }
 
-/** Inputs to the client or peer TLS configuration other than the TLS flags. */
+/** Additional inputs, besides the TLS flags, for building a client or peer TLS configuration. */
 export interface TlsContext {
   readonly dataDir: string
   /** Whether any listen URL uses HTTPS. */

@@ -37,8 +37,8 @@ const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
 ])
 
 /**
- * Flags whose HTTP and HTTPS URLs may share a port, because the listener sniffs for TLS. Peer
- * listeners do not support this.
+ * Flags that allow an HTTP and an HTTPS URL on the same port, because their listeners detect TLS
+ * per connection. Peer listeners cannot share a port.
  */
 const BOTH_WAYS: ReadonlySet<ListenFlag> = new Set([
   'listen-client-urls',

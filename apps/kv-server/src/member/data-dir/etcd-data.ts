@@ -1,7 +1,7 @@
 /**
- * Detects changes to the etcd files that `migrate` leaves in a data directory. Members never serve
- * these files. A change means that etcd ran again or a restore job replaced them, in which case the
- * operator expects that data to be served.
+ * Detects changes to the etcd files that `migrate` leaves in a data directory. The files change if
+ * etcd runs again or a restore job replaces them. The operator would then expect the new data to be
+ * served, but Coracle never serves etcd's files.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'

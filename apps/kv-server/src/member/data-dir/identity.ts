@@ -35,14 +35,14 @@ export class RemovedError extends Error {
 export interface Identity {
   readonly format: 1
   readonly name: string
-  /** In hexadecimal, like `clusterId`. */
+  /** The member ID in hexadecimal. `clusterId` uses the same format. */
   readonly memberId: string
   readonly clusterId: string
   /** Identifies the snapshot that the cluster was restored from, if any. */
   readonly origin?: string | undefined
   /** The `--initial-cluster-token` used at bootstrap. */
   readonly token?: string
-  /** The advertised peer URLs last known to be in the cluster membership. */
+  /** This member's peer URLs, as last confirmed by the cluster membership. */
   readonly peerUrls?: readonly string[]
   /** The member joined an existing cluster. */
   readonly joined?: boolean
@@ -96,8 +96,8 @@ export function listPartDirectories(dataDir: string): readonly string[] {
 }
 
 /**
- * Whether a member has run in the directory, or a snapshot was restored into it for a specific
- * member. If so, bootstrap flags are ignored.
+ * Whether the data directory is initialized, in which case bootstrap flags are ignored. A directory
+ * is initialized by a member's first start, or by a snapshot restore that specifies the member.
  */
 export function isInitialized(dataDir: string): boolean {
   if (existsSync(join(dataDir, FILE))) return true
@@ -228,8 +228,9 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
 }
 
 /**
- * Persists the identity on first start. Call it while holding the new log's lock and before the
- * member votes, so that a `member.json` without a log always indicates data loss.
+ * Writes `member.json` on first start. Must be called after the Raft log is created and locked, and
+ * before the member votes. With this order, a `member.json` without a log always indicates data
+ * loss.
  */
 export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
   const { dataDir } = config

@@ -4,8 +4,8 @@ import { ETCD_FINGERPRINT } from './etcd-data.ts'
 import { MEMBER_FILES } from './identity.ts'
 
 /**
- * When running as root, transfers ownership of the member's files to the owner of `model`, the
- * service account.
+ * When running as root, gives the member's files the same owner as the path `model`, so that the
+ * service account can access them.
  */
 export async function copyOwnership(model: string, dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return

@@ -44,8 +44,8 @@ export async function openEndpoints(
   { log, signal }: EndpointsOptions,
 ): Promise<Endpoints> {
   const tls = await readTls(service)
-  // Use one client per endpoint, so that failures can be logged per endpoint. The head of the queue
-  // is active.
+  // Use one client per endpoint, so that failures can be logged per endpoint. Requests go to the
+  // first client in the queue.
   const queue = service.endpoints.map((each) => ({
     ...each,
     client: createClient(each, service, tls),

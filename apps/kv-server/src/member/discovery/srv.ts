@@ -9,10 +9,11 @@ export interface DiscoveredMember {
 }
 
 /**
- * Returns one initial member per SRV record, except that all records matching the local advertised
- * URLs belong to this member. Peers are named `host:port`, and no record is skipped. etcd instead
- * names peers by response order and skips unresolvable records, which can make two members
- * bootstrap different clusters.
+ * Builds the initial member list from SRV records. All records that match the local advertised URLs
+ * belong to this member. Every other record becomes a peer named `host:port`.
+ *
+ * In contrast, etcd names peers by response order and skips unresolvable records, which can make
+ * two members bootstrap different clusters.
  */
 export async function discoverBySrv(
   asked: SrvDomain,

@@ -49,7 +49,10 @@ interface IntegerRange {
   readonly least: number
   /** Default: the largest safe integer. */
   readonly most?: number
-  /** Set if etcd rejects out-of-range values. By default, they are replaced with a fallback. */
+  /**
+   * Whether to reject out-of-range values. Set for flags that etcd also validates. By default, such
+   * values are replaced with a fallback.
+   */
   readonly isStrict?: boolean
 }
 

@@ -20,7 +20,7 @@ export interface ServingSettings {
   readonly 'max-request-bytes': number
   readonly 'max-txn-ops': number
   readonly 'max-concurrent-streams': number
-  /** In milliseconds, like all durations. */
+  /** In milliseconds, like all duration settings. */
   readonly 'grpc-keepalive-min-time': number
   readonly 'grpc-keepalive-interval': number
   readonly 'grpc-keepalive-timeout': number
@@ -159,7 +159,10 @@ export function toApiOptions(
   }
 }
 
-/** As in etcd, 0 is the default quota, and a negative number disables it. The result is 0 if disabled. */
+/**
+ * Converts the quota flag to a size in bytes, or 0 for no quota. As in etcd, a flag value of 0
+ * selects the default quota, and a negative value disables the quota.
+ */
 function resolveQuota(bytes: number): number {
   return bytes < 0 ? 0 : bytes || DEFAULT_QUOTA_BYTES
 }

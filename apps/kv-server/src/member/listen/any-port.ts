@@ -41,7 +41,7 @@ export async function withPorts<Given extends Texts>(settings: Given): Promise<G
 
 interface Chosen {
   readonly text: string
-  /** One port for each host that specified port 0, in URL order. */
+  /** The allocated ports, in URL order: one for each host whose URL had port 0. */
   readonly ports: readonly number[]
 }
 

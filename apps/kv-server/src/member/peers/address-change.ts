@@ -9,8 +9,8 @@ import { joinPeerUrls } from './addresses.ts'
 const POLL_MS = 100
 
 /**
- * Returns the member's new address, or null if the flag is unchanged or omitted. This avoids
- * reverting an address set with `member update`.
+ * Returns the member's new peer address. Returns null if the flag is unchanged or omitted, so that
+ * a restart does not revert an address set with `member update`.
  */
 export function findNewAddress(
   { advertisePeerUrls }: Pick<ServerConfig, 'advertisePeerUrls'>,

@@ -1,6 +1,8 @@
 /**
- * `--auto-join`: a member with an empty data directory adds itself to the cluster of its peers. It sends the
- * requests of `member remove` and `member add --auto-promote` to the leader's peer port, as a follower would.
+ * Implements `--auto-join`, which lets a member with an empty data directory add itself to an
+ * existing cluster. The member sends the equivalent of `member remove` and
+ * `member add --auto-promote` to the leader's peer port, in the same way that followers forward
+ * requests.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { memberIdOf, nodeIdOf } from '@coracle/etcd-api'
@@ -30,7 +32,10 @@ interface JoinOptions extends Pick<AskOptions, 'tls'> {
   readonly signal: AbortSignal
 }
 
-/** Retries until the member is added. Returns `config` unchanged if it may try to bootstrap instead. */
+/**
+ * Adds this member to the existing cluster, retrying until it succeeds. Returns `config` unchanged
+ * if the member should try to bootstrap a new cluster instead.
+ */
 export async function autoJoin(config: ServerConfig, options: JoinOptions): Promise<ServerConfig> {
   const { tls, log, signal } = options
   let mayBootstrap = config.isNewCluster
@@ -52,7 +57,10 @@ export async function autoJoin(config: ServerConfig, options: JoinOptions): Prom
   }
 }
 
-/** Safe to retry after an unknown outcome: a learner that an earlier attempt added is replaced. */
+/**
+ * Adds this member to the cluster. Safe to retry, because any learner left by an earlier attempt is
+ * replaced.
+ */
 async function register(
   config: ServerConfig,
   views: readonly ClusterView[],
@@ -104,7 +112,10 @@ async function checkUnambiguous(
     )
 }
 
-/** Tries every member, because a view does not name the leader. */
+/**
+ * Sends a request to the leader. Tries each member in turn, because the member list does not
+ * identify the leader.
+ */
 async function callLeader<Path extends keyof Methods>(
   path: Path,
   request: Init<RequestOf<Path>>,

@@ -1,7 +1,10 @@
 /**
- * An initial member with an empty log cannot tell a first start from a lost disk. After a lost disk, its vote
- * could elect a lagging member, which would discard acknowledged writes. Peers may be down during the check at
- * startup, so this gate withholds each peer's Raft messages until that peer has passed the same check.
+ * Prevents a member that lost its disk from voting. Its vote could elect a lagging member, which
+ * would discard acknowledged writes.
+ *
+ * An empty log can mean either a first start or a lost disk, so the member queries its peers at
+ * startup to find out whether it has run before. Some peers may be down at that time. Raft messages
+ * from each peer are therefore held back until that peer has been queried and reports no conflict.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Message, NodeId, Peer, RaftNode, Transport } from '@coracle/raft-core'
@@ -18,7 +21,10 @@ const CHECK_INTERVAL_MS = 10
 const CHECKS_PER_POLL = 50
 const CHECKS_PER_WARNING = 1_000
 const QUERY_TIMEOUT_MS = 10_000
-/** Raft retries lost messages. Holding a few only speeds up the first election. */
+/**
+ * The limit on buffered Raft messages. Dropping the excess is safe because Raft retries; the buffer
+ * only speeds up the first election.
+ */
 const MAX_HELD_MESSAGES = 16
 
 /**
@@ -70,8 +76,10 @@ export class BootstrapGate {
   }
 
   /**
-   * Resolves with null once the log has a durable entry from a leader, or the node stops. The member must not
-   * publish its attributes earlier: after a crash, it would look like a member that lost its disk.
+   * Runs the bootstrap check. Resolves with null once an entry from a leader is persisted, or the
+   * node stops. The member must wait for the result before publishing its name and client URLs.
+   * Otherwise, a crash could leave it known to the cluster but with an empty log, which looks like
+   * a lost disk.
    */
   async run(node: Pick<RaftNode, 'status' | 'stopped'>, log: Log): Promise<JoinError | null> {
     let isStopped = false
@@ -79,7 +87,7 @@ export class BootstrapGate {
     node.stopped.then(onStopped, onStopped)
     const { id, membership, snapshotIndex } = node.status()
     this.#peers = membership.peers.filter((peer) => peer.id !== id)
-    // Restored data is in a snapshot, and must never be discarded in order to join.
+    // Disable auto-join if a snapshot exists, because joining would discard the restored data.
     this.#joinsAutomatically = this.#config.autoJoin && snapshotIndex === 0
     this.#isOpen = !membership.voters.includes(id) || this.#peers.length === 0
     for (let checks = 0; !this.#isOpen && node.status().durableIndex <= INITIAL_INDEX; checks++) {
@@ -114,7 +122,8 @@ export class BootstrapGate {
   #hold(message: Message): void {
     if (this.#held.push(message) > MAX_HELD_MESSAGES) this.#held.shift()
     if (this.#peers === null) return
-    // The sender may have joined or moved after the others bootstrapped the cluster.
+    // The sender may be missing from the initial member list, or have a new address, if the
+    // membership changed after bootstrap.
     const sender =
       'address' in message && message.address !== ''
         ? { id: message.from, address: message.address }

@@ -1,4 +1,7 @@
-/** Uses peers' cluster views to decide whether a member with an empty log may bootstrap. */
+/**
+ * Decides whether a member with an empty log may bootstrap, based on the membership that its peers
+ * report.
+ */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'
@@ -10,7 +13,10 @@ const TIMEOUTS = { connectTimeoutMs: 1_000, timeoutMs: 5_000 }
 /** This member can neither bootstrap nor join the cluster that its flags describe. */
 export class JoinError extends DirectoryError {}
 
-/** The views of the other initial members that respond. A single view may be out of date. */
+/**
+ * Fetches the cluster membership from every reachable initial member, because a single member's
+ * response may be stale.
+ */
 export async function fetchPeerViews(
   { initialMembers, member }: ServerConfig,
   tls: AskOptions['tls'],
@@ -27,7 +33,9 @@ export function fetchView(
   return askCluster(urls, { ...TIMEOUTS, tls })
 }
 
-/** A member publishes its client URLs when it first reaches a leader. */
+/**
+ * Whether the member has ever started. Its client URLs are empty until it first contacts a leader.
+ */
 export function hasStarted({ clientUrls }: RemoteMember): boolean {
   return clientUrls.length > 0
 }
@@ -37,7 +45,10 @@ export function isEstablished({ members }: ClusterView): boolean {
   return members.some(hasStarted)
 }
 
-/** The reason why this member must not bootstrap, or null if the view shows none. */
+/**
+ * Checks the membership reported by a peer. Returns the reason that this member must not bootstrap,
+ * or null if there is no conflict.
+ */
 export function findBootstrapConflict(config: ServerConfig, view: ClusterView): string | null {
   const { nodeId } = config.member
   if (view.members.some((each) => each.id === nodeId && hasStarted(each)))

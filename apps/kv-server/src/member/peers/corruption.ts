@@ -6,8 +6,8 @@ import { type AskOptions, askHash } from './peer-client.ts'
 
 const ANSWER_TIMEOUT_MS = 5_000
 /**
- * A peer's hash timeout includes this multiple of the local hashing time, which grows with the
- * store.
+ * How many times longer than the local member a peer may take to compute its hash. Scales the
+ * request timeout with the size of the store.
  */
 const MAX_SLOWDOWN = 4
 

@@ -63,8 +63,8 @@ export function toJoinedConfig(
 }
 
 /**
- * Finds this member in the cluster view. The configured members must match the actual members by
- * peer URL.
+ * Finds this member in the member list reported by a peer. The peer URLs in that list must match
+ * the configured peer URLs.
  */
 function findItself(
   { name, member, initialMembers }: ServerConfig,

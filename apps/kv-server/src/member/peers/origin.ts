@@ -19,14 +19,18 @@ export function formatOrigin(checksum: string, revision: number): string {
   return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
 }
 
-/** Describes an origin as a phrase that follows the member's name in error messages. */
+/**
+ * Describes which snapshot a member was restored from. In error messages, the phrase follows the
+ * member's name.
+ */
 export function describeOrigin(origin: string | undefined): string {
   return origin === undefined ? 'has no record of a restore' : `was restored from ${origin}`
 }
 
 /**
- * Returns the cluster name that transports verify in the handshake. It includes the origin, because
- * etcd's cluster ID does not depend on the data.
+ * Returns the cluster name that transports verify in the handshake. For a restored cluster, the
+ * name also identifies the snapshot, because clusters restored from different snapshots can have
+ * the same ID.
  */
 export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   const id = clusterId.toString(16)
@@ -38,8 +42,9 @@ interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<AskOp
 }
 
 /**
- * Rejects with a {@link DirectoryError} if too many voters have a different origin for this member
- * to reach a quorum. Resolves once there is a leader, or soon after `signal` aborts.
+ * Checks that the voters were restored from the same snapshot as this member. Rejects with a
+ * {@link DirectoryError} if the mismatches make a quorum impossible. Resolves once there is a
+ * leader, or soon after `signal` aborts.
  */
 export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing): Promise<void> {
   for (;;) {
@@ -54,7 +59,7 @@ export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing
   }
 }
 
-/** Describes each reachable voter that has a different origin. */
+/** Describes each reachable voter that was not restored from the same snapshot as this member. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
   { origin, tls }: Comparing,

@@ -63,7 +63,10 @@ interface Answer {
   readonly body: Uint8Array
 }
 
-/** Fetches the cluster view from the first URL that responds. Returns null if none does. */
+/**
+ * Fetches the cluster ID and membership from the first URL that responds. Returns null if none
+ * does.
+ */
 export async function askCluster(
   urls: readonly string[],
   options: Omit<AskOptions, 'clusterId'>,

@@ -10,8 +10,8 @@ export interface PeerServer extends Disposable {
   /** Starts serving requests. Until then, requests fail with status 503. */
   serve(answers: PeerRouteContext): void
   /**
-   * Waits briefly for in-flight responses, which may be reporting the corruption that caused the
-   * shutdown.
+   * Waits briefly for in-flight responses to finish. If the member is stopping because of
+   * corruption, a response may still be reporting that error to a peer.
    */
   drain(): Promise<void>
 }

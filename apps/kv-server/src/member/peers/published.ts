@@ -1,4 +1,7 @@
-/** The attributes that members have published, including those in log entries that are not applied yet. */
+/**
+ * Reads each member's published name and client URLs from the state machine and from unapplied log
+ * entries.
+ */
 import {
   decodeCommand,
   type KvStateMachine,
@@ -15,8 +18,9 @@ export interface PublishedSources {
 }
 
 /**
- * After a restart, the tail of the log stays unapplied until there is a leader. It may hold the only evidence
- * that a peer with an empty log has run before.
+ * Reads the members' published attributes, including those in unapplied log entries. After a
+ * restart, the latest entries are not applied until a leader is elected, but they may be the only
+ * evidence that a peer has run before.
  */
 export async function readPublished({
   node,

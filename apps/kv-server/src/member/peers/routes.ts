@@ -102,7 +102,8 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
   }
 
   const serve: PeerRoutes = async (request, response) => {
-    // With DNS rebinding, a web page could read the cluster ID, and then download the state.
+    // Reject browser requests. With DNS rebinding, a web page could otherwise read the cluster ID
+    // and use it to download the data.
     if (isBrowserRequest(request))
       return refuse(response, 403, 'the peer port does not serve browsers: use a client URL')
     response.setHeader(CLUSTER_HEADER, answers.clusterId)

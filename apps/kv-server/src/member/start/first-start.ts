@@ -37,8 +37,8 @@ export async function startFirst(
     discoverInitialCluster(as, { dns: systemDns(), ...options })
   const settled =
     restored === null ? await settle(flags) : await resolveRestoredConfig(flags, restored, settle)
-  // The bootstrap check also applies after a restore, which discards the member's votes and
-  // acknowledged entries.
+  // Run the bootstrap check even after a restore. A restored member has lost its votes and
+  // acknowledged entries, so it must not rejoin its old cluster.
   const config =
     flags.autoJoin && restored === null
       ? await autoJoin(settled, options)
@@ -56,7 +56,10 @@ export async function startFirst(
   return { config, identity }
 }
 
-/** A log without `member.json` may be a copy from another member. */
+/**
+ * Checks that the log belongs to this member. Without `member.json`, the log may have been copied
+ * from another member.
+ */
 function checkOwner(config: ServerConfig, { owner }: Stored): void {
   const { nodeId } = config.member
   if (owner === undefined || owner === null || owner.node === nodeId) return

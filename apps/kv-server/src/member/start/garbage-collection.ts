@@ -31,8 +31,9 @@ export async function tuningGarbageCollection(serve: () => Promise<void>): Promi
 }
 
 /**
- * V8 counts new buffers as old-generation growth, which is capped at a percentage of the heap size.
- * With a 16 MB heap, a few large values would trigger a major GC. Returns 0 to use V8's default.
+ * Returns the heap growth percentage that triggers a major GC, or 0 for V8's default. V8 counts new
+ * buffers as heap growth, so by default a few large values would trigger a major GC on a 16 MB
+ * heap.
  */
 function growthPercent(heapBytes: number): number {
   return heapBytes < MIN_GROWTH_BYTES ? Math.round((100 * MIN_GROWTH_BYTES) / heapBytes) : 0

@@ -262,8 +262,8 @@ interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachi
 }
 
 /**
- * Resolves when `stop` aborts. Rejects if the node fails, is removed, or does not pass the origin
- * or bootstrap check.
+ * Resolves when `stop` aborts. Rejects if the node fails, is removed, is not allowed to bootstrap,
+ * or was restored from a different snapshot than its peers.
  */
 async function untilStopped(
   stop: AbortSignal,

@@ -149,14 +149,16 @@ function nodeOptions(config: ServerConfig) {
     tickMs: heartbeatMs,
     heartbeatTicks: 1,
     electionTicks,
-    // The remaining ticks are enough to receive a heartbeat from an existing leader.
+    // Shorten the first election timeout, but leave enough ticks to receive a heartbeat from an
+    // existing leader.
     initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
     requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
     maxCommandBytes: config.maxRequestBytes,
     // Keep messages small: followers acknowledge only complete messages, and 1 MiB takes 84 ms at
     // 100 Mbit/s.
     maxMessageBytes: 256 << 10,
-    // Entries for followers that lag beyond this window are read from the page cache.
+    // Limits the log entries cached in memory. Older entries for lagging followers are read from
+    // the OS page cache.
     maxWindowBytes: 2 << 20,
     leaderPriority: config.leaderPriority,
     preVote,
@@ -207,8 +209,8 @@ class Member implements Server {
   readonly ready: Promise<boolean>
   readonly bootstrapFailure: Promise<Error | null>
   /**
-   * True once the member has applied its own proposal, and therefore every entry committed before
-   * startup.
+   * True once the member has caught up. Applying its own first proposal proves that it has applied
+   * every entry committed before startup.
    */
   isReady = false
   readonly #api: RunningEtcdServer
@@ -277,8 +279,8 @@ class Member implements Server {
   }
 
   /**
-   * Called after catch-up, because only then can a joining member determine whether the cluster was
-   * migrated from etcd.
+   * Logs the auto-compaction policy. The default depends on whether the cluster was migrated from
+   * etcd, which a joining member can determine only after catching up.
    */
   #logCompaction(policy: ServerConfig['autoCompaction']): void {
     if (policy === null) this.#log.info({}, 'auto-compaction disabled')

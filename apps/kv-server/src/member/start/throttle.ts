@@ -20,8 +20,8 @@ export interface LoopClock {
 const SYSTEM: LoopClock = { times: () => performance.eventLoopUtilization(), sleep: setTimeout }
 
 /**
- * All background tasks pause together, so event-loop utilization during a pause measures client
- * load.
+ * Creates a throttle shared by all background tasks. The tasks pause at the same time, so that
+ * event-loop utilization during a pause reflects only client load.
  */
 export function createThrottle({ times, sleep }: LoopClock = SYSTEM): () =>
   | Promise<void>

@@ -146,7 +146,10 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   return { listening, calling, revoked, remarks }
 }
 
-/** Without a separate client certificate, the peer certificate needs both usages. */
+/**
+ * Without a separate client certificate, the peer certificate must be valid for both server and
+ * client authentication.
+ */
 const BOTH = ['serverAuth', 'clientAuth'] as const
 const NO_LIST = { revoked: new Set<string>(), nextUpdate: null }
 

@@ -48,7 +48,7 @@ export function peerSecurity(
   return {
     ...listening,
     requestCert: config.requiresCertificate,
-    // `checkCaller` rejects invalid certificates instead, because Node's own error omits the
+    // Let `checkCaller` reject invalid certificates, because Node's own error omits the certificate
     // subject.
     rejectUnauthorized: false,
     // As in etcd, self-signed certificates are for encryption only, not for authentication.

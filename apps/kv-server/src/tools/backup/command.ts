@@ -57,7 +57,10 @@ export async function runBackupCommand(words: readonly string[]): Promise<number
   }
 }
 
-/** An alias such as `coracle --endpoints=…` must also work for subcommands that only read the archive. */
+/**
+ * Accepts the connection flags even for subcommands that only read the archive, so that a shell
+ * alias such as `coracle --endpoints=…` always works.
+ */
 function acceptGlobalFlags(parser: Command): void {
   for (const { flags, long } of addConnectionFlags(new Command()).options)
     if (!parser.options.some((option) => option.long === long))

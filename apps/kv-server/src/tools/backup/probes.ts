@@ -23,7 +23,10 @@ export function probeOption(): Option {
   })
 }
 
-/** Liveness ignores the cluster and the archive: a restart fixes neither, and discards buffered changes. */
+/**
+ * Serves the health probes. The liveness probe does not check the cluster or the archive, because
+ * restarting the agent would not fix them and would discard buffered changes.
+ */
 export async function serveProbes(address: ProbeAddress, etcd: EtcdClient): Promise<Disposable> {
   // Concurrent probes share one read.
   let check: Promise<string | null> | undefined
@@ -41,7 +44,10 @@ export async function serveProbes(address: ProbeAddress, etcd: EtcdClient): Prom
   return { [Symbol.dispose]: () => server.close().closeAllConnections() }
 }
 
-/** Callers are not authenticated, so the result has no details. */
+/**
+ * Returns the reason that the agent is not ready, or null. The message omits details, because the
+ * endpoint is unauthenticated.
+ */
 async function findProblem(etcd: EtcdClient): Promise<string | null> {
   const status = parseBackupStatus((await etcd.get(BACKUP_KEYS.status))?.text ?? '')
   if (status === null) return 'the backup has not started'

@@ -1,4 +1,4 @@
-/** `coracle backup put-back`. */
+/** The `coracle backup put-back` command, which restores keys in place on a running cluster. */
 import { openBackup, planPutBack, type PutBack } from '@coracle/backup'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { readLine } from '../../base/terminal/read-line.ts'

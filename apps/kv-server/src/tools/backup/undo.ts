@@ -1,4 +1,7 @@
-/** Undo support for `put-back`, which is reversible only if the preceding revision is backed up. */
+/**
+ * Undo support for in-place restores. A restore can be undone only if the revision before it is
+ * backed up.
+ */
 import { setTimeout } from 'node:timers/promises'
 import { listBackups, type SourceOptions } from '@coracle/backup'
 import type { EtcdClient } from '@coracle/etcd-client'
@@ -9,7 +12,10 @@ import { fetchBackup } from '../../console/health/backup.ts'
 const WAIT_MS = 15_000
 const POLL_MS = 100
 
-/** Waits for the agent to save a revision. False if it is down, failing or slow, or its status is unreadable. */
+/**
+ * Waits for the backup agent to save a revision. Returns false if the agent is down, failing or too
+ * slow, or if its status cannot be read.
+ */
 export async function waitForAgent(etcd: EtcdClient, revision: number): Promise<boolean> {
   for (const deadline = performance.now() + WAIT_MS; performance.now() < deadline;) {
     const backup = await fetchBackup(etcd)
@@ -21,8 +27,8 @@ export async function waitForAgent(etcd: EtcdClient, revision: number): Promise<
 }
 
 /**
- * Returns undo instructions. Suggests flags only if the revision is archived in the cluster's
- * current timeline.
+ * Returns instructions for undoing an in-place restore. They include the flags to use only if the
+ * archive contains the revision for the cluster's current timeline.
  */
 export async function describeUndo(
   etcd: EtcdClient,

@@ -35,7 +35,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
   }
   const interruption = new AbortController()
   // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
-  // frozen.
+  // read-only.
   const interruptible = (): AbortSignal => {
     for (const name of ENDING_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))

@@ -50,7 +50,10 @@ export async function repairState(repair: Repair): Promise<void> {
   }
 }
 
-/** Compares origins, because members restored from different snapshots can share a cluster ID. */
+/**
+ * Checks that the peer was restored from the same snapshot as this member. Comparing cluster IDs is
+ * not enough, because different restores can have the same ID.
+ */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
   const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
   // If the peer is unreachable, the subsequent state request reports the error.

@@ -145,7 +145,8 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
 /** Prints hash, revision, key count and size, in the same order as etcdutl. */
 async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
   const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
-    // Read the status before checking the digest, because its errors locate the corruption.
+    // Call `status()` before checking the digest, because a `status()` error reports where the file
+    // is corrupt.
     const read = { ...file, status: await file.status() }
     if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
     return read

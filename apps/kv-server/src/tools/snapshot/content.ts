@@ -14,8 +14,8 @@ export interface SnapshotStatus {
 /** An open file or data directory. */
 export interface SnapshotSource extends AsyncDisposable {
   /**
-   * Descriptions of corrupt data omitted from the contents. Applies only to directories; corrupt
-   * files are rejected.
+   * Describes the corrupt data that was skipped while reading a data directory. Empty for snapshot
+   * files, which are rejected if corrupt.
    */
   readonly damage: readonly string[]
   /** True for a raw database file, such as a stopped etcd's, whose values cannot be verified. */

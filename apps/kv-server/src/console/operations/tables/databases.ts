@@ -48,7 +48,10 @@ export function openReader(database: Key, { etcd, options }: Caller): Reader {
   return new Reader(etcd, parseKey(database).toString(), options)
 }
 
-/** A user may have access to a database but not to its parent prefixes. */
+/**
+ * Treats "permission denied" as false, because a user may have access to a database but not to its
+ * parent prefixes.
+ */
 function falseIfDenied(error: unknown): false {
   if (toFailure(error).reason !== 'denied') throw error
   return false

@@ -48,7 +48,7 @@ export async function entriesAfter(index: number, directory: string): Promise<re
   const entries: Entry[] = []
   for (const name of names.slice(Math.max(start, 0)))
     for (const entry of entriesIn(await readFile(join(directory, name)))) {
-      // A repeated index truncates the log from that index onwards.
+      // An entry with an existing index replaces the old entry and all entries after it.
       while ((entries.at(-1)?.index ?? -1) >= entry.index) entries.pop()
       if (entry.index > index) entries.push(entry)
     }

@@ -35,8 +35,8 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
       if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
-      // Resume at a newer revision. Earlier pages still match, because both clusters apply the same
-      // writes.
+      // Continue the comparison at a newer revision. Earlier pages need not be compared again,
+      // because both clusters have applied the same writes since.
       const later = await fetchCommonRevision(sides)
       if (later === revision)
         throw new MigrationError(

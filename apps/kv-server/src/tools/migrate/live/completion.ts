@@ -15,7 +15,8 @@ export const HOW_TO_FINISH =
   'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 /**
- * Resumes expiry of copied leases. If `from` is null, skips the check that the source is stopped.
+ * Finishes the migration, so that the leases copied to the target can expire again. If `from` is
+ * null, skips the check that the source is stopped.
  */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
@@ -45,8 +46,8 @@ export async function release(target: Target, to: Access): Promise<void> {
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
   const { phase, state, freezes } = await fetchMigrationStatus(clusters)
-  // Fence the target before unfreezing the source, because a concurrent command may be about to
-  // switch over.
+  // Fence the target before re-enabling writes on the source. Otherwise, a concurrent switchover
+  // could leave both clusters writable.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {
     const switchedAt = target.hasPhases ? state.revision : await fetchRevision(source)
@@ -74,8 +75,9 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
 }
 
 /**
- * Returns why the source may still be running at `url`, or null if nothing is listening or a
- * different cluster responds. A timeout is inconclusive, because it may be a partition.
+ * Checks whether the source cluster has stopped. Returns null if nothing listens at `url` or a
+ * different cluster responds. Otherwise, returns the reason that the source may still be running. A
+ * timeout is inconclusive, because a network partition could cause it.
  */
 async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
   const answer = await fetchStatus(url, from)
@@ -85,8 +87,8 @@ async function findDoubt(url: string, from: Access, source: string): Promise<str
 }
 
 /**
- * Detects an accidentally omitted --from. Works only if the source accepts the target's
- * credentials.
+ * Checks that the source cluster is really down, in case --from was omitted by accident. The check
+ * works only if the source accepts the target's credentials.
  */
 async function checkLost(
   target: Target,

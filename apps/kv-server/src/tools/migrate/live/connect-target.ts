@@ -7,8 +7,8 @@ import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'
 
 /**
- * Connects to the target. Uses coracle.Migration only if no member lacks it, because older members
- * would skip its log entries.
+ * Connects to the target cluster. Falls back to the etcd API if any member lacks the
+ * coracle.Migration service, because that member would skip the migration's log entries.
  */
 export async function connectTarget(access: Access): Promise<Target> {
   const cluster = await connect(access)
@@ -21,8 +21,8 @@ export async function connectTarget(access: Access): Promise<Target> {
 }
 
 /**
- * Returns false if the endpoint is unreachable, or if an advertised URL resolves to a different
- * cluster from this host.
+ * Whether the member is known to lack the coracle.Migration service. Returns false if the endpoint
+ * is unreachable, or if an advertised URL leads to a different cluster.
  */
 async function lacksService(access: Access, endpoint: string, clusterId: bigint): Promise<boolean> {
   await using client = etcdClient({ ...access, endpoints: endpoint, waitForReady: false })

@@ -18,7 +18,10 @@ const MAX_WINDOW = 1_024
 
 export class EtcdWriter {
   readonly #client: EtcdClient
-  /** Maximum in-flight transactions. Set to twice the number applied in order in the last round. */
+  /**
+   * The maximum number of in-flight transactions. Adjusted to twice the number that succeeded in
+   * the previous batch.
+   */
   #window = 1
 
   constructor(client: EtcdClient) {
@@ -50,8 +53,8 @@ export class EtcdWriter {
     const calls = chain.map((request) => this.#client.raw.call('etcdserverpb.KV/Txn', request))
     // A request that is still in flight could change the revision after the caller has read it.
     await Promise.allSettled(calls)
-    // Each transaction is conditional on its predecessor, so the successes form a prefix of the
-    // chain. Check their revisions to detect other writers.
+    // Each transaction is conditional on the previous one, so none succeeds after the first
+    // failure. Check the resulting revisions to detect writes by other clients.
     const written = (await Promise.all(calls)).filter(({ succeeded }) => succeeded)
     for (const [at, { header }] of written.entries()) checkRevision(first.number + at, header)
     return written.length

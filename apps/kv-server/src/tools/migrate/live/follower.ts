@@ -21,8 +21,8 @@ import type { Clusters } from './target.ts'
 const MAX_CONFLICTS = 3
 const MIN_RECONCILE_INTERVAL_MS = 500
 /**
- * Replication lag thresholds for switchover: the goal, and the maximum accepted once lag stops
- * improving.
+ * Replication lag thresholds for starting a switchover. The lower value is the goal. The higher
+ * value applies once the lag stops decreasing.
  */
 const SHORT_LAG_MS = 100
 const LONGEST_LAG_MS = 1_000
@@ -68,8 +68,8 @@ export class TargetFollower extends Follower {
   }
 
   /**
-   * Replicates changes that watches do not report: keyless leases, expired or revoked leases, and
-   * compactions.
+   * Replicates changes that watches do not report: leases without keys, expired or revoked leases,
+   * and compactions.
    */
   async reconcile(signal: AbortSignal): Promise<void> {
     const { source, target } = this.#clusters

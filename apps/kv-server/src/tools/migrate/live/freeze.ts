@@ -9,7 +9,8 @@ import type { Target, TargetState } from './target.ts'
  * alarm.
  */
 export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Freeze {
-  // Both numbers are packed into the alarm's member ID. Targets without epochs use attempt 0.
+  // The target ID and attempt number are encoded in the alarm's member ID. The attempt is 0 if the
+  // target does not track migration state.
   return { target: Number(BigInt.asUintN(32, id)), attempt: hasPhases ? 1 + (epoch % 0xff_ff) : 0 }
 }
 

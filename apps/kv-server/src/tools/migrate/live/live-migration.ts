@@ -43,8 +43,8 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
   const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // Repeat the transition, because a target without phases does not record whether an earlier run
-    // completed it.
+    // If the target does not track migration state, send the switchover request again, because an
+    // earlier run may not have completed it.
     if (!target.hasPhases) await target.enter('switched', status.state)
     // Print the endpoints before the slow lease sync, because clients cannot write until they are
     // redirected.
@@ -106,8 +106,8 @@ class LiveMigration {
   }
 
   /**
-   * Whether the last switchover attempt was interrupted after comparing the clusters and freezing
-   * the source.
+   * Whether the last switchover attempt was interrupted after it compared the clusters and made the
+   * source read-only.
    */
   get #isInterrupted(): boolean {
     const { phase, state, freezes } = this.#status
@@ -116,8 +116,8 @@ class LiveMigration {
   }
 
   /**
-   * Starts following. A target not created with --follow may be in use, so its keys are verified
-   * first.
+   * Starts replication. If the target was not created with --follow, clients may have written to
+   * it, so its keys are verified first.
    */
   async #begin(signal: AbortSignal): Promise<void> {
     const { phase, state } = this.#status
@@ -139,8 +139,8 @@ class LiveMigration {
     if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
       await alongside([reconcileForever], signal, (ended) => this.#ask(ended))
-    // To minimise downtime, run all slow steps before the freeze, then catch up again so that only
-    // a few batches remain.
+    // To minimise downtime, run all slow steps before blocking writes on the source. Then catch up
+    // again, so that only a few batches remain.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
     await this.#withRetries((ended) => compareKeys(this.#clusters, ended))(signal)

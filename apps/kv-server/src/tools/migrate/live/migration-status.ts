@@ -22,7 +22,10 @@ export interface MigrationStatus {
   readonly state: TargetState
   /** Alarms that this migration raised on the source. */
   readonly freezes: readonly Freeze[]
-  /** A Coracle source stops renewing leases if the target cannot suspend their expiry. */
+  /**
+   * Whether the source is a Coracle cluster. If so, it stops renewing leases at switchover when the
+   * target cannot suspend lease expiry.
+   */
   readonly isSourceCoracle: boolean
 }
 
@@ -47,7 +50,8 @@ export async function fetchMigrationStatus(clusters: Clusters): Promise<Migratio
     throw refusal(
       `the new cluster is a copy of cluster ${state.source}, and --from is ${source.id.toString(16)}`,
     )
-  // Any other alarm may mean real corruption, which must be neither copied nor cleared.
+  // Select only the alarms raised by this migration. Any other alarm may indicate real corruption,
+  // so the migration must not clear it or copy the data.
   const freezes = alarms.filter(
     (each): each is Freeze => each?.target === freezeFor(target, state).target,
   )
@@ -67,8 +71,9 @@ async function determinePhase(
   if (phase === 'following') return isFrozen ? 'frozen' : 'following'
   if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
   if (!isFrozen || target.hasPhases) return 'apart'
-  // etcd does not track phases. If the source is frozen and the target has caught up, assume that
-  // switchover is complete, because clients may already be using the target.
+  // An etcd target does not record the migration phase. If the source is read-only and the target
+  // has caught up, assume that switchover is complete, because clients may already be using the
+  // target.
   return (await fetchRevision(target)) < (await fetchRevision(source)) ? 'frozen' : 'switched'
 }
 

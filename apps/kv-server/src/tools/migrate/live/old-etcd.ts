@@ -1,7 +1,7 @@
 /**
- * Warns about side effects of freezing etcd before 3.6. Raising or clearing an alarm replaces the
- * entire applier chain, dropping the appliers that enforce permissions and other alarms. A restart
- * rebuilds the chain correctly.
+ * Warns about a side effect of blocking writes with an alarm on etcd before 3.6. After an alarm is
+ * raised or cleared, these versions stop enforcing permissions and other alarms until restarted,
+ * because they replace their entire applier chain.
  */
 import type { Cluster } from './cluster.ts'
 

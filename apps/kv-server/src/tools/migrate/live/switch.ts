@@ -1,5 +1,6 @@
 /**
- * Switchover: freezes the source, waits for the target to catch up, and makes the target writable.
+ * Switchover: makes the source read-only, waits for the target to catch up, and makes the target
+ * writable.
  */
 import { alongside, fetchRevision, sleep } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
@@ -15,25 +16,28 @@ const LONGEST_PAUSE_MS = 5_000
 const WHILE_FROZEN =
   'Repeat the command to complete the switch, or add --abort to continue at the old cluster'
 
-/** etcd has no conditional alarms, so a timed-out freeze request cannot be fenced. */
+/**
+ * A request to block writes may still take effect after it times out. It cannot be fenced, because
+ * etcd has no conditional alarms.
+ */
 const LATE_FREEZE =
   '. The request to stop its writes had no answer: if it takes effect after all, add --abort'
 
 export interface SwitchOptions {
   readonly follower: Pick<TargetFollower, 'reached'>
-  /** Whether an earlier attempt left the source frozen. */
+  /** Whether an earlier attempt left the source read-only. */
   readonly isResumed: boolean
   /** Aborting rolls back the switchover unless it has already taken effect. */
   readonly signal: AbortSignal
 }
 
 /**
- * Resolves with the write downtime in milliseconds. Rejects with a {@link MigrationError} stating
- * which cluster is writable. Two invariants ensure that at most one is, even if the command
- * crashes:
+ * Performs the switchover, and resolves with the write downtime in milliseconds. Rejects with a
+ * {@link MigrationError} stating which cluster is writable. Two invariants ensure that at most one
+ * cluster is writable, even if the command crashes:
  *
- * 1. The target is switched only while the source is frozen, and only at its final revision.
- * 2. The source is unfrozen only after this attempt's switch request has been fenced.
+ * 1. The target becomes writable only while the source is read-only and fully replicated.
+ * 2. The source becomes writable again only after this attempt's switchover request is fenced.
  */
 export async function switchOver(
   clusters: Clusters,
@@ -50,8 +54,8 @@ export async function switchOver(
   try {
     await freeze(source, alarm)
     isFrozen = true
-    // This is the final revision, because the alarm was committed to the source's log and the read
-    // is linearizable.
+    // Read the source's final revision. No write can follow it, because the alarm that blocks
+    // writes is already committed and this read is linearizable.
     const revision = await fetchRevision(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
     // An etcd target cannot verify its revision during switchover, so check for other writers here.
@@ -67,14 +71,17 @@ export async function switchOver(
         { cause },
       )
     }
-    // Fence before unfreezing (invariant 2). If the target is unreachable, leave the source frozen,
-    // because downtime is safer than split brain.
+    // Fence the switchover request before re-enabling writes on the source (invariant 2). If the
+    // target is unreachable, leave the source read-only, because downtime is safer than split
+    // brain.
     const isSwitched = isRequested && (await fence(clusters).catch(inDoubt))
     if (isSwitched) return performance.now() - begun
-    // An earlier attempt froze the source, so let the operator decide whether to unfreeze it.
+    // An earlier attempt made the source read-only, so let the operator decide whether to re-enable
+    // writes.
     if (isResumed)
       throw new MigrationError(`${reason}. Both clusters reject writes. ${WHILE_FROZEN}`, { cause })
-    // A failed freeze request may still have raised the alarm.
+    // Clear the alarm even if the request to raise it failed, because that request may still have
+    // taken effect.
     await unfreeze(source, alarm).catch(inDoubt)
     throw new MigrationError(
       `${reason}; clients continue at the old cluster. Repeat the command to try again${isFrozen ? '' : LATE_FREEZE}`,
@@ -93,8 +100,8 @@ async function deadline(signal: AbortSignal): Promise<never> {
 async function fence(clusters: Clusters): Promise<boolean> {
   const state = await clusters.target.state()
   if (clusters.target.hasPhases && state.phase !== 'following') return true
-  // This cannot undo a switchover: if the switch request arrives after the read above, the epoch
-  // check fails.
+  // This call cannot undo a completed switchover. If the switchover took effect after the read
+  // above, the epoch has changed and the call fails.
   await follow(clusters, state)
   return false
 }

@@ -67,9 +67,9 @@ export function getKey({ kv }: Event): Uint8Array {
 }
 
 /**
- * Returns a comparison that holds only after the revision is applied, or null if none exists. The
- * absence of a key written earlier in the chain does not prove its deletion, because the put may
- * still be in flight.
+ * Returns a transaction comparison that is true only after the revision is applied, or null if
+ * there is no such comparison. A deleted key is unsuitable if an earlier pipelined transaction
+ * writes it: the key is also absent while that put is in flight.
  */
 function proveApplied(
   { number, events }: Revision,
