@@ -73,7 +73,7 @@ test('buffers up to 16 MiB while the disk is full, and logs the number of droppe
   ])
 })
 
-test('starts with a complete line after the file is truncated to free space', async () => {
+test('does not write a partial first line after the log file is truncated', async () => {
   const { disk, audit } = onDisk(10)
   audit.write(call('Put'))
   await until('it has failed', () => disk.messages.length === 1)

@@ -50,7 +50,7 @@ async function expectThreeVoters(members: Three): Promise<void> {
   expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
 }
 
-test('a majority bootstraps, and a late initial member can restore the quorum', async () => {
+test('a majority bootstraps the cluster, and a member that starts later counts towards the quorum', async () => {
   await using cluster = await createStoppedCluster()
   const [first, second, late] = cluster.members as Three
   await Promise.all([first.restart(), second.restart()])
@@ -69,7 +69,7 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expect(early.ready()).rejects.toThrow('already belongs to cluster')
 })
 
-test('a wiped member that starts first does not elect a lagging member', async () => {
+test('a member that lost its data does not help elect a lagging member, even if it starts first', async () => {
   await using cluster = await createCluster({ size: 3 })
   const [emptied, lagging, intact] = cluster.members as Three
   await loseDisk([emptied, lagging, intact])
@@ -94,7 +94,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([single, ...added])
   })
 
-  test('a wiped member replaces itself once the others have a quorum', async () => {
+  test('a member that lost its data rejoins as a new member once the others have a quorum', async () => {
     await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
     const [emptied, lagging, intact] = cluster.members as Three
     await loseDisk([emptied, lagging, intact])

@@ -73,7 +73,7 @@ describe('host names and addresses', () => {
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
   })
 
-  test('uses the last of multiple common names verbatim', () => {
+  test('uses the last common name, unmodified, if a certificate has several', () => {
     const certificate = new X509Certificate(certify(['a', 'b, c'], '127.0.0.1').cert)
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()

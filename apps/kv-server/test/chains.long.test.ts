@@ -82,74 +82,79 @@ const byPeer = (options: ConnectionOptions) => (port: number) => {
   return once(socket.once('secureConnect', () => socket.end('hello')).resume(), 'close')
 }
 
-describe.each(CHAINS)('trusting $name (accepted: $isAccepted)', ({ name, chain, isAccepted }) => {
-  const anonymous = { cert: chain.cert, key: chain.key, rejectUnauthorized: false }
+describe.each(CHAINS)(
+  'certificate chain: $name (accepted: $isAccepted)',
+  ({ name, chain, isAccepted }) => {
+    const anonymous = { cert: chain.cert, key: chain.key, rejectUnauthorized: false }
 
-  test('the client validates the chain', async () => {
-    expect(await isTrusted(chain, byClient(chain.ca))).toBe(isAccepted)
-  })
+    test('the client validates the chain', async () => {
+      expect(await isTrusted(chain, byClient(chain.ca))).toBe(isAccepted)
+    })
 
-  test('outbound peer connections validate the chain', async () => {
-    using certificates = await openChain(chain)
-    const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
-    expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(isAccepted)
-  })
-
-  test('the client port validates the chain before and after a reload', async () => {
-    using certificates = await openChain(chain)
-    const listen = ['https://127.0.0.1:0']
-    await using server = await startServer({ listen, ...clientSecurity(certificates) })
-    expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
-    server.setSecureContext(certificates.material.listening)
-    expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
-  })
-
-  test.each([tcpTransport, grpcTransport])(
-    'the peer port validates the chain with %o',
-    async (open) => {
+    test('outbound peer connections validate the chain', async () => {
       using certificates = await openChain(chain)
-      const security = peerSecurity(certificates)
-      let decide = (_isAccepted: boolean): void => {}
-      const checkCaller: typeof security.checkCaller = async (socket) => {
-        const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
-        // Node crashes if a listener is closed from within a handshake.
-        setImmediate(decide, status === 'fulfilled')
-        throw new Error('seen enough')
-      }
-      const tls = { ...security, checkCaller }
-      const listen = { host: '127.0.0.1', port: 0 }
-      await using transport = open({ id: 'a', cluster: 'c', listen, tls })
-      await transport.start({ onMessage() {}, async onSnapshot() {}, onUnreachable() {} })
-      const port = Number(transport.address().split(':').at(-1))
-      const call = (): Promise<boolean> =>
-        new Promise((resolve) => {
-          decide = resolve
-          connect({ ...anonymous, host: '127.0.0.1', port })
-            .on('error', () => {})
-            .resume()
-        })
-      expect(await call()).toBe(isAccepted)
-      transport.renewTls(tls)
-      expect(await call()).toBe(isAccepted)
-    },
-  )
+      const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
+      expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(
+        isAccepted,
+      )
+    })
 
-  test.runIf(isInstalled('etcdctl'))(
-    'etcdctl gives the same result, except for legacy chains',
-    async () => {
-      const isAcceptedByGo = name in ACCEPTED
-      const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
-      await using server = await startServer(options)
-      const patience = isAcceptedByGo ? '30s' : '100ms'
-      const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
-      const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
-      const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
-      expect(printed).toBe(isAcceptedByGo ? 'OK\n' : '')
-    },
-  )
-})
+    test('the client port validates the chain before and after a reload', async () => {
+      using certificates = await openChain(chain)
+      const listen = ['https://127.0.0.1:0']
+      await using server = await startServer({ listen, ...clientSecurity(certificates) })
+      expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
+      server.setSecureContext(certificates.material.listening)
+      expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
+    })
 
-test('clients and members do not fall back to the common name without a trusted root', async () => {
+    test.each([tcpTransport, grpcTransport])(
+      'the peer port validates the chain with %o',
+      async (open) => {
+        using certificates = await openChain(chain)
+        const security = peerSecurity(certificates)
+        let decide = (_isAccepted: boolean): void => {}
+        const checkCaller: typeof security.checkCaller = async (socket) => {
+          const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
+          // Node crashes if a listener is closed from within a handshake.
+          setImmediate(decide, status === 'fulfilled')
+          throw new Error('seen enough')
+        }
+        const tls = { ...security, checkCaller }
+        const listen = { host: '127.0.0.1', port: 0 }
+        await using transport = open({ id: 'a', cluster: 'c', listen, tls })
+        await transport.start({ onMessage() {}, async onSnapshot() {}, onUnreachable() {} })
+        const port = Number(transport.address().split(':').at(-1))
+        const call = (): Promise<boolean> =>
+          new Promise((resolve) => {
+            decide = resolve
+            connect({ ...anonymous, host: '127.0.0.1', port })
+              .on('error', () => {})
+              .resume()
+          })
+        expect(await call()).toBe(isAccepted)
+        transport.renewTls(tls)
+        expect(await call()).toBe(isAccepted)
+      },
+    )
+
+    test.runIf(isInstalled('etcdctl'))(
+      'etcdctl accepts the same chains, except those allowed only for backward compatibility',
+      async () => {
+        const isAcceptedByGo = name in ACCEPTED
+        const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
+        await using server = await startServer(options)
+        const patience = isAcceptedByGo ? '30s' : '100ms'
+        const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
+        const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
+        const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
+        expect(printed).toBe(isAcceptedByGo ? 'OK\n' : '')
+      },
+    )
+  },
+)
+
+test('host name verification does not fall back to the common name when no root CA is trusted', async () => {
   const chain = chainForNames([], 'middle')
   using certificates = await openChain(chain)
   const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
@@ -187,7 +192,7 @@ test.each([
   ['*', 'etcd', false],
   ['10.0.0.1', '10.0.0.1', true],
   ['*.0.0.1', '10.0.0.1', false],
-])('a certificate for %s is valid for %s: %s', (name, host, isValid) => {
+])('host name verification (certificate for: %s, host: %s, valid: %s)', (name, host, isValid) => {
   const { ca, cert } = chainForNames([name], 'middle')
   const certificate = new X509Certificate(cert).toLegacyObject()
   expect(checkHostName(host, certificate, ca) === undefined).toBe(isValid)

@@ -135,16 +135,19 @@ function renderBackupPod(...settings: string[]) {
     .toJS().spec.template.spec
 }
 
-test.runIf(isInstalled('helm'))('the backup pod has probes when reusing values from 0.4', () => {
-  const reused = ['backup.envSecret=aws', 'backup.serviceAccountName=null']
-  expect(renderBackupPod(...reused).containers[0]).toMatchObject({
-    args: expect.arrayContaining(['--listen-health=:2381']),
-    ports: [{ name: 'health', containerPort: 2381 }],
-    livenessProbe: { httpGet: { path: '/livez', port: 'health' } },
-    readinessProbe: { httpGet: { path: '/readyz', port: 'health' } },
-  })
-  expect(JSON.stringify(renderBackupPod(...reused, 'image.tag=0.4.0'))).not.toContain('health')
-})
+test.runIf(isInstalled('helm'))(
+  'the backup pod has health probes when Helm values from release 0.4 are reused',
+  () => {
+    const reused = ['backup.envSecret=aws', 'backup.serviceAccountName=null']
+    expect(renderBackupPod(...reused).containers[0]).toMatchObject({
+      args: expect.arrayContaining(['--listen-health=:2381']),
+      ports: [{ name: 'health', containerPort: 2381 }],
+      livenessProbe: { httpGet: { path: '/livez', port: 'health' } },
+      readinessProbe: { httpGet: { path: '/readyz', port: 'health' } },
+    })
+    expect(JSON.stringify(renderBackupPod(...reused, 'image.tag=0.4.0'))).not.toContain('health')
+  },
+)
 
 test.runIf(isInstalled('helm'))('a backup pod with a service account needs no secret', () => {
   const pod = renderBackupPod('backup.serviceAccountName=backup')
@@ -152,13 +155,13 @@ test.runIf(isInstalled('helm'))('a backup pod with a service account needs no se
   expect(pod.containers[0].envFrom).toBeUndefined()
 })
 
-test.runIf(isInstalled('helm'))('the chart renders when reusing values from 0.3', () => {
+test.runIf(isInstalled('helm'))('the chart renders with Helm values from release 0.3', () => {
   expect(render(['backup=null', 'autoJoin=null', 'updateStrategy=null'])).toBe(render())
   const pod = renderBackupPod('backup.envSecret=aws', 'backup.keep=null')
   expect(pod.containers[0].args).toContain('--keep=14d')
 })
 
-test.runIf(isInstalled('helm'))('auto-join is enabled unless disabled or unsupported', () => {
+test.runIf(isInstalled('helm'))('auto-join is enabled by default where it is supported', () => {
   expect(render()).toContain('ETCD_AUTO_JOIN')
   for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
     expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')

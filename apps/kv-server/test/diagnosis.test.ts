@@ -88,12 +88,15 @@ test('sorts findings by severity', () => {
 test.each([
   [300, 'ok'],
   [900, 'warning'],
-])('counts only the %d bytes in use towards the quota on Coracle', (inUse, severity) => {
-  const reports = codecOf('coracle.ReportResponse')
-  const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
-  const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
-  expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
-})
+])(
+  'the Coracle quota check uses the size in use (%d bytes) instead of the file size',
+  (inUse, severity) => {
+    const reports = codecOf('coracle.ReportResponse')
+    const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
+    const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
+    expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
+  },
+)
 
 test.for([
   [{ runners: 0 }, 'critical'],
@@ -101,7 +104,7 @@ test.for([
   [{ runners: 0, ageMs: 4_000 }, 'warning'],
   [{ runners: 0, to: null }, 'warning'],
   [{}, 'warning'],
-] as const)('an old backup with %j has the severity %s', ([facts, severity]) => {
+] as const)('a stale backup with status %j is reported with severity %s', ([facts, severity]) => {
   const old = { to: 'a', revision: 9, ageMs: 600_000, runners: 1, problem: null, gapAgeMs: null }
   const backup = { ...old, closed: [], ...facts }
   expect(diagnose({ ...cluster({}, {}, {}), backup })).toMatchObject([{ severity }])
@@ -116,7 +119,7 @@ test.for([
   [{ revision: 0, problem: 'no bucket' }, /^There is no backup yet/],
   [{ warnings: ['removing old files failed'] }, /removing old files failed/],
   [{ closed: ['shop/'] }, /^An in-place restore has closed the database shop\//],
-] as const)('a backup with %j gives %s', ([facts, text]) => {
+] as const)('backup status %j is diagnosed as: %s', ([facts, text]) => {
   const well = {
     to: 'a',
     revision: 9,

@@ -102,7 +102,7 @@ describe('--discovery-srv', () => {
     expect(found.initialMembers).toHaveLength(3)
   })
 
-  test('uses http and https records, preferring the local scheme for a target listed in both', async () => {
+  test("prefers this member's URL scheme if a host has both http and https SRV records", async () => {
     const zone = { services: { [SSL]: THREE, [PLAIN]: [...THREE, 'i3.example.com:2380'] } }
     const pair = ['--peer-cert-file=c', '--peer-key-file=k']
     const secure = '--initial-advertise-peer-urls=https://i0.example.com:2380'
@@ -115,7 +115,7 @@ describe('--discovery-srv', () => {
     )
   })
 
-  test('queries another service with --discovery-srv-name', async () => {
+  test('--discovery-srv-name changes the SRV name that is queried', async () => {
     const found = await settle([AT_I0, '--discovery-srv-name=blue'], {
       services: {
         [PLAIN]: ['elsewhere.example.com:1'],
@@ -201,7 +201,7 @@ describe('--initial-cluster and --initial-advertise-peer-urls', () => {
 })
 
 describe('with a DNS server', () => {
-  test('queries both services and bootstraps three members from the domain alone', async () => {
+  test("bootstraps three members from the domain's http and https SRV records", async () => {
     const [p0 = 0, p1 = 0, p2 = 0, ...clientPorts] = await freePorts(6)
     const peers: Service[] = [p0, p1, p2].map((port) => ({ host: 'localhost', port }))
     await using server = await startDnsServer({ [PLAIN]: peers })
@@ -240,7 +240,7 @@ describe('with a DNS server', () => {
     expect(new Set(server.asked)).toEqual(new Set([SSL, PLAIN]))
   })
 
-  test('treats a server failure as an error, but not missing records', async () => {
+  test('rejects on a DNS server failure, but treats missing records as an empty result', async () => {
     await using server = await startDnsServer({ [SSL]: 'broken', [PLAIN]: [] })
     const resolver = new Resolver({ timeout: 1_000, tries: 1 })
     resolver.setServers([server.address])

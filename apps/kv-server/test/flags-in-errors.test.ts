@@ -62,7 +62,7 @@ test.each([
   expect(howToChangePort(error, config)).toContain(flag)
 })
 
-test('omits address advice for a socket that was not configured by a flag', () => {
+test('does not suggest changing the address of a socket that no flag configures', () => {
   const lock = { code: 'EROFS', syscall: 'listen', address: '/data/raft/lock', port: -1 }
   expect(howToChangePort(Object.assign(new Error('EROFS'), lock), resolve([]))).toBe('')
 })

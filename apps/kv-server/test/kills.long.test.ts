@@ -24,7 +24,7 @@ const ENOUGH = 5
 
 describe('when a member is killed with SIGKILL', () => {
   test.each(Object.entries(KINDS))(
-    'no acknowledged %s is lost, and members stay consistent',
+    'loses no acknowledged operation and stays consistent (workload: %s)',
     async (name, [victim, kind]) => {
       const work = await kind(cluster)
       const load = startLoad(work, name)

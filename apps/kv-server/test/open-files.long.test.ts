@@ -10,7 +10,7 @@ import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]
 
-test('limits client connections to the unreserved file descriptors', () => {
+test('the client connection limit excludes the reserved file descriptors', () => {
   const limitsOf = (limit: number) => connectionLimits({ listenPeers: PEERS }, limit)
   expect(limitsOf(1_024)).toEqual({ clients: 656, peersPerAddress: 218 })
   expect(limitsOf(65_536)).toEqual({ clients: 64_874, peersPerAddress: 512 })

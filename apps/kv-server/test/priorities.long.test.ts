@@ -3,7 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SHORT_TIMEOUTS, startCluster } from './members.ts'
 
-test('leadership skips the arbiter and returns to the preferred member without failing writes', async () => {
+test('leadership avoids the priority-0 member and returns to the highest-priority member, with no failed writes', async () => {
   const priorities = [0, 1, 2]
   await using cluster = await startCluster({
     flags: SHORT_TIMEOUTS,

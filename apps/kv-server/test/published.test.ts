@@ -3,7 +3,7 @@ import { bootstrapMembership, type Entry, type NodeStatus } from '@coracle/raft-
 import { expect, test } from 'vitest'
 import { readPublished } from '../src/member/peers/published.ts'
 
-test('a member counts as started even if its attributes entry is not yet applied', async () => {
+test('a member counts as started even if the log entry with its client URLs is not yet applied', async () => {
   const request = { id: 'a', name: 'first', clientUrls: ['http://localhost:2379'] }
   const log: Entry[] = [
     { index: 2, term: 2, type: 'no-op', data: new Uint8Array() },

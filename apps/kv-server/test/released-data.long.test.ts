@@ -104,7 +104,7 @@ describe('the target of an unfinished migration', () => {
   })
 
   test.each(ofMoves.releases())(
-    'written by %s keeps its keys and awaits --finish',
+    'keeps its keys and still requires --finish after an upgrade from %s',
     async (release) => {
       const written = await ofMoves.unpack(release, { into: directory })
       await using member = await start(await planOne())
@@ -113,7 +113,7 @@ describe('the target of an unfinished migration', () => {
   )
 })
 
-test('storage-level reads the log, snapshot and hard state written by b8cb77c', async () => {
+test('the LevelDB storage reads the log, snapshot and hard state written by commit b8cb77c', async () => {
   await ofMembers.unpack('b8cb77c', { into: directory })
   await using storage = levelStorage({ location: join(directory, 'infra1/raft') })
   const { hardState, snapshot, compacted, lastIndex } = await storage.load()

@@ -20,7 +20,7 @@ function configOf(...flags: string[]): ServerConfig {
   return resolveConfig(line.settings)
 }
 
-test('the lost-log error lists replacement commands with the member ID, name and URLs', async () => {
+test('the error for a lost log lists the commands to replace the member, with its ID, name and URLs', async () => {
   const config = configOf(
     '--name=my member',
     '--initial-advertise-peer-urls=http://10.0.0.1:2380',

@@ -171,23 +171,26 @@ test.each([
   ['an older snapshot', 'tcp', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
   ['an older snapshot, and no names', 'tcp', /^--name=/],
   ['no snapshot', 'grpc', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
-])('rejects one of three members if restored with %s, over %s', async (what, transport, given) => {
-  await using cluster = await planned(3)
-  const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
-  const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
-  for (const member of others) restore(restoredOf(member), ...flagsOf(member))
-  if (what !== 'no snapshot')
-    coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
-  await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
-    /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
-  )
-  await Promise.all(others.map((member) => member.ready()))
-  await expectAllHold(others, 'kept/', DATA)
-  const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
-  expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
-    'at revision 3, but this member',
-  )
-})
+])(
+  'a three-member cluster rejects a member restored with %s (%s transport)',
+  async (what, transport, given) => {
+    await using cluster = await planned(3)
+    const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
+    const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
+    for (const member of others) restore(restoredOf(member), ...flagsOf(member))
+    if (what !== 'no snapshot')
+      coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
+    await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
+      /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
+    )
+    await Promise.all(others.map((member) => member.ready()))
+    await expectAllHold(others, 'kept/', DATA)
+    const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
+    expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
+      'at revision 3, but this member',
+    )
+  },
+)
 
 test('a member joins a restored cluster', async () => {
   await using cluster = await planned(2)

@@ -58,20 +58,23 @@ test.runIf(process.platform === 'linux')(
 test.each([
   ['is', /^<2>\{"level":"fatal"/m],
   ['is not', /^\{"level":"fatal"/m],
-])('adds priority prefixes only for journald: stderr %s the journal', async (is, line) => {
-  await using cluster = await startCluster({ size: 1 })
-  const [{ flags }] = cluster.members as [TestMember]
-  const path = join(cluster.directory, 'journal')
-  const journal = await open(path, 'w')
-  const { dev, ino } = await journal.stat({ bigint: true })
-  // The data directory is in use.
-  spawnSync(process.execPath, [builtProgram('main'), ...flags], {
-    env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
-    stdio: ['ignore', 'ignore', journal.fd],
-  })
-  await journal.close()
-  expect(await readFile(path, 'utf8')).toMatch(line)
-})
+])(
+  'adds syslog priority prefixes only when logging to journald (stderr %s the journal)',
+  async (is, line) => {
+    await using cluster = await startCluster({ size: 1 })
+    const [{ flags }] = cluster.members as [TestMember]
+    const path = join(cluster.directory, 'journal')
+    const journal = await open(path, 'w')
+    const { dev, ino } = await journal.stat({ bigint: true })
+    // The data directory is in use.
+    spawnSync(process.execPath, [builtProgram('main'), ...flags], {
+      env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
+      stdio: ['ignore', 'ignore', journal.fd],
+    })
+    await journal.close()
+    expect(await readFile(path, 'utf8')).toMatch(line)
+  },
+)
 
 test('a member logs a warning and keeps serving if notification fails', async () => {
   await using cluster = await createCluster({ size: 1 })

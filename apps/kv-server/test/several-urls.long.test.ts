@@ -70,7 +70,7 @@ test('one port serves clients with and without TLS', async () => {
 })
 
 test.each(['tcp', 'grpc'])(
-  'falls back to another peer URL if one is unreachable, over %s',
+  'falls back to another peer URL if one is unreachable (%s transport)',
   async (transport) => {
     await using cluster = await createCluster({ flags: [`--peer-transport=${transport}`] })
     await Promise.all(cluster.members.map((member) => member.kill()))

@@ -100,24 +100,28 @@ test('replaces a stale socket but no other kind of file', async () => {
   expect(await refusalOf(member, [`--listen-peer-urls=unix://${nowhere}`])).toContain(nowhere)
 })
 
-test.each(['tcp', 'grpc'])('members connect through Unix sockets over %s', async (transport) => {
-  await using cluster = await createCluster({ flags: [`--peer-transport=${transport}`] })
-  await Promise.all(cluster.members.map((member) => member.kill()))
-  const urlOf = ({ plan }: TestMember): string =>
-    `unix://${join(cluster.directory, `${plan.name}.sock`)}`
-  const everybody = cluster.members.map((each) => `${each.plan.name}=${urlOf(each)}`).join(',')
-  await Promise.all(
-    cluster.members.map((member) =>
-      member.restart({
-        flags: [
-          `--data-dir=${member.plan.dataDir}-by-sockets`,
-          `--listen-peer-urls=${urlOf(member)}`,
-          `--initial-advertise-peer-urls=${urlOf(member)}`,
-          `--initial-cluster=${everybody}`,
-        ],
-      }),
-    ),
-  )
-  for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
-  for (const { client } of cluster.members) expect((await listTexts(client, 'infra')).size).toBe(3)
-})
+test.each(['tcp', 'grpc'])(
+  'members connect through Unix sockets (%s transport)',
+  async (transport) => {
+    await using cluster = await createCluster({ flags: [`--peer-transport=${transport}`] })
+    await Promise.all(cluster.members.map((member) => member.kill()))
+    const urlOf = ({ plan }: TestMember): string =>
+      `unix://${join(cluster.directory, `${plan.name}.sock`)}`
+    const everybody = cluster.members.map((each) => `${each.plan.name}=${urlOf(each)}`).join(',')
+    await Promise.all(
+      cluster.members.map((member) =>
+        member.restart({
+          flags: [
+            `--data-dir=${member.plan.dataDir}-by-sockets`,
+            `--listen-peer-urls=${urlOf(member)}`,
+            `--initial-advertise-peer-urls=${urlOf(member)}`,
+            `--initial-cluster=${everybody}`,
+          ],
+        }),
+      ),
+    )
+    for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
+    for (const { client } of cluster.members)
+      expect((await listTexts(client, 'infra')).size).toBe(3)
+  },
+)

@@ -199,7 +199,7 @@ test('with auth enabled and no peer certificates, repair requires the root passw
 })
 
 test.each(['tcp', 'grpc'])(
-  'a lagging member reuses its existing files when installing a snapshot over %s',
+  'a lagging member reuses its existing files when installing a snapshot (%s transport)',
   async (transport) => {
     const flags = ['--snapshot-catchup-entries=1', `--peer-transport=${transport}`]
     await using cluster = await startCluster({ flags })

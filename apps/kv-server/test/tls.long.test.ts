@@ -90,7 +90,7 @@ function get(url: string, options: { ca: string; cert?: string; key?: string }):
 }
 
 describe.each(['tcp', 'grpc'])(
-  'three members with client and peer mutual TLS, over %s',
+  'three members with client and peer mutual TLS (%s transport)',
   (transport) => {
     let cluster: TestCluster
     beforeAll(async () => {
@@ -359,7 +359,7 @@ test('a member whose certificate has no allowed common name is rejected', async 
 })
 
 test.each(['tcp', 'grpc'])(
-  'members with different CAs reject each other and log the certificate subject, over %s',
+  'members with different CAs reject each other and log the certificate subject (%s transport)',
   async (transport) => {
     const good = authority.issue({ as: `good-${transport}` })
     const strange = stranger.issue({ commonName: 'strange' })
@@ -377,47 +377,50 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test.each(['tcp', 'grpc'])('repair requires a peer certificate, over %s', async (transport) => {
-  const flags = peerFlags(authority.issue({ as: `repaired-${transport}` }))
-  await using cluster = await startCluster({
-    secure: { peers: true },
-    flags: [...flags, `--peer-transport=${transport}`],
-  })
-  const [damaged, other] = cluster.members as [TestMember, TestMember]
-  const { dataDir } = damaged.plan
-  const command = [
-    'repair',
-    `--data-dir=${dataDir}`,
-    `--from=https://127.0.0.1:${other.plan.peerPort}`,
-  ]
-  const repair = (tls: readonly string[]) =>
-    promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
-  await other.client.put('key', '1')
-  const auth = async (path: string, request: object, authorization: string = '') => {
-    const options = { method: 'POST', body: JSON.stringify(request), headers: { authorization } }
-    const response = await fetch(`http://${other.address}/v3/auth/${path}`, options)
-    expect(response.status).toBe(200)
-    return (await response.json()) as { readonly token: string }
-  }
-  const root = { name: 'root', password: 'not needed' }
-  await auth('user/add', root)
-  await auth('user/grant', { user: 'root', role: 'root' })
-  await auth('enable', {})
-  await damaged.kill()
-  await rm(join(dataDir, 'state'), { recursive: true })
-  await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
-    'not repaired',
-  )
-  await repair(flags)
-  expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
-  await damaged.restart()
-  expect(other.logText()).not.toContain('the peer port is open')
-  await auth('disable', {}, (await auth('authenticate', root)).token)
-  await until('the repaired member needs no user', () =>
-    listTexts(damaged.client, 'key').catch(() => null),
-  )
-  await expectAllHold([damaged], 'key', new Map([['key', '1']]))
-})
+test.each(['tcp', 'grpc'])(
+  'repair requires a peer certificate (%s transport)',
+  async (transport) => {
+    const flags = peerFlags(authority.issue({ as: `repaired-${transport}` }))
+    await using cluster = await startCluster({
+      secure: { peers: true },
+      flags: [...flags, `--peer-transport=${transport}`],
+    })
+    const [damaged, other] = cluster.members as [TestMember, TestMember]
+    const { dataDir } = damaged.plan
+    const command = [
+      'repair',
+      `--data-dir=${dataDir}`,
+      `--from=https://127.0.0.1:${other.plan.peerPort}`,
+    ]
+    const repair = (tls: readonly string[]) =>
+      promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
+    await other.client.put('key', '1')
+    const auth = async (path: string, request: object, authorization: string = '') => {
+      const options = { method: 'POST', body: JSON.stringify(request), headers: { authorization } }
+      const response = await fetch(`http://${other.address}/v3/auth/${path}`, options)
+      expect(response.status).toBe(200)
+      return (await response.json()) as { readonly token: string }
+    }
+    const root = { name: 'root', password: 'not needed' }
+    await auth('user/add', root)
+    await auth('user/grant', { user: 'root', role: 'root' })
+    await auth('enable', {})
+    await damaged.kill()
+    await rm(join(dataDir, 'state'), { recursive: true })
+    await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
+      'not repaired',
+    )
+    await repair(flags)
+    expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
+    await damaged.restart()
+    expect(other.logText()).not.toContain('the peer port is open')
+    await auth('disable', {}, (await auth('authenticate', root)).token)
+    await until('the repaired member needs no user', () =>
+      listTexts(damaged.client, 'key').catch(() => null),
+    )
+    await expectAllHold([damaged], 'key', new Map([['key', '1']]))
+  },
+)
 
 test('a request without a certificate is rejected on the peer port', async () => {
   const files = authority.issue({ as: 'member-alone' })

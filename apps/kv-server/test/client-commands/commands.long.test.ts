@@ -188,7 +188,7 @@ test('watch prints the resume revision if a value is too large to pass to the ch
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
-  test('holds the lock until signalled, or passes the token to a child and returns its exit code', async () => {
+  test('holds the lock until interrupted, or runs a command with the fencing token and returns its exit code', async () => {
     const first = start('lock /x/a --ttl 600')
     await first.printed('/x/a/')
     const second = start(
@@ -258,7 +258,7 @@ describe('lock', () => {
   })
 
   test.runIf(hasTerminals())(
-    'terminates descendants on a terminal without detaching the script from it',
+    'keeps the script attached to the terminal and still terminates its subprocesses',
     async () => {
       const script = `: </dev/tty && ${SCRIPT}`
       const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
@@ -299,16 +299,19 @@ describe('lock', () => {
 test.each([
   ['lock', 'lock /x/a'],
   ['watch', 'watch a --rev REVISION'],
-])('%s and its child ignore SIGHUP without a terminal', async (_, line) => {
-  const { revision } = await server.client.put('a', '1')
-  const { child, printed } = start(
-    `${line.replace('REVISION', String(revision))} -- sh -c`,
-    'kill -HUP $PPID $$; read _; echo survived',
-  )
-  child.stdin.end('\n')
-  await printed('survived')
-  expect(child.signalCode).toBeNull()
-})
+])(
+  'the %s command and its child process ignore SIGHUP when not run on a terminal',
+  async (_, line) => {
+    const { revision } = await server.client.put('a', '1')
+    const { child, printed } = start(
+      `${line.replace('REVISION', String(revision))} -- sh -c`,
+      'kill -HUP $PPID $$; read _; echo survived',
+    )
+    child.stdin.end('\n')
+    await printed('survived')
+    expect(child.signalCode).toBeNull()
+  },
+)
 
 describe('snapshot save', () => {
   const isWhole = (bytes: Buffer): boolean =>

@@ -49,14 +49,17 @@ test.each([
   ['elect e', '', 'either a proposal or --listen'],
   ['elect -l e me', '', 'either a proposal or --listen'],
   ['get k --endpoints=,', '', 'must name a member'],
-])('%s with %j is a usage error, and changes nothing', async (line, input, text) => {
-  expect(await run(line, input)).toEqual({
-    code: 2,
-    stdout: '',
-    stderr: expect.stringContaining(text),
-  })
-  expect([await server.client.get('half'), await server.client.users.list()]).toEqual([null, []])
-})
+])(
+  'command "%s" with input %j fails with a usage error and changes nothing',
+  async (line, input, text) => {
+    expect(await run(line, input)).toEqual({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining(text),
+    })
+    expect([await server.client.get('half'), await server.client.users.list()]).toEqual([null, []])
+  },
+)
 
 test.each([
   ['user passwd ann --new-user-password=secret', "'--new-user-password=***', see --help"],

@@ -11,7 +11,7 @@ test.each([
       ['', '9007199254740993'],
     ],
   ],
-])('preserves the source text in the cells of %s', (json, cells) => {
+])('splits the JSON %s into cells without reformatting values', (json, cells) => {
   expect(toCells(json)).toEqual(cells)
 })
 

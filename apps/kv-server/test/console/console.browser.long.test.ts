@@ -265,7 +265,7 @@ test.each([
   ['light', 1280],
   ['dark', 375],
 ] as const)(
-  'every view is accessible and fits the viewport: %s, %i px',
+  'every view is accessible and fits the viewport (%s theme, %i px wide)',
   { timeout: 180_000 },
   async (colorScheme, width) => {
     await using etcd = connect()

@@ -130,7 +130,7 @@ test('pagination returns each child of a prefix once, with its key count', async
   expect(found).toEqual(wanted)
 })
 
-test('a range limits the children and their counts', async () => {
+test('lists and counts only the child keys within the requested range', async () => {
   await concurrently(150, 50, (i) => etcd.put(`r/a/${100 + i}`, ''))
   await etcd.put('r/b', '')
   const within = async (range: KeyRange) =>
@@ -231,7 +231,7 @@ test('deletes a prefix only if unchanged since the preview, and restores it with
   expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
 })
 
-test('changes under a busy prefix do not displace changes to the listed keys', async () => {
+test('reports changes to the displayed keys even when another prefix has heavy write traffic', async () => {
   const { body } = await post(`${urlOf(0)}api/changes`, { prefix: 'c/', listed: 'c/quiet/' })
   const busy = Array.from({ length: 100 }, (_, i) => `c/busy/${i}`)
   const { revision } = await etcd.txn({
@@ -272,7 +272,7 @@ test('a backup link is single-use and reports the content length', async () => {
   expect((await fetch(link)).status).toBe(404)
 })
 
-test('activity identifies a writer and a lagging watcher on another member', async () => {
+test('the activity report includes a writer and a lagging watcher connected to another member', async () => {
   await using other = etcdClient({ endpoints: cluster.members[1]!.address, timeoutMs: 30_000 })
   using unread = await other.raw.open('etcdserverpb.Watch/Watch')
   for (let i = 0; i < 20; i++) unread.send({ create_request: { key: Buffer.from('big/key') } })

@@ -100,7 +100,7 @@ test.each([
   ['light', 1280],
   ['dark', 375],
 ] as const)(
-  'both views are accessible and fit the viewport: %s, %i px',
+  'the table and queue views are accessible and fit the viewport (%s theme, %i px wide)',
   async (colorScheme, width) => {
     const page = await open(url, { colorScheme, viewport: { width, height: 800 } })
     for (const [view, text] of Object.entries({

@@ -83,7 +83,7 @@ test('replicates a revision that exceeds the request size limit', async () => {
   expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
 })
 
-test('replicates compactions and lease removals while following', async () => {
+test('replicates compactions and lease removals before switchover', async () => {
   const lease = await old.client.leases.grant(600)
   const { revision } = await old.client.put('lock', '', { lease })
   const end = new AbortController()
@@ -104,7 +104,7 @@ test('replicates compactions and lease removals while following', async () => {
   expect(await writable()).toEqual(['old'])
 })
 
-test('copies a keyless lease granted just before switchover', async () => {
+test('copies a lease without keys that was granted just before switchover', async () => {
   await move({
     async enter(phase, from) {
       if (phase === 'following') await old.client.leases.grant(600)
@@ -140,7 +140,7 @@ describe('impact on client latency', () => {
     expect(Math.max(...sizes)).toBeLessThan(5 << 20)
   })
 
-  test('does not block clients on listing leases after switchover', async () => {
+  test('listing leases does not block clients after switchover', async () => {
     const lists = [clusters.source, clusters.target].map(({ client }) =>
       vi.spyOn(client.leases, 'list'),
     )
@@ -172,12 +172,12 @@ describe('impact on client latency', () => {
 })
 
 describe('switchover', () => {
-  test('succeeds if only the response is lost', async () => {
+  test('succeeds if the switchover request is applied but its response is lost', async () => {
     await move(atSwitch((send) => send()))
     expect(await writable()).toEqual(['new'])
   })
 
-  test('rolls back and fences a delayed switch request', async () => {
+  test('rolls back if the switchover request is delayed, and rejects the request when it arrives', async () => {
     let late!: () => Promise<unknown>
     await expect(move(atSwitch((send) => Promise.resolve((late = send))))).rejects.toThrow(
       'clients continue at the old',
@@ -186,7 +186,7 @@ describe('switchover', () => {
     expect(await writable()).toEqual(['old'])
   })
 
-  test('rolls back if the alarm response is lost', async () => {
+  test('rolls back if the request to block writes on the source gets no response', async () => {
     const { raw } = clusters.source.client
     const call = raw.call.bind(raw)
     raw.call = async (path, request, options) => {
@@ -201,13 +201,16 @@ describe('switchover', () => {
   test.each([
     ['completed', () => move(), 'new'],
     ['aborted', () => abort(clusters), 'old'],
-  ])('is %s by the next run if interrupted during the freeze', async (_, command, side) => {
-    await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
-    expect(await writable()).toEqual([])
-    clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
-    await command()
-    expect(await writable()).toEqual([side])
-  })
+  ])(
+    'is %s by the next run if interrupted while the source is read-only',
+    async (_, command, side) => {
+      await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
+      expect(await writable()).toEqual([])
+      clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
+      await command()
+      expect(await writable()).toEqual([side])
+    },
+  )
 
   test('can be aborted until a client writes to the new cluster', async () => {
     await move()

@@ -17,7 +17,7 @@ test.each([
   ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
 ])(
-  'for %s, pipelines %i transactions and preserves their order however they arrive',
+  'revisions %s are pipelined as %i transactions, which apply in order even if they arrive out of order',
   async (history, length) => {
     await using server = await startServer()
     const { client } = server
