@@ -89,8 +89,8 @@ test.each(['tcp', 'grpc'])(
     )
     for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
 
-    // A follower forwards the request to the leader, whose first URL is unreachable, too. A member that joins
-    // tries all URLs of the others.
+    // Both request forwarding and joining must fall back to another peer URL, because the leader's
+    // first URL is also unreachable.
     const leader = await cluster.leader()
     const via = cluster.members.find((member) => member !== leader) as TestMember
     using admin = adminOf(via.address)

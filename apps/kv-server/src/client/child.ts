@@ -53,9 +53,9 @@ export function toExitCode(signal: NodeJS.Signals): number {
 }
 
 /**
- * Wraps the command in `nohup` if this process ignores SIGHUP, because Node.js children do not
- * inherit that disposition. A program that is not executable is left unwrapped, so that it fails
- * with a spawn error instead of an exit code.
+ * Wraps the command in `nohup` if this process ignores SIGHUP, because Node.js child processes do
+ * not inherit ignored signals. A non-executable program is not wrapped, so that it fails with a
+ * spawn error instead of an exit code.
  */
 function survivingHangUp(command: readonly string[]): readonly string[] {
   const isWrapped = !IS_ON_TERMINAL && ['nohup', command[0] ?? ''].every(canRun)

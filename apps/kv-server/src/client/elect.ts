@@ -24,8 +24,8 @@ Exits with 1 if leadership is lost.`,
     const election = parseQueueName('an election', path)
     if ((proposal === undefined) !== (context.flags.listen ?? false))
       throw new UsageError('elect takes either a proposal or --listen')
-    // Check connectivity first, because both modes retry indefinitely and would hide a bad
-    // endpoint.
+    // Check connectivity first. Campaigning and observing both retry indefinitely, which would hide
+    // a bad endpoint.
     await coordination(context.etcd, { prefix: election.prefix }).leader(election.name)
     return proposal === undefined
       ? listen(context, election)

@@ -3,8 +3,8 @@ import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 
 /**
- * Timings as fractions of the TTL. They leave time to try two more endpoints after a keep-alive
- * times out.
+ * Keep-alive timings, as fractions of the lease TTL. If a keep-alive times out, there is still time
+ * to try two more endpoints before the lease expires.
  */
 const RENEW_AFTER = 1 / 3
 const RETRY_AFTER = 1 / 12

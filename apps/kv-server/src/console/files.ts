@@ -11,7 +11,10 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['icon.svg', 'image/svg+xml'],
 ])
 
-/** Caching prevents unauthenticated requests from tying up the thread pool that log writes use. */
+/**
+ * Cache assets in memory. Otherwise, unauthenticated requests could saturate the I/O thread pool
+ * and delay Raft log writes.
+ */
 const cache = new Map<string, { readonly plain: Buffer; readonly compressed: Buffer }>()
 
 export async function sendFile(

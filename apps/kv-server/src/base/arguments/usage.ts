@@ -36,7 +36,8 @@ export function toUsageError(
     kind === 'command'
       ? didYouMean(unknown, commands)
       : didYouMean(unknown, flags, (flag) => `--${flag}`)
-  // Errors end up in logs, and a mistyped flag may hold a password: `--pasword=…`, `-uname:…`.
+  // Detect flags that may contain a password, such as `--pasword=…` or `-uname:…`, because error
+  // messages are often logged.
   const mayBeSecret = /user|pas|token/.test(unknown + meant) || unknown.includes(':')
   const shown = mayBeSecret ? message.replace(/([=:]).*/s, "$1***'") : message
   return new UsageError(shown + (meant || ', see --help'))

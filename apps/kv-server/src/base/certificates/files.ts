@@ -96,7 +96,7 @@ async function readKey(file: string): Promise<KeyObject> {
     try {
       return createPrivateKey({ key: Buffer.from(block.der), format: 'der', type })
     } catch {
-      // The label may be wrong, so all formats are tried.
+      // Try the next key format, because the PEM label may be wrong.
     }
   throw new CertificateError(`the private key in ${file} is invalid`)
 }

@@ -34,7 +34,7 @@ export function isListenError(error: Error): error is ListenError {
 }
 
 export function isPortTaken(error: ListenError): boolean {
-  // A Unix socket has port -1; the message contains its path.
+  // Exclude Unix sockets, which report port -1. Their error message already contains the path.
   return error.port > 0 && 'code' in error && error.code === 'EADDRINUSE'
 }
 

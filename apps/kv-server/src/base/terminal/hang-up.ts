@@ -4,7 +4,7 @@
  */
 import { isatty } from 'node:tty'
 
-/** Only GNU `nohup` redirects stdin as well. */
+/** The file descriptors that `nohup` redirects. Only GNU `nohup` includes stdin. */
 const STREAMS = process.platform === 'linux' ? [0, 1, 2] : [1, 2]
 
 /** Evaluated at startup, because `isatty` returns false after a hangup. */

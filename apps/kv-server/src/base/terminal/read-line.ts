@@ -36,7 +36,8 @@ export async function readLine(): Promise<Buffer | null> {
 }
 
 /**
- * Finds an aligned code unit. In UTF-16, an unaligned match would straddle two other characters.
+ * Finds a code unit at an aligned offset. In UTF-16, a match at an odd offset would consist of
+ * bytes from two different characters.
  */
 function findUnit(bytes: Buffer, unit: Buffer): number {
   let at = bytes.indexOf(unit)

@@ -103,7 +103,10 @@ function takeFirst(keys: readonly Uint8Array[], count: number): Uint8Array[] {
   return first
 }
 
-/** In etcd's recipe, each contender has a key `NAME/LEASE` that is attached to that lease. */
+/**
+ * Returns the names of the locks that a lease holds or waits for. In etcd's lock recipe, each
+ * contender creates a key `NAME/LEASE_ID` attached to its lease.
+ */
 function findLockNames({ id, keys }: LeaseInfo): string[] {
   const suffix = Buffer.from(`/${id.toString(16)}`)
   return keys

@@ -88,7 +88,7 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
       else children.push({ ...size, key: name })
       total = sum(total, size)
     }
-    // The last child may continue on the next page.
+    // Always keep the last child, because more of its keys may be on the next page.
     children = [...largest(children.slice(0, -1)), ...children.slice(-1)]
   }
   return { total, children: largest(children) }

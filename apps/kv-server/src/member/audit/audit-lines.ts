@@ -105,7 +105,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#isClosed = true
     if (this.#unwritten > 0)
       this.#log.error({ lost: this.#unwritten }, 'shutting down with unwritten audit records')
-    // Close only after a successful flush, because a hung write would block the close.
+    // Close the destination only after a successful flush, because closing would block on a hung
+    // write.
     else await this.#destination[Symbol.asyncDispose]()
   }
 

@@ -18,7 +18,8 @@ import { ETCD_MEMBER } from './foreign-files.ts'
 export const ETCD_FINGERPRINT = '.etcd-fingerprint'
 const ABSENT = 'absent'
 /**
- * Large enough to cover both bbolt meta pages at any page size. Every commit updates one meta page.
+ * The number of bytes to hash for the fingerprint. Covers both bbolt meta pages at any page size,
+ * so every etcd commit changes the hash.
  */
 const META_BYTES = 128 << 10
 

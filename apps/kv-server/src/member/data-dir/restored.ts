@@ -23,7 +23,8 @@ export interface Restored {
   /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
   /**
-   * The initial cluster passed to `snapshot restore`. If null, the member's startup flags are used.
+   * The initial cluster settings passed to `snapshot restore`. If null, the member's startup flags
+   * are used.
    */
   readonly beginning: InitialClusterSettings | null
 }

@@ -96,7 +96,9 @@ export const IGNORED_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
   ),
 }
 
-/** Ignoring these would bootstrap a different cluster than intended. */
+/**
+ * Flags that are rejected, because ignoring them would bootstrap a different cluster than intended.
+ */
 export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   discovery: {
     ...value('discovery.etcd.io was shut down; use --discovery-token and --discovery-endpoints'),

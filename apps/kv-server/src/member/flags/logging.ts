@@ -54,8 +54,8 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
 }
 
 /**
- * Older releases ignored these flags, so an invalid value uses a fallback instead of failing
- * startup.
+ * Defines a slow request threshold flag. An invalid value is replaced with a fallback instead of
+ * failing startup, because older releases ignored these flags.
  */
 function threshold(initial: string, help: string): Flag<number> {
   const flag = duration(initial, help, { least: '1ms' })

@@ -48,8 +48,8 @@ function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): v
 }
 
 /**
- * Returns the certificate paths to log, because a peer that rejects the certificate closes the
- * connection without giving a reason.
+ * Returns the certificate paths to include in the log message. They help with diagnosis, because a
+ * peer that rejects a certificate closes the connection without giving a reason.
  */
 function listTlsFiles(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
   if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))

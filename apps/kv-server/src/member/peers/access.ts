@@ -38,8 +38,8 @@ export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<
 }
 
 /**
- * Checks for a certificate explicitly, because Node marks a resumed TLS 1.3 session as authorized
- * even without one.
+ * Whether the client presented a valid peer certificate. Checking `authorized` is not enough,
+ * because Node sets it for a resumed TLS 1.3 session even without a certificate.
  */
 function isMember(socket: Socket): boolean {
   return (

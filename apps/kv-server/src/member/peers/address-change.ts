@@ -22,8 +22,9 @@ export function findNewAddress(
 }
 
 /**
- * Resolves with true once the new address is committed, or false if the node stops first. Polling
- * is needed because `watch` reports membership changes on append, not on commit.
+ * Resolves with true once the new address is committed, or false if the node stops first. Uses
+ * polling, because `watch` reports a membership change when it is appended to the log, before it
+ * commits.
  */
 export async function hasMoved(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,

@@ -110,8 +110,9 @@ export class BootstrapGate {
   #admits(id: NodeId): boolean {
     if (this.#isOpen) return true
     if (this.#failure !== null || !this.#confirmed.has(id)) return false
-    // With --auto-join, wait for all peers. `--initial-cluster` may have grown, so even one
-    // unresponsive peer could belong to an existing cluster.
+    // With --auto-join, wait for all peers instead of a majority. After a scale-up, most members in
+    // `--initial-cluster` may be new, and the one unresponsive peer may belong to the existing
+    // cluster.
     return !this.#joinsAutomatically || this.#listUnconfirmed().length === 0
   }
 

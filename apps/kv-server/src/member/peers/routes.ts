@@ -128,8 +128,8 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
 }
 
 /**
- * Takes and sends a fresh snapshot, because an older one might end before the requester's log
- * starts.
+ * Takes a new snapshot and sends it. An older snapshot could leave a gap between its last index and
+ * the start of the requester's log.
  */
 async function answerState(
   { node, durable }: PeerRouteContext,

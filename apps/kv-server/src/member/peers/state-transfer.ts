@@ -18,7 +18,10 @@ const CHECKSUM = 'x-coracle-snapshot-crc32'
 /** The trailer that replaces the checksum if the sender hits a storage error. */
 const DAMAGE = 'x-coracle-snapshot-damage'
 
-/** Idle transfers are aborted, because a transfer pins the files that it reads. */
+/**
+ * Idle transfers are aborted after this timeout, because the files that a transfer reads cannot be
+ * deleted until it finishes.
+ */
 export const IDLE_TIMEOUT_MS = 60_000
 
 export async function sendState(

@@ -30,7 +30,7 @@ function howToReach(serving: Serving): readonly string[] {
     return [`--endpoints=${quoted(localAddress(open ?? listenClients[0]))}`]
   const url =
     advertiseClientUrls.find((each) => each.startsWith('https:')) ?? advertiseClientUrls[0]
-  // The server certificate itself is a sufficient trust anchor.
+  // The client can use the server certificate as its CA certificate.
   const trust = [`--endpoints=${quoted(url ?? '')}`, `--cacert=${quoted(clientTls.certFile)}`]
   return clientTls.requiresCertificate
     ? [...trust, '--cert=CLIENT.pem', '--key=CLIENT-KEY.pem']

@@ -64,7 +64,8 @@ function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
     return '; put its own log back, or replace this member of the cluster by a new one'
-  // The log contradicts this member's earlier acknowledgements, so it may be a stale copy.
+  // An invariant violation means that the log contradicts this member's earlier acknowledgements.
+  // The log may have been replaced with an old copy.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null
 }

@@ -107,7 +107,8 @@ function stopSignal(log: Log): AbortSignal {
     controller.abort()
   }
   process.on('SIGTERM', stop).on('SIGINT', stop)
-  // `send` exists if the process was started with a channel, even if it has closed since.
+  // `process.send` is defined if the process was started with an IPC channel, even after the
+  // channel closes.
   if (process.connected) process.on('disconnect', () => stop('disconnect'))
   else if (process.send !== undefined) stop('disconnect')
   return controller.signal

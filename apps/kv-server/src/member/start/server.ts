@@ -168,8 +168,8 @@ function nodeOptions(config: ServerConfig) {
 }
 
 /**
- * Defragments the store, then takes a snapshot to delete the obsolete files. The snapshot requires
- * a new log entry, so deletion is deferred if there is no quorum.
+ * Defragments the store, then takes a snapshot so that obsolete files can be deleted. Taking the
+ * snapshot requires committing a log entry, so without a quorum the files are deleted later.
  */
 export async function defragmentState(
   state: Pick<KvOnDisk, 'defragment'>,

@@ -6,7 +6,10 @@ import { setTimeout } from 'node:timers/promises'
 const SLICE_MS = 4
 /** The pause length at full client load. It scales down linearly with the load. */
 const MAX_PAUSE_MS = 32
-/** The event-loop utilization treated as full load. I/O-bound requests never saturate the loop. */
+/**
+ * The event-loop utilization that counts as full load. It is below 1 because I/O-bound requests
+ * never saturate the event loop.
+ */
 const FULL_LOAD = 0.4
 /** The smoothing factor for the moving average of client load. */
 const WEIGHT = 1 / 4

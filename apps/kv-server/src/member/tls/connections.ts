@@ -79,7 +79,8 @@ function checkPeer(
 /** The reason to reject the certificate of a connection, or null. */
 function findRejectionReason(socket: TLSSocket, { config, material }: Certificates): string | null {
   const certificate = socket.getPeerX509Certificate()
-  // Must come first: Node reports a resumed TLS 1.3 session without a certificate as authorized.
+  // Check for a missing certificate first, because Node reports a resumed TLS 1.3 session as
+  // authorized even without a certificate.
   if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
   if (config.requiresCertificate && !socket.authorized)
     return explainVerifyError(certificate, String(socket.authorizationError), config)

@@ -51,7 +51,8 @@ export const putBack: BackupCommand<Flags> = {
     await using etcd = openClient(await readClientOptions(flags))
     // Query the cluster first, to fail before a potentially long download.
     const { revision } = await etcd.range({ prefix: flags.prefix }, { limit: 1, keysOnly: true })
-    // Wait for the agent, because the archive may not cover a very recent time yet.
+    // Wait for the backup agent to catch up, because the archive may not contain the latest writes
+    // yet.
     const isBackedUp = await waitForAgent(etcd, revision)
     await using state = await openBackup(options)
     const plan = await planPutBack(etcd, state, {

@@ -1,6 +1,6 @@
 /**
- * Locks a data directory against concurrent restores, because a failed restore deletes the log
- * during cleanup.
+ * Locks a data directory against concurrent restores. Without the lock, the cleanup of a failed
+ * restore could delete the log that another restore wrote.
  */
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'

@@ -21,7 +21,7 @@ export interface StoppedLog extends SalvagedLog, AsyncDisposable {
   readonly damage: string | null
 }
 
-/** Opens a copy, because loading a log writes to it. */
+/** Opens a copy of the log, because loading the original would modify it. */
 export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise<StoppedLog> {
   const copy = { dataDir: scratch.makePath('log'), storage: 'file', fsync: false } as const
   const [from, to] = [storageLocation({ dataDir }), storageLocation(copy)]

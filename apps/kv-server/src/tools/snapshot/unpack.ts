@@ -13,7 +13,10 @@ import { SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
 import yauzl from 'yauzl'
 import type { Scratch } from './scratch.ts'
 
-/** Nesting limit. Backups are sometimes compressed twice, but an archive can also be recursive. */
+/**
+ * The maximum number of nested compression layers. Allows backups that were compressed twice, but
+ * stops recursive archives.
+ */
 const MAX_LAYERS = 3
 
 /** Returns the path of the unpacked snapshot: either `path` or a copy in `scratch`. */

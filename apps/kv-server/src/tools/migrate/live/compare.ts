@@ -70,7 +70,7 @@ async function comparePage(
   signal: AbortSignal,
 ): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
-  // Reads are pinned to a revision, so they need no read barrier.
+  // Serializable reads are safe here, because they specify a fixed revision.
   const request = { ...page, serializable: true }
   const found = await target.client.raw.call(
     'etcdserverpb.KV/Range',

@@ -56,8 +56,8 @@ export async function abort(clusters: Clusters): Promise<void> {
       throw new MigrationError(
         `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
       )
-    // The transition is conditional on the revision, so it fails if a client wrote after the check
-    // above.
+    // The phase change fails if the revision has changed, which detects a client write after the
+    // check above.
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)

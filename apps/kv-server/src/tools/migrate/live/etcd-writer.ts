@@ -51,7 +51,8 @@ export class EtcdWriter {
   /** Resolves with the number of revisions written, after all requests have settled. */
   async #send(chain: readonly Init<TxnRequest>[], first: Revision): Promise<number> {
     const calls = chain.map((request) => this.#client.raw.call('etcdserverpb.KV/Txn', request))
-    // A request that is still in flight could change the revision after the caller has read it.
+    // Wait for all requests to settle. Otherwise, an in-flight request could change the revision
+    // after the caller reads it.
     await Promise.allSettled(calls)
     // Each transaction is conditional on the previous one, so none succeeds after the first
     // failure. Check the resulting revisions to detect writes by other clients.
@@ -96,8 +97,8 @@ export class EtcdWriter {
   }
 
   /**
-   * Finds a range delete that produces exactly these events. etcd does not allow it to overlap a
-   * put in the same transaction.
+   * Finds a range delete that produces exactly these events. The range must not include a key that
+   * the same transaction puts, because etcd rejects such overlaps.
    */
   async #findRangeDeletion(
     events: readonly Event[],

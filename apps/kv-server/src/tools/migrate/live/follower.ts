@@ -75,7 +75,8 @@ export class TargetFollower extends Follower {
     const { source, target } = this.#clusters
     await fetchFollowingState(target)
     await this.surveyLeases(signal)
-    // Cap the search at the target's revision, because it cannot compact a future revision.
+    // Search only up to the target's current revision, because the target cannot compact a future
+    // revision.
     const oldest = await findOldestRevision(source, {
       from: this.#oldestRevision,
       to: this.revision,

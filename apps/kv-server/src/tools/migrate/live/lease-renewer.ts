@@ -1,6 +1,6 @@
 /**
- * Keeps copied leases alive on a target that cannot suspend expiry. Clients renew them only on the
- * source.
+ * Renews the leases copied to a target cluster that cannot suspend lease expiry. The copies would
+ * otherwise expire, because clients send keep-alives only to the source.
  */
 import { sleep } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'

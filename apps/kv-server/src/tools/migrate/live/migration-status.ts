@@ -82,8 +82,8 @@ export async function fetchBothRevisions({
   source,
   target,
 }: Clusters): Promise<{ readonly copied: number; readonly last: number }> {
-  // Read the target first. Otherwise, replication between the two reads could make it appear to be
-  // ahead.
+  // Read the target's revision first. Otherwise, replication between the two reads could make the
+  // target appear to be ahead of the source.
   const copied = await fetchRevision(target)
   const last = await fetchRevision(source)
   if (copied <= last) return { copied, last }

@@ -60,7 +60,7 @@ export async function switchOver(
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
     // An etcd target cannot verify its revision during switchover, so check for other writers here.
     if (!target.hasPhases) await fetchBothRevisions(clusters)
-    // Set this first, because a failed request may still have taken effect.
+    // Set the flag before sending the request, because even a failed request may take effect.
     isRequested = true
     await target.enter('switched', { ...state, revision })
   } catch (cause) {

@@ -12,7 +12,10 @@ import {
 } from '@coracle/etcd-protocol/wire'
 import { splitIntoChunks } from './tasks.ts'
 
-/** etcd's default --max-txn-ops. Nested transactions count cumulatively along each nesting path. */
+/**
+ * etcd's default --max-txn-ops. A nested transaction shares this limit with its enclosing
+ * transactions.
+ */
 export const MAX_OPERATIONS = 128
 const OPERATIONS_PER_LEVEL = 16
 
@@ -81,7 +84,10 @@ function proveApplied(
   return [compareModRevision(witness, Result.EQUAL, put === undefined ? 0 : number)]
 }
 
-/** Guards against a duplicate request still in flight from an earlier connection. */
+/**
+ * Returns comparisons that fail if the revision is already applied. They guard against a duplicate
+ * request from an earlier connection.
+ */
 function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[] {
   const first = events[0] as Event
   const isOlder = compareModRevision(first, Result.LESS, number)
