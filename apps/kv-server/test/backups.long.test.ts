@@ -185,7 +185,7 @@ describe('the data directory of a killed member', () => {
       'ab',
     ],
   ])(
-    'with %s is restored without being modified (%s)',
+    'with %s is restored without being modified (%s storage)',
     async (what, storage, damage, said, left) => {
       await using cluster = await startCluster({
         size: 1,

@@ -29,7 +29,7 @@ describe('suggests the closest match for an unknown flag', () => {
     ['--initial-clusters', '--initial-cluster'],
     ['--ca-file', '--trusted-ca-file or --peer-trusted-ca-file'],
     ['--etcd-data-dir', '--data-dir'],
-  ])('%s: %s', (given, meant) => {
+  ])('for the unknown flag %s, suggests %s', (given, meant) => {
     expect(refusalOf(given)).toBe(
       `unknown option '${given.replace(/^-n/, '--n')}': did you mean ${meant}?`,
     )
@@ -59,7 +59,7 @@ describe('suggests a correction for an unknown command', () => {
     [['data-dir', '/x'], 'data-dir is not a flag: did you mean --data-dir?'],
     [['\u2013name', 'm1'], '\u2013name is not a flag: did you mean --name?'],
     [['--name=m1', ' '], expect.stringContaining('must end the line')],
-  ])('%j', (args, answer) => {
+  ])('explains the mistake in the arguments %j', (args, answer) => {
     expect(refusalOf(...args)).toEqual(answer)
   })
 })

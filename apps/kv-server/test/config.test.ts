@@ -165,7 +165,7 @@ describe('auto-compaction flags', () => {
       ['--auto-compaction-mode=revision', '--auto-compaction-retention=1000'],
       { mode: 'revision', retention: 1_000 },
     ],
-  ])('%j: %j', (args, policy) => {
+  ])('flags %j select the compaction policy %j', (args, policy) => {
     expect(configOf(...args).autoCompaction).toEqual(policy)
   })
 
@@ -218,7 +218,7 @@ describe('rejects conflicting flags with a one-line error', () => {
     ],
     [['--listen-client-urls', 'http://0.0.0.0:2379'], '--advertise-client-urls is required'],
     [['--name='], '--name must not be empty'],
-  ])('%j', (args, message) => {
+  ])('rejects the flags %j', (args, message) => {
     expect(() => configOf(...args)).toThrow(message)
   })
 
@@ -232,7 +232,7 @@ describe('rejects conflicting flags with a one-line error', () => {
     ['--listen-peer-urls=HTTP://127.0.0.1/', 'http://127.0.0.1:2380'],
     ['--initial-cluster=default=localhost', 'http://localhost:2380'],
     ['--advertise-client-urls=http://db.example:2379/v3', 'http://db.example:2379'],
-  ])('%s: the error suggests %s', (arg, meant) => {
+  ])('for the invalid flag %s, the error suggests %s', (arg, meant) => {
     expect(() => configOf(arg)).toThrow(`: did you mean ${meant}?`)
   })
 
@@ -252,7 +252,7 @@ describe('rejects conflicting flags with a one-line error', () => {
     ['--listen-peer-urls=http://db:2380', 'for all, and the name to --initial-advertise-peer-urls'],
     ['--listen-client-urls=https://127.0.0.1:2379', 'set both, or --auto-tls'],
     ['--initial-cluster=m1=http://localhost:2380', 'set --name to one of them'],
-  ])('%s: the error suggests a fix', (arg, advice) => {
+  ])('for the invalid flag %s, the error suggests a fix', (arg, advice) => {
     expect(() => configOf(arg)).toThrow(advice)
   })
 })

@@ -48,7 +48,7 @@ test.each([
   ['--cipher-suites', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'],
   ['--auth-token', `jwt,sign-method=RS256,priv-key=${keyFile}`],
   ['--max-request-bytes', '10'],
-])('%s', async (flag, value) => {
+])('names %s in the error if its value is invalid', async (flag, value) => {
   expect(await prepare(`${flag}=${value}`).then(() => 'no error', explain)).toContain(flag)
 })
 
@@ -56,7 +56,7 @@ test.each([
   ['EADDRINUSE', 2381, '--listen-metrics-urls'],
   ['EADDRNOTAVAIL', 2380, '--listen-peer-urls'],
   ['EACCES', 2379, '--listen-client-urls'],
-])('%s at port %i: %s', (code, port, flag) => {
+])('the %s error for port %i names the flag %s', (code, port, flag) => {
   const config = resolve(['--listen-metrics-urls=http://127.0.0.1:2381'])
   const error = Object.assign(new Error(code), { code, syscall: 'listen', address: '::1', port })
   expect(howToChangePort(error, config)).toContain(flag)

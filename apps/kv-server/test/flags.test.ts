@@ -95,7 +95,7 @@ describe('rejects an invalid command line with a one-line error', () => {
     [['--log-level', 'loud'], 'must be debug, info, warn, error, panic or fatal'],
     [['--initial-cluster-state', 'old'], 'must be new or existing'],
     [['--peer-transport', 'pigeon'], 'must be tcp or grpc'],
-  ])('%j', (args, message) => {
+  ])('rejects the arguments %j', (args, message) => {
     const refusal = refusalOf(() => parse(args))
     expect(refusal).toContain(message)
     expect(refusal).not.toContain('\n')
@@ -157,7 +157,7 @@ test('--help lists every flag', () => {
   expect(line.text).toContain('ETCD_DATA_DIR')
 })
 
-test('--version', () => {
+test('--version prints the version', () => {
   expect(parseCommandLine(['--version'], {})).toEqual({ type: 'version' })
 })
 

@@ -147,7 +147,7 @@ test.each([
   [[], 403, 421],
   [['--cors=http://page.example', '--browser-hosts=db.example'], 200, 200],
 ])(
-  'with flags %j, returns %i for a foreign origin and %i for a custom host name',
+  'with flags %j, returns status %i for a cross-origin request and %i for a custom host name',
   async (flags, foreign, named) => {
     await new Launcher(flags).printed(/Coracle is ready/)
     const statusFor = async (path: string, headers: Record<string, string>): Promise<unknown> => {

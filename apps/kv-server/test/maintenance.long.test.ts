@@ -137,7 +137,7 @@ describe('a snapshot', () => {
   })
 })
 
-test('exceeding the quota raises a cluster-wide NOSPACE alarm until space is freed and it is disarmed', async () => {
+test('exceeding the quota raises a cluster-wide NOSPACE alarm, which can be disarmed after space is freed', async () => {
   using admin = adminOf(member(0).address)
   const fill = concurrently(1_000, 10, (i) => member(2).client.put(`fill/${i}`, 'x'.repeat(20_000)))
   await expect(fill).rejects.toThrow('etcdserver: mvcc: database space exceeded')

@@ -46,7 +46,7 @@ async function startMembers(losesProposals: () => boolean) {
   return Promise.all(plan.members.map(start))
 }
 
-test('a member reports that it is catching up until it applies one of its own proposals', async () => {
+test('a member reports that it is catching up until its first proposal is applied', async () => {
   let losesProposals = true
   const members = await startMembers(() => losesProposals)
   await until(() => members.every(({ server }) => server.node.status().leader !== null))
@@ -57,7 +57,7 @@ test('a member reports that it is catching up until it applies one of its own pr
   expect((await client.status()).errors).toEqual([])
 })
 
-test('a member stops with recovery advice on a command from a newer release', async () => {
+test('a member stops and logs recovery steps if its log contains a command from a newer release', async () => {
   const members = await startMembers(() => false)
   await Promise.all(members.map(({ server }) => server.ready))
   const { node } = members.find(({ server }) => server.node.status().role === 'leader')!.server

@@ -28,7 +28,7 @@ test.each([
   ['UTF-16', Buffer.from(WINDOWS, 'utf16le')],
   ['UTF-16 with a byte order mark', Buffer.from(`\uFEFF${WINDOWS}\r\n`, 'utf16le')],
   ['big-endian UTF-16', Buffer.from(`\uFEFF${WINDOWS}`, 'utf16le').swap16()],
-])('%s', async (_, bytes) => {
+])('reads lines encoded as %s', async (_, bytes) => {
   expect((await linesOf(bytes)).map(String)).toEqual(LINES)
 })
 

@@ -155,7 +155,7 @@ test('a member stops and reports a corrupt file, and `repair` fixes it', async (
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
-test('repair reports a corrupt source and keeps the state on its dedicated volume', async () => {
+test('repair reports a corrupt source member, and supports a state directory on a separate volume', async () => {
   await using cluster = await startCluster()
   const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)

@@ -388,16 +388,19 @@ test('manages members, saves snapshots and reports quorum loss', { timeout: 120_
 test.each([
   ['user add root --interactive=false', 'secret \n'],
   ['user add root', 'secret \nsecret \n'],
-])('accepts a password file with a trailing space after %s', async (line, input) => {
-  await using own = await startServer({ listen: ['127.0.0.1:0'] })
-  const at = `--endpoints=${own.addresses[0]}`
-  expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })
-  expect(await run(`auth enable ${at}`)).toMatchObject({ code: 0 })
-  expect(await run(`get k --user root ${at}`, input)).toMatchObject({ code: 0 })
-  expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
-    'authentication failed',
-  )
-})
+])(
+  'logs in with a piped password that has a trailing space (user created by "%s")',
+  async (line, input) => {
+    await using own = await startServer({ listen: ['127.0.0.1:0'] })
+    const at = `--endpoints=${own.addresses[0]}`
+    expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })
+    expect(await run(`auth enable ${at}`)).toMatchObject({ code: 0 })
+    expect(await run(`get k --user root ${at}`, input)).toMatchObject({ code: 0 })
+    expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
+      'authentication failed',
+    )
+  },
+)
 
 test('status shows the leader priority, including 0, if the member reports it', async () => {
   const location = mkdtempSync(join(tmpdir(), 'coracle-test-'))

@@ -87,7 +87,7 @@ test.each([
   { 'sec-fetch-site': 'same-site' },
   { 'sec-fetch-site': 'cross-site', 'x-coracle-console': '1' },
   { 'content-type': 'text/plain' },
-])('a request with %j writes nothing', async (headers) => {
+])('rejects a write request with the headers %j', async (headers) => {
   const response = await post(
     `${urlOf(0)}api/put`,
     { key: 'foreign', value: '', modRevision: 0 },
@@ -214,7 +214,7 @@ test('finds databases at any depth, except inside other databases', async () => 
   expect(await ask('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
 })
 
-test('deletes a prefix only if unchanged since the preview, and restores it without overwriting keys', async () => {
+test('a prefix delete fails if keys changed since the preview, and undoing it does not overwrite keys', async () => {
   await etcd.put('d/1', 'old')
   const shown = await ask('previewDelete', { prefix: 'd/' })
   const { revision } = await etcd.put('d/2', 'old')

@@ -262,7 +262,7 @@ describe('fails without making changes', () => {
   })
 })
 
-test('a comparison long after switchover does not recommend discarding the target', async () => {
+test('comparing the clusters long after switchover does not advise discarding the target cluster', async () => {
   await move()
   await next.client.compact((await next.client.put('key', 'new')).revision)
   await expect(compareKeys(clusters, signal)).rejects.toThrow('Unless clients have moved')
