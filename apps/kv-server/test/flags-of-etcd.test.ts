@@ -199,7 +199,7 @@ describe('unsupported flags that would change cluster behaviour', () => {
   })
 
   test.each([['Nonsense=true'], ['InitialCorruptCheck'], ['InitialCorruptCheck=perhaps']])(
-    'parses --feature-gates=%s',
+    'rejects --feature-gates=%s',
     (gates) => {
       expect(() => run([`--feature-gates=${gates}`])).toThrow(/must (name|be)/)
     },

@@ -33,7 +33,7 @@ afterEach(() => rm(root, { recursive: true }))
 test('startup syncs every ancestor directory of member.json', async () => {
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
-  // Count `open` calls to detect syncs, because directories are opened for no other reason.
+  // Record `open` calls to detect syncs, because directories are opened for no other reason.
   vi.mocked(open).mockClear()
   await claimDirectory({ ...config, dataDir }, log)
   expect(vi.mocked(open).mock.calls.flat()).toEqual(
