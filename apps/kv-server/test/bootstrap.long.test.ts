@@ -32,7 +32,10 @@ async function startAlone(member: TestMember): Promise<void> {
   await putSomewhere([member], 'key', 'acknowledged')
 }
 
-/** Stops all members, and leaves the only copy of a write on the third. */
+/**
+ * Simulates a disk loss. Afterwards, all members are stopped, and one write exists only on the
+ * `intact` member.
+ */
 async function loseDisk([emptied, lagging, intact]: Three): Promise<void> {
   await Promise.all([emptied, lagging, intact].map((member) => member.ready()))
   await eventually(() => lagging.client.get('key'))
@@ -48,7 +51,7 @@ async function expectThreeVoters(members: Three): Promise<void> {
   expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
 }
 
-test('a majority bootstraps, and a late initial member can restore the quorum', async () => {
+test('a majority bootstraps the cluster, and a member that starts later counts towards the quorum', async () => {
   await using cluster = await createStoppedCluster()
   const [first, second, late] = cluster.members as Three
   await Promise.all([first.restart(), second.restart()])
@@ -67,14 +70,15 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expect(early.ready()).rejects.toThrow('already belongs to cluster')
 })
 
-test('a wiped member that starts first does not elect a lagging member', async () => {
+test('a member that lost its data does not help elect a lagging member, even if it starts first', async () => {
   await using cluster = await createCluster({ size: 3 })
   const [emptied, lagging, intact] = cluster.members as Three
   await loseDisk([emptied, lagging, intact])
   await logged(emptied.start(), 'started member')
   lagging.start()
   await expect(emptied.ready()).rejects.toThrow('has already been bootstrapped')
-  // The data directory is initialized now, which must not disable the check.
+  // The bootstrap check must still fail on a restart, although the data directory is now
+  // initialized.
   await expect(emptied.restart()).rejects.toThrow('has already been bootstrapped')
   await Promise.all([intact.restart(), lagging.ready()])
   await expectAllHold([lagging, intact], 'key', DATA)
@@ -91,7 +95,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([single, ...added])
   })
 
-  test('a wiped member replaces itself once the others have a quorum', async () => {
+  test('a member that lost its data rejoins as a new member once the others have a quorum', async () => {
     await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
     const [emptied, lagging, intact] = cluster.members as Three
     await loseDisk([emptied, lagging, intact])

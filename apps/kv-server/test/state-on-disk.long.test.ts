@@ -155,7 +155,7 @@ test('a member stops and reports a corrupt file, and `repair` fixes it', async (
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
-test('repair reports a corrupt source and keeps the state on its dedicated volume', async () => {
+test('repair reports a corrupt source member, and supports a state directory on a separate volume', async () => {
   await using cluster = await startCluster()
   const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -199,7 +199,7 @@ test('with auth enabled and no peer certificates, repair requires the root passw
 })
 
 test.each(['tcp', 'grpc'])(
-  'a lagging member reuses its existing files when installing a snapshot over %s',
+  'a lagging member reuses its existing files when installing a snapshot (%s transport)',
   async (transport) => {
     const flags = ['--snapshot-catchup-entries=1', `--peer-transport=${transport}`]
     await using cluster = await startCluster({ flags })

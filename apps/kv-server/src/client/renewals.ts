@@ -3,8 +3,8 @@ import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 
 /**
- * Timings as fractions of the TTL. They leave time to try two more endpoints after a keep-alive
- * times out.
+ * Keep-alive timings, as fractions of the lease TTL. If a keep-alive times out, there is still time
+ * to try two more endpoints before the lease expires.
  */
 const RENEW_AFTER = 1 / 3
 const RETRY_AFTER = 1 / 12
@@ -27,7 +27,8 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
         etcd.leases.renew(id, { signal, timeoutMs: ttlMs * ANSWER_WITHIN }),
       ),
     )
-    // Keep the first request in flight, because every retry may time out on a slow cluster.
+    // Do not cancel the first request when retrying. On a slow cluster, it may still succeed even
+    // though every retry times out.
     const first = renewBefore(deadline, () =>
       etcd.leases.renew(id, { signal, timeoutMs: Infinity }),
     )

@@ -188,7 +188,7 @@ test('watch prints the resume revision if a value is too large to pass to the ch
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
-  test('holds the lock until signalled, or passes the token to a child and returns its exit code', async () => {
+  test('holds the lock until interrupted, or runs a command with the fencing token and returns its exit code', async () => {
     const first = start('lock /x/a --ttl 600')
     await first.printed('/x/a/')
     const second = start(
@@ -258,7 +258,7 @@ describe('lock', () => {
   })
 
   test.runIf(hasTerminals())(
-    'terminates descendants on a terminal without detaching the script from it',
+    'keeps the script attached to the terminal and still terminates its subprocesses',
     async () => {
       const script = `: </dev/tty && ${SCRIPT}`
       const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
@@ -274,7 +274,8 @@ describe('lock', () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
-    // The watchdog starts just after the child. A forwarded signal confirms that it is running.
+    // Wait until a signal is forwarded to the child. By then the watchdog process, which starts
+    // just after the child, is also running.
     holder.child.kill('SIGINT')
     await holder.printed('passed on')
     holder.child.kill('SIGKILL')
@@ -298,16 +299,19 @@ describe('lock', () => {
 test.each([
   ['lock', 'lock /x/a'],
   ['watch', 'watch a --rev REVISION'],
-])('%s and its child ignore SIGHUP without a terminal', async (_, line) => {
-  const { revision } = await server.client.put('a', '1')
-  const { child, printed } = start(
-    `${line.replace('REVISION', String(revision))} -- sh -c`,
-    'kill -HUP $PPID $$; read _; echo survived',
-  )
-  child.stdin.end('\n')
-  await printed('survived')
-  expect(child.signalCode).toBeNull()
-})
+])(
+  'the %s command and its child process ignore SIGHUP when not run on a terminal',
+  async (_, line) => {
+    const { revision } = await server.client.put('a', '1')
+    const { child, printed } = start(
+      `${line.replace('REVISION', String(revision))} -- sh -c`,
+      'kill -HUP $PPID $$; read _; echo survived',
+    )
+    child.stdin.end('\n')
+    await printed('survived')
+    expect(child.signalCode).toBeNull()
+  },
+)
 
 describe('snapshot save', () => {
   const isWhole = (bytes: Buffer): boolean =>
@@ -384,16 +388,19 @@ test('manages members, saves snapshots and reports quorum loss', { timeout: 120_
 test.each([
   ['user add root --interactive=false', 'secret \n'],
   ['user add root', 'secret \nsecret \n'],
-])('accepts a password file with a trailing space after %s', async (line, input) => {
-  await using own = await startServer({ listen: ['127.0.0.1:0'] })
-  const at = `--endpoints=${own.addresses[0]}`
-  expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })
-  expect(await run(`auth enable ${at}`)).toMatchObject({ code: 0 })
-  expect(await run(`get k --user root ${at}`, input)).toMatchObject({ code: 0 })
-  expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
-    'authentication failed',
-  )
-})
+])(
+  'logs in with a piped password that has a trailing space (user created by "%s")',
+  async (line, input) => {
+    await using own = await startServer({ listen: ['127.0.0.1:0'] })
+    const at = `--endpoints=${own.addresses[0]}`
+    expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })
+    expect(await run(`auth enable ${at}`)).toMatchObject({ code: 0 })
+    expect(await run(`get k --user root ${at}`, input)).toMatchObject({ code: 0 })
+    expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
+      'authentication failed',
+    )
+  },
+)
 
 test('status shows the leader priority, including 0, if the member reports it', async () => {
   const location = mkdtempSync(join(tmpdir(), 'coracle-test-'))

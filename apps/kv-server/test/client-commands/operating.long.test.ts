@@ -49,14 +49,17 @@ test.each([
   ['elect e', '', 'either a proposal or --listen'],
   ['elect -l e me', '', 'either a proposal or --listen'],
   ['get k --endpoints=,', '', 'must name a member'],
-])('%s with %j is a usage error, and changes nothing', async (line, input, text) => {
-  expect(await run(line, input)).toEqual({
-    code: 2,
-    stdout: '',
-    stderr: expect.stringContaining(text),
-  })
-  expect([await server.client.get('half'), await server.client.users.list()]).toEqual([null, []])
-})
+])(
+  'command "%s" with input %j fails with a usage error and changes nothing',
+  async (line, input, text) => {
+    expect(await run(line, input)).toEqual({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining(text),
+    })
+    expect([await server.client.get('half'), await server.client.users.list()]).toEqual([null, []])
+  },
+)
 
 test.each([
   ['user passwd ann --new-user-password=secret', "'--new-user-password=***', see --help"],
@@ -140,7 +143,8 @@ test('move-leader finds the leader, and an unreachable member does not affect ot
     ['endpoint status', /^Failed to get the status of endpoint/],
     ['defrag', /^Failed to defragment etcd member/],
   ] as const) {
-    // Retry, because the healthy member is subject to the same timeout as the unreachable member.
+    // Retry, because the short timeout intended for the unreachable member may also expire for the
+    // healthy member.
     const ended = await until(`${line} reaches one member`, async () => {
       const result = await runInProcess(
         toArguments(`${line} --command-timeout=300ms`, `${down},${up}`),

@@ -1,7 +1,7 @@
 /**
- * Detects changes to the etcd files that `migrate` leaves in a data directory. Members never serve
- * these files. A change means that etcd ran again or a restore job replaced them, in which case the
- * operator expects that data to be served.
+ * Detects changes to the etcd files that `migrate` leaves in a data directory. The files change if
+ * etcd runs again or a restore job replaces them. The operator would then expect the new data to be
+ * served, but Coracle never serves etcd's files.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -18,7 +18,8 @@ import { ETCD_MEMBER } from './foreign-files.ts'
 export const ETCD_FINGERPRINT = '.etcd-fingerprint'
 const ABSENT = 'absent'
 /**
- * Large enough to cover both bbolt meta pages at any page size. Every commit updates one meta page.
+ * The number of bytes to hash for the fingerprint. Covers both bbolt meta pages at any page size,
+ * so every etcd commit changes the hash.
  */
 const META_BYTES = 128 << 10
 

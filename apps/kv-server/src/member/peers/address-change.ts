@@ -9,8 +9,8 @@ import { joinPeerUrls } from './addresses.ts'
 const POLL_MS = 100
 
 /**
- * Returns the member's new address, or null if the flag is unchanged or omitted. This avoids
- * reverting an address set with `member update`.
+ * Returns the member's new peer address. Returns null if the flag is unchanged or omitted, so that
+ * a restart does not revert an address set with `member update`.
  */
 export function findNewAddress(
   { advertisePeerUrls }: Pick<ServerConfig, 'advertisePeerUrls'>,
@@ -22,8 +22,9 @@ export function findNewAddress(
 }
 
 /**
- * Resolves with true once the new address is committed, or false if the node stops first. Polling
- * is needed because `watch` reports membership changes on append, not on commit.
+ * Resolves with true once the new address is committed, or false if the node stops first. Uses
+ * polling, because `watch` reports a membership change when it is appended to the log, before it
+ * commits.
  */
 export async function hasMoved(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,

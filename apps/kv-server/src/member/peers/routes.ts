@@ -102,7 +102,8 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
   }
 
   const serve: PeerRoutes = async (request, response) => {
-    // With DNS rebinding, a web page could read the cluster ID, and then download the state.
+    // Reject browser requests. With DNS rebinding, a web page could otherwise read the cluster ID
+    // and use it to download the data.
     if (isBrowserRequest(request))
       return refuse(response, 403, 'the peer port does not serve browsers: use a client URL')
     response.setHeader(CLUSTER_HEADER, answers.clusterId)
@@ -127,8 +128,8 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
 }
 
 /**
- * Takes and sends a fresh snapshot, because an older one might end before the requester's log
- * starts.
+ * Takes a new snapshot and sends it. An older snapshot could leave a gap between its last index and
+ * the start of the requester's log.
  */
 async function answerState(
   { node, durable }: PeerRouteContext,

@@ -6,7 +6,10 @@ import { setTimeout } from 'node:timers/promises'
 const SLICE_MS = 4
 /** The pause length at full client load. It scales down linearly with the load. */
 const MAX_PAUSE_MS = 32
-/** The event-loop utilization treated as full load. I/O-bound requests never saturate the loop. */
+/**
+ * The event-loop utilization that counts as full load. It is below 1 because I/O-bound requests
+ * never saturate the event loop.
+ */
 const FULL_LOAD = 0.4
 /** The smoothing factor for the moving average of client load. */
 const WEIGHT = 1 / 4
@@ -20,8 +23,8 @@ export interface LoopClock {
 const SYSTEM: LoopClock = { times: () => performance.eventLoopUtilization(), sleep: setTimeout }
 
 /**
- * All background tasks pause together, so event-loop utilization during a pause measures client
- * load.
+ * Creates a throttle shared by all background tasks. The tasks pause at the same time, so that
+ * event-loop utilization during a pause reflects only client load.
  */
 export function createThrottle({ times, sleep }: LoopClock = SYSTEM): () =>
   | Promise<void>

@@ -35,8 +35,8 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
       if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
-      // Resume at a newer revision. Earlier pages still match, because both clusters apply the same
-      // writes.
+      // Continue the comparison at a newer revision. Earlier pages need not be compared again,
+      // because both clusters have applied the same writes since.
       const later = await fetchCommonRevision(sides)
       if (later === revision)
         throw new MigrationError(
@@ -70,7 +70,7 @@ async function comparePage(
   signal: AbortSignal,
 ): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
-  // Reads are pinned to a revision, so they need no read barrier.
+  // Serializable reads are safe here, because they specify a fixed revision.
   const request = { ...page, serializable: true }
   const found = await target.client.raw.call(
     'etcdserverpb.KV/Range',
