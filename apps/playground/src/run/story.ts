@@ -17,7 +17,7 @@ export interface Frame extends ScenarioStep {
   readonly move: string
 }
 
-interface Chapter {
+export interface Chapter {
   readonly title: string
   readonly text: string
   /** Index of the chapter's last frame. */
