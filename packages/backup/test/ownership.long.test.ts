@@ -55,7 +55,7 @@ test('a restore is ambiguous even before an idle cluster detects its clone', asy
   const staging = await newRestored({ from })
   await newAgent(staging, { to: from })
   await saved(staging)
-  // Closing writes the heartbeat for which the restore waits.
+  // The restore waits for the next heartbeat. Closing the agent writes that heartbeat.
   const progress = () => () => void runner.close()
   await expect(openBackup({ from, progress })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })

@@ -98,7 +98,7 @@ test.for([
   expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
   await client.put('db/users/1', 'newer')
   const { revision } = await client.put('db/users/2', 'row')
-  // Simulate an in-flight request that arrives while the database is closed.
+  // Simulate an in-flight request that arrives after the restore has locked the database.
   const txn = client.txn.bind(client)
   vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
     await client.put('db/jobs/1', 'late')

@@ -189,8 +189,8 @@ test('reports a corrupt full backup and falls back to replaying change files', a
 })
 
 /**
- * Writes a file that duplicates only the revisions of existing files, as an agent might after a
- * pause.
+ * Writes a change file that repeats the revisions of existing files, without their lease or auth
+ * changes. An agent might do this after a process pause.
  */
 async function writeOverlap(
   from: string,

@@ -141,7 +141,10 @@ export async function expectRestorable(client: EtcdClient, options: MomentOption
   expect(listPairs(state)).toEqual(await fetchPairs(client, state.revision))
 }
 
-/** Runs `before` ahead of every call of an archive method, until the test ends. It may wait or throw. */
+/**
+ * Calls the `before` hook ahead of each call to an archive method, until the test ends. The hook
+ * may block or throw.
+ */
 export function intercept(
   method: 'open' | 'writeAs' | 'remove',
   before: (name: string, archive: Archive) => unknown,

@@ -42,8 +42,9 @@ export interface Header {
   readonly witnesses: readonly Witness[]
   readonly usersMark: string
   /**
-   * The range of timestamps that are ambiguous because a clock moved backwards. Null if there are
-   * none. Undefined if unknown, because release 0.4 wrote to the timeline.
+   * The range of timestamps that occurred twice because a clock moved backwards, or null if there
+   * is no such range. Undefined for timelines written by release 0.4, which did not track clock
+   * changes.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
 }

@@ -11,7 +11,7 @@ import { heartbeatName, sharedMarkerName } from './names.ts'
 export interface Heartbeat {
   /** The agent's random ID. */
   readonly agent: string
-  /** The agent's election fencing token, which orders agents independently of their clocks. */
+  /** The fencing token from the agent's election. A later leader always has a higher token. */
   readonly token: number
   /** When the agent last confirmed its leadership, in Unix milliseconds. */
   readonly time: number
@@ -45,7 +45,7 @@ export async function readHeartbeat(
 }
 
 /**
- * Whether two clusters wrote to this timeline, in which case its last files mix their histories.
+ * Whether two clusters wrote to this timeline. If so, its last files may come from either cluster.
  */
 export async function isShared(
   archive: Archive,

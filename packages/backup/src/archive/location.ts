@@ -36,9 +36,9 @@ const MISTAKES: readonly (readonly [pattern: RegExp, description: string])[] = [
 ]
 
 /**
- * Release 0.4 took every location literally, so an existing archive at a mistyped location stays in
- * use. Invalid locations cause a RangeError that omits the location, since it may contain
- * credentials.
+ * Opens the store at `address`. If the address looks mistyped but already holds an archive, it is
+ * used as is, because release 0.4 accepted such addresses. An invalid address causes a RangeError.
+ * The message omits the address, which may contain credentials.
  */
 export async function openLocation(address: string, options: StoreOptions): Promise<Location> {
   const mistake = findMistake(address)
@@ -52,8 +52,8 @@ export async function openLocation(address: string, options: StoreOptions): Prom
     }
     store[Symbol.dispose]()
   }
-  // Never correct an S3 prefix, because a failed lookup on a later start would then switch
-  // archives.
+  // Never correct typos in an S3 prefix. If the check for an existing archive failed on a later
+  // start, the agent would switch to the uncorrected prefix.
   const corrected = isS3Address(address) ? address : correct(address)
   const remaining = corrected === '' ? 'is empty' : findMistake(corrected)
   if (remaining === undefined) return { store: await openStore(corrected, options), warnings: [] }

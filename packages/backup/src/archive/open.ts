@@ -17,8 +17,8 @@ export interface ArchiveOptions {
    */
   readonly scratch?: string | undefined
   /**
-   * The `AWS_` variables for an s3:// address, including an access key. Default: `process.env`, and the AWS
-   * SDK's credential providers if it has no access key.
+   * The `AWS_*` environment variables for an s3:// address. They must include an access key.
+   * Defaults to `process.env`, with a fallback to the AWS SDK's credential providers.
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
 }

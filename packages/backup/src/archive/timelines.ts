@@ -53,8 +53,8 @@ interface ClockReset {
 interface ScanOptions {
   readonly signal: AbortSignal
   /**
-   * Skips files older than the full backup recorded in the heartbeat, unless that would leave no
-   * full backup.
+   * Skips files older than the full backup named in the heartbeat file. Ignored if the remaining
+   * files include no full backup.
    */
   readonly recentOnly?: boolean
   readonly onForeign?: (name: string) => void
@@ -159,7 +159,8 @@ function extendSpans(spans: Span[], file: ArchiveFile): void {
   if (span === undefined) {
     if (file.kind === 'full') spans.push({ first: file, last: file })
   } else if (file.kind === 'changes') {
-    // A change file that straddles a full backup is listed after it, and joins the two spans.
+    // A change file can start before a full backup and end after it. Such a file connects the two
+    // revision ranges, so merge them.
     spans.length = at + 1
     span.last = file
   }

@@ -8,8 +8,9 @@ import pMap from 'p-map'
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
 
 /**
- * Runs `main` with background tasks and waits for all of them to stop. A background failure aborts
- * `main` and is rethrown, unless `main` still succeeds or fails with an unrelated error.
+ * Runs `main` concurrently with background tasks and waits for all of them to stop. If a background
+ * task fails, `main` is aborted and the task's error is thrown. If `main` succeeds anyway or fails
+ * for another reason, its own outcome takes precedence.
  */
 export async function alongside<Result>(
   others: readonly Task<never>[],

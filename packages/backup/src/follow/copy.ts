@@ -13,7 +13,10 @@ export interface Batch {
 export interface Copy {
   /** Returns the target's latest revision. */
   fetchRevision(signal: AbortSignal): Promise<number>
-  /** Returns the target's lease IDs. Omitted leases are granted again. */
+  /**
+   * Returns the IDs of the leases on the target. Source leases missing from the result are
+   * replicated again.
+   */
   fetchLeaseIds(): Promise<Iterable<bigint>>
   /** Applies a batch. Calls are sequential and revisions are contiguous. */
   apply(batch: Batch, signal: AbortSignal): Promise<void>

@@ -7,7 +7,10 @@ import { RevisionQueue } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
 import { alongside } from '../base/tasks.ts'
 
-/** Limits lease polling to a 5% duty cycle on the source. */
+/**
+ * Pause for this multiple of each lease poll's duration, so that polling takes about 5% of the
+ * time.
+ */
 const IDLE_PER_SURVEY = 20
 
 /**
@@ -67,7 +70,8 @@ export class Follower {
    * revocations. On return, the target has every revision committed before the call.
    */
   async surveyLeases(signal: AbortSignal): Promise<void> {
-    // Every cluster has revision 1, so this waits until `run` has loaded the target's leases.
+    // Wait until `run` has loaded the target's revision and leases. The revision is 0 until then,
+    // and at least 1 afterwards.
     await this.reached(1, signal)
     const begun = performance.now()
     const batch = await this.#leases.survey(signal)
@@ -92,8 +96,8 @@ export class Follower {
       await this.#serialised(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )
-      // Advance only after applying, because a migration cutover relies on this revision being
-      // replicated.
+      // Update the revision only after the batch is applied. A migration uses it to decide when
+      // cutover is safe.
       this.#advance(this.#revision + revisions.length)
       assert(revisions.at(-1)?.number === this.#revision, 'a batch has no gaps')
     }

@@ -10,8 +10,8 @@ import { fetchRevision, type Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 
 /**
- * Placeholder TTL for a lease that no longer exists at the source. Keeps it alive until its key
- * deletions are replicated.
+ * Placeholder TTL for a lease that no longer exists at the source. The target needs the lease until
+ * the deletion of its keys is replicated.
  */
 export const FORMER_TTL_SECONDS = 60
 
@@ -72,8 +72,8 @@ export class LeaseCopies {
   }
 
   /**
-   * Drops revocations of leases that gained keys during the poll, since their IDs may have been
-   * reused.
+   * Cancels the revocation of any lease that had keys attached during the poll. A client may have
+   * granted a new lease with the same ID.
    */
   withoutReused({ ended = [], ...batch }: Batch): Batch {
     return { ...batch, ended: without(ended, this.#doubtful) }

@@ -14,7 +14,8 @@ export const ANY_KEY: Uint8Array = Uint8Array.of(0)
  * applied it.
  */
 export async function fetchRevision({ client }: Source, signal?: AbortSignal): Promise<number> {
-  // Any key works. The status key attributes the request to the backup in the console's statistics.
+  // Any key would work. Reading the backup status key makes the admin console count this request as
+  // backup traffic.
   const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)

@@ -40,8 +40,8 @@ export interface Plan {
 const TXN_STEPS = 127
 const TXN_BYTES = 1 << 20
 /**
- * Only in-flight requests can still write to a closed database, so exceeding this limit indicates
- * another writer.
+ * Maximum number of restore passes. Clients are locked out during a restore, so only requests
+ * already in flight can force another pass. Exceeding the limit means that another tool is writing.
  */
 const ROUNDS = 10
 const CHANGED = 'a key has changed since the preview'
@@ -54,7 +54,7 @@ export class Writer {
   /** Number of data transactions that committed or have an unknown outcome. */
   #commits = 0
   #firstRevision: number | null = null
-  /** The database that may currently be closed. */
+  /** The database that this restore may have left locked against client requests. */
   #closed: string | null = null
 
   constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
@@ -77,8 +77,9 @@ export class Writer {
   }
 
   /**
-   * Rows and indexes do not fit in one transaction. The catalog is therefore closed first and
-   * restored last, so clients never see a partial restore, even after a crash.
+   * A database may be too large to restore in one transaction. To hide the partial state even after
+   * a crash, this locks clients out by marking the catalog as closed, and restores the catalog
+   * last.
    */
   async #putBackDatabase(database: string): Promise<void> {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
@@ -100,7 +101,7 @@ export class Writer {
     } catch (error) {
       if (this.#commits === commits && !isClosed(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
-        // If reopening also fails, the error reports that the database is still closed.
+        // If unlocking the database also fails, the thrown error says that it is still locked.
         const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
         if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
       }
@@ -111,8 +112,8 @@ export class Writer {
   }
 
   /**
-   * Sets or clears the marker that points `coracle status` to a closed catalog. Best effort, since
-   * the user may lack permission.
+   * Sets or clears the key that lets `coracle status` report a database as locked by a restore.
+   * Errors are ignored, because the user may lack permission to write the key.
    */
   async #setRestoreMarker(database: string, state: { readonly isClosed: boolean }): Promise<void> {
     const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
@@ -121,8 +122,8 @@ export class Writer {
   }
 
   /**
-   * Finds the revision at which the catalog was first closed, possibly by an earlier interrupted
-   * attempt.
+   * Finds the revision at which a restore first locked the database. That may have been an earlier,
+   * interrupted restore.
    */
   async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
     if (!previous || !isClosed(previous.value)) return revision
@@ -135,8 +136,8 @@ export class Writer {
   }
 
   /**
-   * Re-plans and applies until the database matches the backup, since clients could write until the
-   * catalog was closed.
+   * Repeatedly compares the database with the backup and writes the differences. The original plan
+   * may be stale, because clients could write until the database was locked.
    */
   async #reconcile(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
     for (let round = 0; round < ROUNDS; round++) {
@@ -146,8 +147,8 @@ export class Writer {
       const others = steps.filter((step) => step !== catalog)
       if (others.length > 0) await this.#write(others, [own])
       else {
-        // Remove the deletion markers so that open transactions cannot rely on key listings from
-        // before the restore.
+        // Transactions use deletion marker keys to validate their range reads. Removing the markers
+        // invalidates range reads made before the restore.
         const markers = {
           prefix: Buffer.from(new TablesLayout(database).deletionMarkers, 'latin1'),
         }

@@ -22,7 +22,7 @@ export function findDatabase(key: string, value: Uint8Array | undefined): string
   if (value === undefined) return null
   const database = TablesLayout.parseCatalogKey(key)
   if (database !== undefined) return parse(value) && database
-  // Every writer has a session key, which identifies databases that have no catalog.
+  // A database may have no catalog, but every client that writes to it creates a session key.
   return TablesLayout.parseSessionKey(key) ?? null
 }
 
@@ -31,8 +31,8 @@ export function isClosed(catalog: Uint8Array | undefined): boolean {
 }
 
 /**
- * Throws `PART_OF_DATABASE` if the backup contains a closed catalog, which would leave the database
- * closed permanently.
+ * Throws `PART_OF_DATABASE` if another restore had locked the database at the time of the backup.
+ * Restoring that state would lock the database permanently.
  */
 export function checkOpen(key: string, value: Uint8Array): void {
   const database = TablesLayout.parseCatalogKey(key)
@@ -48,8 +48,8 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const database = findDatabase(key, value)
   if (database === null) return
   const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
-  // Keyed and grouped jobs store state outside their queue's prefix, and the catalog does not
-  // record which queues use them.
+  // Jobs with a key or a group store state outside their queue's prefix. The catalog does not
+  // record which queues have such jobs.
   const known = features.length === 0 ? indexes : undefined
   const layout = new TablesLayout('')
   const spaces = known?.flatMap(({ table, name }) => [
@@ -57,8 +57,8 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
     layout.space(TablesLayout.indexName(table, name)),
   ])
   const part = toText(prefix.slice(database.length))
-  // The indexes of a closed or newer-format catalog are unknown, so assume that every prefix is
-  // affected.
+  // The index list is unavailable if the catalog is locked by a restore or has a newer format. In
+  // that case, assume that every prefix affects an index.
   const isConcerned = [layout.catalog, layout.fillCursors, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )

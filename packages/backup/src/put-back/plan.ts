@@ -159,7 +159,7 @@ async function compare(
   for (const name of missing) add(name)
   const steps = [...differences].flatMap(([name, step]) => {
     const database = listOuterDatabases(name).findLast((each) => databases.has(each)) ?? null
-    // Deletion markers are not data, so they are not restored.
+    // Skip deletion markers, which are internal keys used to detect transaction conflicts.
     return database && name.startsWith(new TablesLayout(database).deletionMarkers)
       ? []
       : { ...step, database }
@@ -168,8 +168,8 @@ async function compare(
 }
 
 /**
- * Checks the timeline against the cluster. While the agent is down, the archive alone cannot
- * distinguish a clone from a replacement.
+ * Checks that the selected timeline belongs to this cluster. A newer timeline may have been written
+ * by a clone, which the archive alone cannot show while the backup agent is down.
  */
 async function checkTimeline(
   client: EtcdClient,
@@ -177,7 +177,7 @@ async function checkTimeline(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   if (presumedEnded.length === 0) return
-  // An in-place restore must work with permissions for only the restored prefix.
+  // Ignore a permission error, because the user may have access only to the prefix being restored.
   const found = await fetchStatus(client, { signal }).catch(nullIf(Code.PERMISSION_DENIED))
   const own = found?.status?.timeline
   if (own && presumedEnded.includes(own))

@@ -1,7 +1,10 @@
 /** Strips compacted history from a restored state. */
 import type { KvContents } from '@coracle/kv-state-machine'
 
-/** Enough for about two million short keys. Further keys keep their history, which only wastes space. */
+/**
+ * Memory limit for the key index, enough for about two million short keys. Keys that do not fit
+ * keep their obsolete history, which wastes space but is harmless.
+ */
 const MAX_INDEX_BYTES = 192 << 20
 const ENTRY_OVERHEAD_BYTES = 64
 
@@ -31,7 +34,8 @@ async function findObsolete(contents: KvContents, maxIndexBytes: number): Promis
   const latest = new Map<string, number>()
   let position = -1
   let indexBytes = 0
-  // Never reset: a key with a skipped change must also keep its later tombstone.
+  // This flag is never reset. If a put is kept because the index was full, the later deletion of
+  // that key must be kept too.
   let isFull = false
   for await (const batch of contents.changes())
     for (const { kv, isDeletion } of batch) {

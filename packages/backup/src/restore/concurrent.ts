@@ -15,8 +15,8 @@ export function findConcurrent(timelines: readonly Timeline[]): readonly Timelin
 }
 
 /**
- * Like {@link findConcurrent}, but waits for older heartbeats to be renewed or expire. Until then,
- * an idle cluster is indistinguishable from a destroyed cluster.
+ * Like {@link findConcurrent}, but first waits until each older timeline's heartbeat is renewed or
+ * expires. That shows whether its cluster is merely idle or no longer exists.
  */
 export async function resolveConcurrent(
   { archive, signal, progress }: Reader,

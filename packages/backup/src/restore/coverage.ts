@@ -2,13 +2,16 @@
 import { parseTime } from '../archive/names.ts'
 import type { Listing, Timeline } from '../archive/timelines.ts'
 
-/** The timeline has every write from before this time, provided that its files are intact. */
+/** Returns the time up to which all writes are backed up, assuming that the files are intact. */
 export function coveredUntil({ heartbeat, last }: Timeline): number {
   const isComplete = heartbeat !== null && heartbeat.revision <= last.revision
   return Math.max(last.time, isComplete ? heartbeat.savedUntil : 0)
 }
 
-/** Detects missing files at the end of a timeline. Only the heartbeat refers to them. */
+/**
+ * Detects missing files at the end of a timeline by comparing the last file with the revision
+ * recorded in the heartbeat.
+ */
 export function describeLostTail({ name, heartbeat, last }: Timeline): readonly string[] {
   if (heartbeat === null || heartbeat.revision <= last.revision) return []
   return [

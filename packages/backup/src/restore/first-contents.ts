@@ -36,8 +36,8 @@ export function findSafeRevision(timelines: readonly Timeline[]): number {
 }
 
 /**
- * Appends a status write that records the parent timeline and makes the next agent start a new
- * timeline.
+ * Updates the backup status key to record which timeline was restored. The next backup agent then
+ * starts a new timeline.
  */
 export function markRestored(saved: KvContents, moment: Moment, lineage: string): KvContents {
   const status: BackupStatus = {

@@ -167,7 +167,7 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
     if (before?.last.revision === file.revision) before.last = last
     else spans.push({ first: toMoment(file), last })
   }
-  // Replay stops at the first break in the chain, so check the remaining files separately.
+  // Replay stops at the first missing or corrupt file, so verify the remaining files separately.
   const { archive, signal } = reader
   for await (const files of inBatches(
     archive.listFiles(timeline.name, { kind: 'changes', signal }),

@@ -37,9 +37,9 @@ export class LeaseAuthState {
   }
 
   /**
-   * Applies the lease and auth changes of a record ending at `revision`. An overlapping file may
-   * already have advanced the state, so leases with newer keys are kept in case their IDs were
-   * reused.
+   * Applies the lease and auth changes of a record that ends at `revision`. Later revisions may
+   * already have been replayed from an overlapping file. A lease used by those revisions is not
+   * revoked, because its ID may have been reused.
    */
   applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
     const end = (id: bigint): void => {
@@ -58,8 +58,8 @@ export class LeaseAuthState {
 }
 
 /**
- * A full backup may have newer auth state than a record at the same revision. Enabling auth is the
- * only change that does not increment the auth revision.
+ * Whether auth state `a` is older than `b`. Comparing auth revisions is not enough, because
+ * enabling authentication does not increment the auth revision.
  */
 function isBefore(a: AuthState, b: AuthState): boolean {
   return a.revision < b.revision || (a.revision === b.revision && !a.enabled)

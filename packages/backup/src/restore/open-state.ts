@@ -126,9 +126,7 @@ async function findBase(reader: Reader, timeline: Timeline, target: Target): Pro
   return await findFull(reader, complete ?? timeline, target)
 }
 
-/**
- * Finds the newest intact full backup. Corrupt backups are bypassed by replaying more change files.
- */
+/** Finds the newest intact full backup before the target, skipping corrupt backups. */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   const damage: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {

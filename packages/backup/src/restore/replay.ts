@@ -26,7 +26,10 @@ export interface Piece extends Pick<FileMetadata, 'after' | 'revision'> {
   readonly body: Buffer
 }
 
-/** Files are listed by their last revision, so an overlapping file can follow files that start later. */
+/**
+ * How many files to examine beyond the target. Files are sorted by their last revision, so a file
+ * that starts before the target can appear late in the listing.
+ */
 const LOOKAHEAD_FILES = 500
 const EVENT = codecOf('mvccpb.Event')
 
@@ -36,7 +39,7 @@ export class Replay {
   time: number
   /** True if the agent was lagging, so the next revision may also predate the target time. */
   isApproximate = false
-  /** All file errors, including errors that overlapping files compensated for. */
+  /** All file errors, even if the affected revisions were recovered from other files. */
   readonly damage: BackupError[] = []
   readonly #timeline: Timeline
   readonly #full: ArchiveFile
@@ -135,8 +138,8 @@ export class Replay {
   #applyRecord(record: ChangeRecord, position: number): void {
     const { revision, time } = this.#target
     if (record.time > time) {
-      // Ignore late records for a revision already in the full backup, since they do not date the
-      // next revision.
+      // Skip this record if the full backup already contains its revision. Its timestamp does not
+      // indicate when the next revision was written.
       if (position === this.revision && record.events.length > 0) return
       this.isApproximate = record.since < time
       this.#end = 'target'
@@ -154,8 +157,8 @@ export class Replay {
   }
 
   /**
-   * Two agents can overlap briefly. Fails if their files conflict, because the correct version
-   * cannot be determined.
+   * Checks that files covering the same revisions have the same events. Such files exist when two
+   * agents are briefly active at once. A mismatch is an error, because either file could be wrong.
    */
   #compareOverlap(file: ArchiveFile, records: readonly ChangeRecord[], nextAfter: number): void {
     if (file.after >= this.revision && file.revision <= nextAfter) return
@@ -174,8 +177,8 @@ export class Replay {
   }
 
   /**
-   * Records an unusable file. Overlapping files may supply its revisions, but a file with only
-   * lease or auth changes is irreplaceable.
+   * Records a missing or corrupt file. Its revisions may be recoverable from overlapping files. A
+   * file that holds only lease or auth changes cannot be recovered that way.
    */
   #lose(file: FileMetadata, damage: BackupError): void {
     this.damage.push(damage)
@@ -184,8 +187,8 @@ export class Replay {
   }
 
   /**
-   * Identifies missing files from the `previous` headers after a break. A compaction gap has no
-   * missing file.
+   * Finds the names of missing files from the `previous` field in the headers of later files. If a
+   * gap was caused by compaction, no file is reported.
    */
   async #nameMissing({ archive, signal }: Reader): Promise<void> {
     for (const files of [this.#changes, this.#fulls]) {

@@ -6,8 +6,8 @@ import type { Reader } from './files.ts'
 import type { Target } from './target.ts'
 
 /**
- * One listing page covers roughly this many revisions or more, so searching further saves no
- * requests.
+ * The binary search stops at a range of this many revisions, which fits in about one page of a
+ * listing.
  */
 const STEP_REVISIONS = 1_000
 
@@ -50,8 +50,8 @@ export async function seekFile(
 }
 
 /**
- * Whether this timestamp is known to be unaffected by backward clock jumps, as binary search
- * requires.
+ * Whether this timestamp is known to have occurred only once. Binary search by time is unreliable
+ * if the clock moved backwards.
  */
 async function isTimeUnique(
   { archive, signal }: Reader,

@@ -1,4 +1,7 @@
-/** Keeps the latest state restorable: verifies the chain, and replaces it when it is broken or too long. */
+/**
+ * Verifies the backup chain (the latest full backup and the change files after it). Schedules a new
+ * full backup when the chain is broken or too long.
+ */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { describe, isUnreadable } from '../base/error.ts'
@@ -8,14 +11,14 @@ import { Chain } from './chain.ts'
 import type { AgentContext } from './options.ts'
 import type { Problems } from './problems.ts'
 
-/** Minimum change volume that triggers a full backup. Smaller volumes replay quickly anyway. */
+/** Change files must total at least this many bytes before their size triggers a full backup. */
 const LEAST_CHANGE_BYTES = 32 << 20
 const VERIFYING = 'verifying the archive'
 
 export class ChainManager {
   /** Null while the latest state cannot be restored. */
   chain: Chain | null
-  /** Why the chain was abandoned. Cleared when a new chain starts. */
+  /** Why the backup chain cannot be restored. Cleared by the next full backup. */
   damage: string | null = null
   /** The last time at which the archive was known to be restorable. */
   intactTime: number
@@ -47,7 +50,10 @@ export class ChainManager {
     this.#requestedRevision = Math.max(this.#requestedRevision, revision)
   }
 
-  /** Age and size are considered only after a change file, so an idle cluster gets no full backups. */
+  /**
+   * Waits until a full backup is due. The age and size limits apply only once a change file has
+   * been written, so an idle cluster is not backed up repeatedly.
+   */
   async untilFullIsDue(signal: AbortSignal): Promise<void> {
     const { fullIntervalMs, now } = this.#runner
     for (let hasChanged = false; this.chain !== null; hasChanged = true) {
@@ -72,7 +78,8 @@ export class ChainManager {
   async keepVerifying(problems: Problems, signal: AbortSignal): Promise<never> {
     const verify: Task<void> = () => this.#verify(signal)
     for (;;) {
-      // Downloading a full backup of unknown size may legitimately take a long time.
+      // Skip stall detection if the expected size is unknown, because verification then downloads
+      // the entire full backup.
       const task = this.chain?.isSizeKnown ? problems.watch(VERIFYING, verify) : verify
       await problems.persist(VERIFYING, signal, task)
       await sleep(this.#runner.verifyIntervalMs, signal)

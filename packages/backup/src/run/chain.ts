@@ -67,8 +67,8 @@ export class Chain {
     let bytes = 0
     for (const file of this.#changes.slice(this.#nextRead, this.#nextRead + limit.files)) {
       const { previous } = await this.#archive.verify(file.name, signal)
-      // A lost file with only lease or auth changes leaves no revision gap, so check the `previous`
-      // link.
+      // Check that the preceding file exists. If it held only lease or auth changes, its loss would
+      // not show as a gap in the revisions.
       if (previous !== null && this.#isLost(previous)) throw damaged(previous, 'is missing')
       this.#nextRead++
       bytes += file.bytes

@@ -80,8 +80,9 @@ export async function compareHistory(
     if (isContradicted) return 'diverged'
   }
   if ((await read(BACKUP_KEYS.status, revision)) !== 'compacted') return 'continues'
-  // A watch can start at the compaction revision, but older etcd versions omit its deletions. This
-  // is safe if that revision is a status write, as it is on an idle cluster.
+  // If a watch starts exactly at the compaction revision, older etcd versions omit that revision's
+  // deletions. Resuming is still safe if the revision only updated the backup status key, as is
+  // usual on an idle cluster.
   const next = await read(BACKUP_KEYS.status, revision + 1)
   return next !== 'compacted' && next?.modRevision === revision + 1 ? 'continues' : 'compacted'
 }

@@ -28,7 +28,7 @@ export class Journal {
   /** The last buffered revision and the set of live leases. */
   revision: number
   readonly leases: Set<bigint> = new Set()
-  /** The last file. The archive has every write from before `savedUntil`. */
+  /** The most recently saved file. All writes made before `savedUntil` are in the archive. */
   last: StartPoint['last']
   savedUntil: number
   readonly #runner: AgentContext
@@ -39,15 +39,21 @@ export class Journal {
   #bytes = 0
   #time = 0
   /**
-   * Whether a flush is needed. Status writes alone do not count, because each flush causes another
-   * status write.
+   * Whether a flush is needed. Updates of the backup status key do not set this flag. Every flush
+   * updates that key, so flushing would never stop.
    */
   #isDirty = false
   #sealed: Sealed | null = null
   #saving: Promise<unknown> = Promise.resolve()
-  /** Set while replication lags: when it was last up to date, and when it was last blocked. */
+  /**
+   * Null unless replication is lagging. `since` is when replication was last up to date, and
+   * `until` is when it was last blocked.
+   */
   #lag: { readonly since: number; readonly until: number } | null
-  /** The last confirmed time and the deadline for the next confirmation. */
+  /**
+   * All writes made before `time` have been received. The next `confirm` call is due by
+   * `overdueAt`.
+   */
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
@@ -177,15 +183,17 @@ export class Journal {
     return { since: this.#lag?.since ?? time, time }
   }
 
-  /** A paused process or a stalled connection delivers old writes without any error. */
+  /**
+   * Detects replication lag that raises no error, such as after a process pause or a network stall.
+   */
   #noteStall(now: number): void {
     const { time, overdueAt } = this.#confirmed
     if (now > overdueAt) this.#lag = { since: this.#lag?.since ?? time, until: now }
   }
 
   /**
-   * Keeps the latest status write as the first sample, because it reveals a restore even after
-   * compaction.
+   * Samples a write, to detect later whether the cluster was restored. The latest write to the
+   * status key is always the first sample, because compaction does not remove it.
    */
   #witness(revision: Revision): void {
     const event = revision.events.at(-1)
@@ -201,8 +209,8 @@ export class Journal {
 }
 
 /**
- * Matches status updates only. Deleting the status counts as a real change, so that the key is
- * rewritten.
+ * Whether the revision only updates the backup status key. Returns false for a deletion, so that
+ * the agent recreates the key.
  */
 function isOfStatus({ events: [event, other] }: Revision): boolean {
   if (other !== undefined || event?.type === Event_EventType.DELETE) return false

@@ -59,8 +59,8 @@ export class Ownership {
       throw new HistoryError('shared')
     }
     const claimedAtMs = this.#claimedAtMs ?? performance.now()
-    // Delay shortening the retention until a conflict would have been detected, in case this
-    // cluster is a clone.
+    // Do not shorten the stored retention period immediately. This cluster may be a clone, and
+    // detecting the original cluster takes time.
     const isOwner =
       storedMs <= this.#runner.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
@@ -92,8 +92,8 @@ export class Ownership {
   }
 
   /**
-   * Detects a heartbeat from another cluster. While this agent is leader, each previous agent can
-   * write at most one delayed heartbeat.
+   * Whether another cluster wrote the stored heartbeat. One unexpected heartbeat per previous agent
+   * is tolerated, because it may have been in flight during failover.
    */
   #isForeign(stored: Heartbeat): boolean {
     if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false

@@ -29,9 +29,9 @@ export class Problems {
   }
 
   /**
-   * Retries a task until it succeeds or the history diverges or is compacted. `what` labels the
-   * task in messages, such as `saving changes`. The backoff is capped at `intervals` backup
-   * intervals.
+   * Retries a task until it succeeds. Gives up if the cluster's history has diverged or was
+   * compacted. `what` names the task in log messages. `intervals` is the maximum backoff, as a
+   * multiple of the backup interval.
    */
   async persist<Result>(
     what: string,

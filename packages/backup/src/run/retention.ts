@@ -20,11 +20,11 @@ export function logRetention({ keepMs, log }: AgentContext): void {
 }
 
 /**
- * Applies each timeline's stored retention, or this agent's if it is longer. Skips timelines with
- * no stored retention.
+ * Deletes expired files. Each timeline uses its stored retention period or this agent's, whichever
+ * is longer. Timelines with no stored period are skipped.
  *
- * The cutoff is relative to the previous full backup, so neither a forward clock jump nor a new
- * full backup deletes files that a running restore needs.
+ * Age is measured from the previous full backup rather than from now. This protects against forward
+ * clock jumps, and keeps the files that a running restore needs.
  */
 export async function removeExpired(
   { archive, keepMs: ownMs, now }: AgentContext,
@@ -41,8 +41,8 @@ export async function removeExpired(
 }
 
 /**
- * Yields batches of files older than the base backup for the cutoff time. A timeline's latest state
- * therefore never expires.
+ * Yields batches of expired files. Keeps the last full backup before the cutoff and all later
+ * files, so the latest state can always be restored.
  */
 export async function* findExpired(
   archive: Pick<Archive, 'listFiles' | 'verify'>,
@@ -52,8 +52,8 @@ export async function* findExpired(
 ): AsyncGenerator<readonly ArchiveFile[]> {
   const fulls: ArchiveFile[] = []
   for await (const file of archive.listFiles(timeline, { signal })) {
-    // Stop at the first recent file, since later files are newer regardless of their timestamps.
-    // Ignore future timestamps.
+    // Stop at the first file newer than the cutoff, because all following files were written after
+    // it. Timestamps in the future are clock errors and do not count.
     if (file.time > cutoff && file.time <= now) break
     if (file.kind === 'full') fulls.push(file)
   }
@@ -73,8 +73,8 @@ export async function* findExpired(
 }
 
 /**
- * Prefers the newest intact full backup, because bypassing a corrupt backup requires the older
- * files.
+ * Finds the newest full backup that is intact. If a newer backup is corrupt, a restore still needs
+ * the older files.
  */
 async function findBase(
   archive: Pick<Archive, 'verify'>,

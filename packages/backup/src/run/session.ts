@@ -1,6 +1,6 @@
 /**
- * The active agent's backup session. It lasts until leadership is lost or the cluster's history is
- * interrupted.
+ * The active agent's backup session. It ends when the agent loses leadership, the cluster is
+ * restored, or revisions are compacted before they are backed up.
  */
 import { EventEmitter, once } from 'node:events'
 import { type ArchiveFile, parseTime } from '../archive/names.ts'
@@ -23,12 +23,15 @@ import { fetchUsersMark } from './users.ts'
 const SAVING = 'saving changes'
 const FOLLOWING = 'following the cluster'
 /**
- * Batching delay, which can make a write's recorded time late by this much. Skipped while there is
- * a backlog.
+ * How long to wait for more writes to batch, unless there is a backlog. A write's recorded
+ * timestamp can be late by this much.
  */
 const GATHER_MS = 50
 const BACKLOG_BYTES = 256 << 10
-/** Limits snapshots triggered by auth changes to a 5% duty cycle. */
+/**
+ * An auth change requires a snapshot. Pause for this multiple of its duration, so that snapshots
+ * take about 5% of the time.
+ */
 const IDLE_PER_SNAPSHOT = 20
 /**
  * Long backoff for snapshots, which can repeatedly fail near completion, for example if `scratch`
@@ -44,7 +47,7 @@ const SLOW_LINK_MS = 1_000
 const LOCAL = { serializable: true, metadata: { hasleader: 'false' } }
 /** Timeout for the final heartbeat. Archive latency can be much higher than cluster latency. */
 const RELEASE_MS = 3_000
-/** If a lease listing is this much later than expected, the agent has stalled. */
+/** The agent is considered stalled if its periodic lease poll is overdue by this long. */
 const STALL_MS = 5_000
 
 /**
@@ -86,9 +89,9 @@ export class Session {
   }
 
   /**
-   * Runs until `leading` aborts or the history is interrupted. Then flushes buffered changes, which
-   * may be the only surviving copy, until `cutOff` aborts. Returns whether the cluster still had a
-   * quorum.
+   * Runs until `leading` aborts or the cluster's history can no longer be followed. Buffered
+   * changes may be the only surviving copy, so they are then flushed. `cutOff` aborts that flush.
+   * Returns whether the cluster still had a quorum.
    */
   async run(leading: AbortSignal, cutOff: AbortSignal): Promise<boolean> {
     // Replicate changes during the upload, because they could be compacted before it finishes.
@@ -195,8 +198,8 @@ export class Session {
   }
 
   /**
-   * Buffers a batch, then pauses briefly to coalesce writes. One record per write would cost as
-   * much as the write itself.
+   * Buffers a batch, then pauses briefly so that the next batch is larger. Recording each write
+   * separately would be too expensive.
    */
   async #take(batch: Batch, signal: AbortSignal): Promise<void> {
     for (const {
@@ -290,8 +293,8 @@ export class Session {
   }
 
   /**
-   * Returns the start time of a successor's timeline, or Infinity. Files written after that would
-   * look like a cluster conflict.
+   * Returns the time at which another agent started a newer timeline, or Infinity. This session
+   * must not write later files, or two clusters would appear to share the archive.
    */
   async #fetchEndTime(signal: AbortSignal, hasQuorum: boolean): Promise<number> {
     let endTime = Infinity
@@ -316,7 +319,8 @@ export class Session {
     keeper.requestFull(request?.modRevision ?? 0)
     for (;;) {
       await keeper.untilFullIsDue(signal)
-      // Skip retention after a repair, because older files may be the only intact copies.
+      // Do not delete old files when replacing a corrupt backup, because they may be the only
+      // intact copies.
       const previous = keeper.chain?.full
       await keeper.replace(() => this.#saveFull(signal))
       if (previous !== undefined) this.#housekeeping.expire(previous)

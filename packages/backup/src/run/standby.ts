@@ -14,8 +14,8 @@ import { fetchStatus } from './status.ts'
 const WARNINGS = 'warnings'
 const MAX_WARNINGS = 10
 /**
- * A wiped archive looks the same as an unshared archive, so give the active agent time to repair
- * it.
+ * Number of failed checks before warning that the agents do not share an archive. The files may
+ * just have been deleted, in which case the active agent needs time to write a new backup.
  */
 const MISSES_BEFORE_WARNING = 4
 
@@ -32,8 +32,8 @@ export class Standby {
   readonly #runner: AgentContext
   #misses = 0
   /**
-   * Token of the agent that was failing in the previous check while this standby had archive
-   * access.
+   * The active agent's fencing token, if the previous check found that agent failing although this
+   * standby could access the archive.
    */
   #suspect: number | undefined
   #warning: { readonly end: AbortController; readonly ended: Promise<void> } | null = null
@@ -69,9 +69,9 @@ export class Standby {
   }
 
   /**
-   * The standby initiates failover, because only it can confirm its own archive access. If the
-   * archive is down for all agents, the active agent must keep running so that its buffered changes
-   * survive compaction.
+   * Takes over from a failing agent. The standby makes this decision after confirming that it can
+   * access the archive. The active agent does not resign by itself, because during a general outage
+   * its buffer may hold the only copy of compacted revisions.
    */
   async #takeOver({ failingAgent, problem }: BackupStatus, signal: AbortSignal): Promise<void> {
     const { client, log } = this.#runner

@@ -62,7 +62,8 @@ export async function begin(
   const header = await readLastHeader(runner, last, signal)
   const verdict = header && (await compareHistory(client, { ...header, ...last }, signal))
   const origin = header?.origin ?? (await readOrigin(archive, timeline, signal))
-  // A cluster whose status was deleted is identified by its history.
+  // If the backup status key was deleted, take the cluster's identity from the archive, provided
+  // that their histories match.
   const lineage = status.lineage ?? (verdict === 'diverged' ? null : header?.origin.lineage) ?? null
   if (lineage === null && header === null)
     throw new BackupError(
@@ -87,8 +88,8 @@ export async function begin(
 }
 
 /**
- * Returns the updated gap time: now if the saved timeline is missing from the archive, otherwise
- * unchanged.
+ * Returns the time of the latest gap in the backup. That is the current time if this cluster's
+ * timeline has disappeared from the archive.
  */
 function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
   const { archive, log, now } = runner
@@ -129,8 +130,8 @@ async function readLastHeader(
 }
 
 /**
- * Detects a recovered cluster, which shares its ID and history with an original that may still be
- * running.
+ * Returns false for a cluster created by disaster recovery. Such a cluster has the same ID and
+ * history as the original, which may still be running.
  */
 async function isSameCluster(
   { client, agent, now }: AgentContext,
@@ -145,8 +146,8 @@ async function isSameCluster(
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
   if (verdict === 'continues') return true
-  // A revision bump looks like a compaction, but a compaction gap cannot occur while another agent
-  // is keeping up.
+  // If another agent is still writing heartbeats, the original cluster is alive. The skipped
+  // revisions then result from a recovery, not from compaction.
   if (heartbeat?.agent !== agent && remainingMs(heartbeat, now()) > 0) return false
   return (await fetchPosition(client, signal)).revision - last.revision < RESTORE_JUMP
 }
@@ -199,8 +200,8 @@ async function bridgeGap(
 }
 
 /**
- * Stores the lineage in the cluster before writing files, or the next agent would attribute them to
- * another cluster.
+ * Starts a new timeline. The ID that links the cluster to its archive (`lineage`) is stored in the
+ * cluster first. Otherwise the next agent could mistake the files for another cluster's.
  */
 async function beginTimeline(
   runner: AgentContext,

@@ -22,8 +22,8 @@ export async function fetchStatus(
 }
 
 /**
- * Writes a marker and waits until it is backed up. The current revision may be a status write,
- * which never triggers a flush.
+ * Writes a marker key and waits until it is backed up. Waiting for the current revision instead
+ * could hang, because an update of the status key alone is never flushed.
  */
 export async function untilSaved(
   { client }: AgentContext,
@@ -64,8 +64,9 @@ export class StatusKey {
   }
 
   /**
-   * Writes the status, recreating the key if it was deleted. Rejects with a HistoryError if the
-   * cluster was restored since `read`, preserving that evidence for the next session.
+   * Writes the status key, recreating it if it was deleted. If the cluster was restored since
+   * `read`, rejects with a HistoryError and leaves the key unchanged, so that the next session also
+   * detects the restore.
    */
   async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
     const modRevision = await this.#checkHistory(signal)

@@ -62,7 +62,8 @@ function resolveCredentials(
   ].map((name) => readVariable(variables, name))
   if (accessKeyId && secretAccessKey)
     return { credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } }
-  // The chain reads only process.env, so it could select a different identity than `env` describes.
+  // The SDK's provider chain reads only `process.env`, so it could pick the wrong identity if the
+  // caller passed custom variables.
   const isAmbient = variables === process.env
   if (isAmbient && !accessKeyId && !secretAccessKey) return {}
   throw new BackupError(

@@ -37,8 +37,9 @@ export async function s3Store(
 }
 
 /**
- * Node sees no progress within a single TLS write, so a slow upload of one buffer would time out. The body
- * becomes a stream only in the last step of each attempt, because the SDK neither signs nor retries streams.
+ * Sends request bodies in small chunks. Node does not reset the idle timer during a single TLS
+ * write, so a slow upload of one large buffer would time out. The SDK cannot sign or retry streams,
+ * so the body is converted just before it is sent.
  */
 function streamRequestBodies(client: Library.S3): void {
   client.middlewareStack.add(

@@ -3,7 +3,10 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { readFully } from '@coracle/storage-file'
 import { spool } from '../base/spool.ts'
 
-/** More than a day of change files, so routine listings do not use the scratch directory. */
+/**
+ * Number of names sorted in memory at a time. This exceeds a day's worth of files, so routine
+ * listings need no temporary file.
+ */
 const RUN_NAMES = 20_000
 /** The merge holds one block of each run in memory. */
 const BLOCK_NAMES = 128
@@ -15,7 +18,10 @@ interface Block {
   readonly bytes: number
 }
 
-/** Most callers stop early, so the first names are selected in memory before the rest is listed again. */
+/**
+ * Yields names in sorted order. Most callers stop early, so the first batch is selected in memory.
+ * The remaining names are listed and sorted only if needed.
+ */
 export async function* sortNames(
   list: (after?: string) => AsyncIterable<string>,
   scratch: string,

@@ -12,7 +12,7 @@ export interface ListOptions {
   readonly prefix?: string
   /** Exclusive lower bound. */
   readonly after?: string
-  /** S3 cannot filter by suffix, so this saves no requests there. */
+  /** Lists only names with this suffix. For S3, the filter is applied on the client. */
   readonly suffix?: string
   /** Skips sorting, so that results arrive before the entire directory is read. */
   readonly unordered?: boolean
