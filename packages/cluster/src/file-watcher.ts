@@ -9,7 +9,7 @@ import { stat } from 'node:fs/promises'
 export interface ReloadOptions {
   /** Reads and applies the files. After a failure, it is retried at every poll. */
   readonly reload: () => Promise<void>
-  /** Receives the first failure for each version of the files. */
+  /** Called when a reload fails, at most once per change to the files. */
   readonly onError: (error: unknown) => void
   /** Polling interval. Default 1,000. */
   readonly intervalMs?: number
@@ -21,8 +21,9 @@ export interface FileWatcher {
 }
 
 /**
- * Call this before the files are first read, so that no change is missed. It polls, because
- * `fs.watch` misses the swapped symbolic link with which Kubernetes updates a mounted secret.
+ * Watches files for changes. Call it before first reading the files, so that no change is missed.
+ * It uses polling because Kubernetes updates mounted secrets by swapping a symlink, which
+ * `fs.watch` does not detect.
  */
 export async function fileWatcher(files: readonly string[]): Promise<FileWatcher> {
   let loaded = await versionOf(files)

@@ -57,15 +57,15 @@ export interface ClusterOptions
    */
   readonly name?: string
   /**
-   * Desired number of voters. The voter count changes only if it is outside the range configured on
-   * the running members, and this option never shrinks it below 3. With `founders`, defaults to 3
-   * or the number of initial members, whichever is greater. Otherwise there is no default; if no
-   * member sets a value, the cluster grows to 3 voters.
+   * Desired number of voters. If running members set different values, any count between the lowest
+   * and the highest is left unchanged. This option never reduces the count below 3. With
+   * `founders`, the default is 3 or the number of initial members, whichever is greater. Otherwise
+   * there is no default. If no member sets a value, the cluster grows to 3 voters.
    */
   readonly voters?: number
   /**
-   * Whether this member replaces a non-preferred voter. Defaults to true for members listed in
-   * `founders`.
+   * Whether this member has priority as a voter. A preferred learner is promoted in place of a
+   * voter that is not preferred. Defaults to true for members listed in `founders`.
    */
   readonly preferred?: boolean
   /**
@@ -225,8 +225,8 @@ export function resolveSettings(options: ClusterOptions): Settings {
     isPreferred: options.preferred ?? founders.includes(address),
     zone,
     waitForMajority: options.waitForMajority ?? true,
-    // As in `startNode`, off by default with a custom environment, where `close` would hang unless
-    // time advances.
+    // As in `startNode`, leadership transfer is off by default with a custom environment. With a
+    // simulated clock, `close` would hang until time is advanced.
     handOver: options.handOver ?? options.environment === undefined,
     lockTimeoutMs,
     ...timeouts,

@@ -14,8 +14,8 @@ import { start, virtualNetwork } from './support.ts'
 const founders = ['a', 'b']
 
 /**
- * Starts member a with a stub b that reports empty storage. Returns a function that queries a's
- * state.
+ * Starts member `a` and a stub member `b` that reports empty storage. Returns a function that
+ * queries the state of `a`.
  */
 function startFirstFounder(
   nextId: (requestType: string) => string,
@@ -33,7 +33,8 @@ function startFirstFounder(
 }
 
 test('bootstrap restarts if a member ID changes between rounds', async () => {
-  // Count only second rounds, because the first round repeats during the bootstrap delay.
+  // Bootstrap takes two rounds of requests. Count only the second, because the first is repeated
+  // throughout the bootstrap delay.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
     if (type === 'found' && ++secondRounds === 1) return 'second'

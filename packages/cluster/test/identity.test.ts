@@ -21,7 +21,7 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** Returns the wait reason for member a of cluster 1 when it starts at `address`. */
+/** Returns why member `a` of cluster 1 must wait when it starts at `address`. */
 const awaited = (address: string, replies: Record<string, Reply>) =>
   awaitedByReturning({
     self: { id: 'a1', address },
@@ -85,7 +85,8 @@ test('contacts from two different clusters are reported and block joining', asyn
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
-  // b has different contacts, so it treats a as part of an unrelated deployment.
+  // Member `b` is configured with different peers, so it treats member `a` as part of an unrelated
+  // deployment.
   await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
   await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
   expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])

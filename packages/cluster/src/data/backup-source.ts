@@ -7,7 +7,10 @@ import { findPacking, HEAD_BYTES } from './backup-kinds.ts'
 /** The bytes of a backup, such as `createReadStream(path)`. They may be compressed with gzip. */
 export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
-/** Backup jobs may compress a file twice. The limit guards against self-containing archives. */
+/**
+ * Maximum number of nested gzip layers. Backup jobs may compress a file twice, but a crafted file
+ * could decompress to itself forever.
+ */
 const MAX_LAYERS = 3
 
 /**

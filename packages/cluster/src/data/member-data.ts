@@ -130,9 +130,9 @@ export class MemberData {
   }
 
   /**
-   * The last log position before a forced recovery, or null if the current membership was not
-   * written by a recovery. Only a recovery starts a term with a membership entry; a leader starts
-   * with a no-op entry (§8).
+   * The last log position before a forced recovery, or null if the current membership does not come
+   * from a recovery. A recovery is recognised by a term that starts with a membership entry,
+   * whereas an elected leader starts with a no-op entry (§8).
    */
   get recoveredAt(): Position | null {
     const { termRuns, compacted } = this.#stored

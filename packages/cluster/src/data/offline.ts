@@ -190,8 +190,8 @@ function notEmpty(): RaftError {
 }
 
 /**
- * With no recorded address, the restored member waits for its contacts like a formerly standalone
- * member.
+ * The snapshot records no address for the member. At startup, it is therefore treated like a
+ * standalone member that is forming a cluster, and waits for its configured peers.
  */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])

@@ -9,20 +9,23 @@ import { checkInteger } from '@coracle/raft-core/checks'
 
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000
-/** One million per second, which reaches 2^53 in the year 2310. */
+/**
+ * Clock-derived terms and revisions grow by one million per second, and stay below 2^53 until 2310.
+ */
 const COUNTS_PER_MS = 1_000
 /** Fallback increment if the clock is unavailable or behind. */
 const STEP = 1_000_000_000
 /**
- * Lua clients round numbers from 10^14, so the revision clock slows down on 1 July 2027. Until then it equals
- * the clock of earlier releases, which leaves time to upgrade.
+ * From this date (1 July 2027), clock-derived revisions grow more slowly, because Lua clients lose
+ * precision at 10^14. Until then the rate matches earlier releases, which gives users time to
+ * upgrade.
  */
 const SLOWDOWN_MS = 1_814_400_000_000
-/** 20,000 a second, which reaches 10^14 in 2061. */
+/** At 20,000 per second, clock-derived revisions stay below 10^14 until 2061. */
 const SLOW_COUNTS_PER_MS = 20
 /**
- * Exceeds what repeated `STEP` increments can add, so a revision this far ahead must come from the
- * fast clock.
+ * A revision that exceeds the clock-derived value by this much must have been computed at the old,
+ * faster rate. Repeated `STEP` increments would not add up to this.
  */
 const MAX_LEAD = 100 * STEP
 
@@ -37,8 +40,9 @@ export function raise(last: number, bump: number | undefined, environment: Envir
 }
 
 /**
- * Like {@link raise}, for a revision. A cluster that an earlier release restored after the slowdown stays on the
- * fast clock, because only that clock exceeds the revisions that it may have issued.
+ * Like {@link raise}, but for a revision. Earlier releases keep using the faster rate after
+ * `SLOWDOWN_MS`. If such a release restored this cluster, the faster rate is used again so that no
+ * revision is reused.
  *
  * @internal
  */

@@ -23,7 +23,7 @@ export class Autopilot {
   readonly #context: MemberContext
   readonly #statements = new Map<NodeId, AdvertisedState>()
   #twoVotersSinceMs: number | null = null
-  /** Learners with a pre-promotion probe in flight. */
+  /** Learners that are currently being probed to confirm that they can be promoted. */
   readonly #consulted = new Set<NodeId>()
 
   constructor(node: RaftNode, context: MemberContext) {
@@ -33,8 +33,8 @@ export class Autopilot {
   }
 
   /**
-   * The probe request to send. A leader includes member downtimes so that the next leader inherits
-   * them.
+   * The probe request to send to peers. The leader includes how long each member has been down, so
+   * that this information survives a leader change.
    */
   get probe(): OutgoingRequest {
     const status = this.#node.status()
@@ -48,8 +48,9 @@ export class Autopilot {
     const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
     if (id === self.id && process !== this.#context.presence.process) return
-    // Override the address only while the peer is starting. Earlier it could be a clone, and later
-    // the membership is up to date.
+    // Use the peer's reported address only in its `starting` phase. Before that phase, the peer
+    // could be running on a copied data directory. After it, the membership has the correct
+    // address.
     if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return

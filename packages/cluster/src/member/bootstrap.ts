@@ -42,16 +42,16 @@ export class Bootstrap {
   readonly #context: MemberContext
   readonly #foundsFromMs: number
   /**
-   * Expiry times of members that contacted us. They block bootstrap unless they belong to an
-   * unrelated cluster.
+   * Peers that contacted this member, and when each entry expires. This member does not bootstrap
+   * while any of them may belong to its cluster.
    */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
   /** Last known state of the cluster to join. */
   #cluster: MemberReply | undefined
   /**
-   * Addresses where that cluster was seen. Unreachable addresses are kept, because they may hold
-   * the last copy of the data.
+   * Addresses of known members of the cluster to join. Unreachable members stay in the set, because
+   * they may hold the last copy of the data.
    */
   readonly #survivors = new Set<string>()
   #isAdmitted = false
@@ -196,8 +196,8 @@ export class Bootstrap {
   }
 
   /**
-   * Even an empty data directory contains an ID and can be cloned, so the registered address must
-   * be probed first.
+   * Whether the address registered for this member's ID has been probed. Another process could be
+   * running there with the same ID, because even a data directory with no log can be copied.
    */
   #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#context.self.address || replies.has(listed)

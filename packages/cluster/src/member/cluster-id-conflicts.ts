@@ -1,7 +1,10 @@
 import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
 import type { MemberContext } from './context.ts'
 
-/** Outlasts a process manager's restart backoff, which can reach five minutes. */
+/**
+ * How long a conflict is remembered. Longer than a process manager's restart backoff, which can
+ * reach five minutes.
+ */
 const REMEMBERED_MS = 600_000
 
 /** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
@@ -14,9 +17,9 @@ interface Conflict {
 }
 
 /**
- * Tracks members that list this member as a contact but have a different cluster ID. They fail to
- * start, yet their data may be authoritative: this cluster may have been bootstrapped while they
- * were down.
+ * Tracks peers that are configured to join this member but have a different cluster ID. Those peers
+ * cannot start. They may still hold the real data, if this cluster was bootstrapped while they were
+ * down.
  */
 export class ClusterIdConflicts {
   readonly #context: MemberContext

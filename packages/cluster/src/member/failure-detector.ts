@@ -6,7 +6,7 @@ import type { MemberContext } from './context.ts'
 /** Maximum interval between a leader's probes of each member, in election timeouts. */
 export const IDLE_TIMEOUTS = 30
 
-/** A member's replication high-water mark, and how long it has been stalled there. */
+/** The highest log index replicated to a member, and how long that index has not advanced. */
 interface Mark {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
@@ -38,8 +38,8 @@ export class FailureDetector {
   }
 
   /**
-   * Adds the time since the last report to each downtime, capped to exclude long leaderless
-   * periods.
+   * Adds the time since the previous leader's last report to each member's downtime. The added time
+   * is capped, so that a long period without a leader does not count.
    */
   beginTerm(): void {
     const { environment, electionMs } = this.#context.settings

@@ -22,8 +22,8 @@ export class LazyStream extends Readable {
   }
 
   /**
-   * Bypasses `Readable` if possible, because it reads ahead and schedules work outside virtual
-   * time.
+   * Iterates over the generator directly if possible. `Readable` would read ahead, and its
+   * scheduling is not controlled by the simulated clock in tests.
    */
   override async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
     yield* this.#hasReadAhead ? this.iterator() : this.#chunks
@@ -38,7 +38,10 @@ export class LazyStream extends Readable {
     return super.pipe(to, options)
   }
 
-  /** Express serialises objects as JSON, and that response could be mistaken for a backup. */
+  /**
+   * Throws, because Express would otherwise send the stream object as JSON, and the client could
+   * mistake that response for a backup.
+   */
   toJSON(): never {
     throw new TypeError('a backup is a stream: send it with pipeline(backup, response)')
   }

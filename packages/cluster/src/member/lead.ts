@@ -13,8 +13,8 @@ export interface Leadership {
 }
 
 /**
- * Runs `work` each time this node becomes leader, until a run completes within its term. Runs never
- * overlap.
+ * Runs `work` each time this node becomes leader. Returns once `work` completes without a loss of
+ * leadership. Calls to `work` never overlap.
  */
 export async function lead(
   node: RaftNode,

@@ -7,7 +7,7 @@ export class Lifetime {
   readonly #environment: Environment
   readonly #ended = new AbortController()
   readonly #resources: AsyncDisposable[] = []
-  /** Reject callbacks of pending waits. */
+  /** The `reject` functions of pending `wait` calls. */
   readonly #waits = new Set<(reason: unknown) => void>()
   #stop: (cause: Error | null) => void = () => {}
 

@@ -27,9 +27,9 @@ export interface Member<Result = unknown> extends AsyncDisposable {
   leave(options?: Waiting): Promise<void>
 
   /**
-   * Shuts down gracefully without leaving the cluster, so the member can be restarted. Transfers
-   * its vote to a ready learner, if any, and transfers leadership. Equivalent to disposing the
-   * member.
+   * Shuts down gracefully without leaving the cluster, so the member can be restarted. If a learner
+   * is ready, it replaces this member as a voter. A leader also transfers leadership. Equivalent to
+   * disposing the member.
    */
   close(): Promise<void>
 }

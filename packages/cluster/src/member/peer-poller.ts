@@ -15,15 +15,15 @@ import type { Autopilot } from './autopilot.ts'
 /** Polling intervals, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
 /**
- * Interval for possibly overloaded peers, since each request costs a handshake. Shorter than the
- * bootstrap delay.
+ * Polling interval for peers that may be overloaded, in election timeouts. It is longer because
+ * each request needs a handshake, but must stay below the bootstrap delay.
  */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
 
 /**
- * A request to a down host blocks until it times out, so a second request is needed to detect a
- * replacement in time.
+ * Maximum concurrent requests per address. A request to a down host hangs until it times out, so a
+ * second request is needed to notice quickly when a new host takes the address.
  */
 const MAX_PENDING = 2
 
@@ -100,8 +100,8 @@ export class PeerPoller {
       this.#resolvedAtMs = nowMs
       lifetime.spawn(contacts.resolve())
     }
-    // Once the old address has been probed, moving is safe: a duplicate ID there would have stopped
-    // this member.
+    // Announce the new address only after probing the old one. If a process with the same ID were
+    // running there, the probe would have stopped this member.
     const mayMove = isMoving && this.replies.has(listed)
     for (const address of addresses) {
       const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
@@ -124,12 +124,14 @@ export class PeerPoller {
     )
     const reply = this.replies.get(address)
     if (!hasData(reply) && reply?.state !== 'self') {
-      // Poll often enough to reach a wiped initial member within its bootstrap delay.
+      // An initial member that lost its disk waits only briefly before bootstrapping a new cluster.
+      // Poll often enough to reach it first.
       const mayFound =
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    // A restored member also waits only briefly before it starts.
+    // The peer may be restored from a backup, and must then be reached during its short startup
+    // delay.
     if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#autopilot.findPhase(id))
@@ -150,7 +152,8 @@ export class PeerPoller {
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
-    // A clone in the `checking` phase will fail its own startup check.
+    // Ignore a duplicate of this member that is still in the `checking` phase. It will detect the
+    // conflict and stop by itself.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
     this.#autopilot.note(reply.from)
@@ -169,8 +172,8 @@ export class PeerPoller {
   }
 
   /**
-   * A clone that became leader independently counts as foreign: it has the same cluster ID but a
-   * divergent history.
+   * Whether the reply comes from another cluster. This includes a copy of a member that became
+   * leader on its own, because its history has diverged although the cluster ID matches.
    */
   #isStranger(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false

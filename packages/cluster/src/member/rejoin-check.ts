@@ -55,8 +55,8 @@ export class RejoinCheck {
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // Set synchronously with the decision, so that any conflicting member that probes later backs
-    // off.
+    // Change the phase in the same tick as the check, so that a conflicting member that probes
+    // later sees it and does not start.
     presence.phase = 'starting'
     return replies
   }
@@ -67,8 +67,8 @@ export class RejoinCheck {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // Resend periodically, because a request to a down host takes longer to time out than the
-    // bootstrap delay.
+    // Resend periodically instead of waiting for a timeout. Otherwise a peer that comes back with
+    // an empty disk could bootstrap a new cluster before it is contacted.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))

@@ -34,7 +34,7 @@ export class Supervisor {
   readonly conflicts: ClusterIdConflicts
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** The condition blocking startup once a leader exists. Null after startup. */
+  /** What startup is waiting for, apart from a leader election. Null after startup. */
   #awaited: string | null = 'its log to catch up with the leader'
 
   constructor(node: RaftNode, context: MemberContext, checked: Replies) {
@@ -45,7 +45,10 @@ export class Supervisor {
     this.conflicts = new ClusterIdConflicts(context)
   }
 
-  /** Resolves once the node has caught up and, if that improves fault tolerance, been promoted. */
+  /**
+   * Resolves once the node has caught up. If promoting the node would improve fault tolerance, also
+   * waits for the promotion.
+   */
   async settle(): Promise<void> {
     const { self, settings, lifetime, presence } = this.#context
     if (self.address !== NO_ADDRESS) {
@@ -61,7 +64,8 @@ export class Supervisor {
   }
 
   /**
-   * Announces shutdown. A voter transfers its vote, and a learner becomes ineligible for promotion.
+   * Announces shutdown to the leader, so that it replaces this member as a voter and does not
+   * promote it.
    */
   async resign(): Promise<void> {
     const { settings, presence } = this.#context
@@ -129,14 +133,15 @@ export class Supervisor {
     if (isChanging(status)) return 'the end of a membership change'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // Voters must report too, or the leader could demote them based on a stale `closing` phase.
+    // Report to the leader even if this member is already a voter. The leader may still have it
+    // marked as `closing` from before the restart, and would demote it.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply of the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
     if (reply.from !== undefined)
       return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
-    // A 0.2 leader sends no report and promotes one learner at a time.
+    // A leader running release 0.2 sends no replication report and promotes one learner at a time.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
     return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'

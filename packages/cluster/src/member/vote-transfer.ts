@@ -6,17 +6,23 @@ import { SUCCESSOR } from '../protocol/rollout.ts'
 import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** Idle timeout for a vote transfer, in election timeouts. Long enough for an election. */
+/**
+ * How long a closing voter waits for its replacement to make progress, in election timeouts. Long
+ * enough for an election.
+ */
 const PATIENT_TIMEOUTS = 4
 /**
- * Overall limit in election timeouts, because a successor may make progress without ever catching
- * up.
+ * Maximum total wait, in election timeouts. The replacement voter may keep making progress without
+ * ever catching up.
  */
 const MAX_TIMEOUTS = 60
 
 const LEADER = 'a leader to answer'
 
-/** Transfers a closing member's vote to a learner if possible. Logs a warning on timeout. */
+/**
+ * Waits for a learner to replace this closing member as a voter, if possible. Logs a warning on
+ * timeout.
+ */
 export async function handVoteOver(
   node: RaftNode,
   { self, settings, lifetime }: MemberContext,
@@ -37,8 +43,8 @@ export async function handVoteOver(
     }
     if (awaited === SUCCESSOR) waiting.report(awaited)
     await lifetime.sleep(settings.node.tickMs)
-    // Cap the elapsed time, because no reply can be processed while other shutdown work blocks this
-    // process.
+    // Count at most one election timeout per iteration. Other shutdown work may have blocked the
+    // event loop, which should not use up the timeout.
     const timeouts = Math.min(1, (environment.now() - roundAtMs) / electionMs)
     const previous = membershipIndex
     membershipIndex = node.status().membershipIndex
@@ -54,7 +60,7 @@ async function findAwaited(
   const { voters, outgoing, learners } = node.status().membership
   if (learners.length === 0 && voters.length <= DEFAULT_VOTERS) return undefined
   const reply = await askLeader()
-  // A 0.2 leader does not demote closing voters.
+  // A leader running release 0.2 does not demote voters that are shutting down.
   if (hasData(reply) && reply.from === undefined) return undefined
   if (hasData(reply) && reply.report !== undefined) return reply.report.awaited
   return [...voters, ...outgoing].includes(node.id) ? LEADER : undefined

@@ -11,17 +11,18 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 /** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
 
-/** Election timeouts within which a running member probes an unresponsive initial member. */
+/** A running member probes an unresponsive initial member within this many election timeouts. */
 const CALLED_TIMEOUTS = 2
 /**
- * Election timeouts within which a cluster elects a leader and probes every unresponsive member.
+ * A cluster elects a leader and probes every unresponsive member within this many election
+ * timeouts.
  */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * Returns the bootstrap delay. If all initial members lose their disks, they can discover the
- * surviving cluster only by being probed. The delay is longer if they are a minority of the voters,
- * because the others may not list them as contacts.
+ * Returns how long to wait before bootstrapping. If all initial members lost their disks, the delay
+ * gives surviving members time to contact them. It is longer if the initial members are a minority
+ * of the voters, because the survivors may not have their addresses configured.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
@@ -45,7 +46,8 @@ export function foundingMembership(
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
-    // Guard against aliases: release 0.2 replies even to requests intended for another address.
+    // Two addresses may lead to the same member. Release 0.2 replies on both, so check for
+    // duplicate IDs.
     if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
@@ -68,8 +70,8 @@ export function findAdmission(id: NodeId, replies: Replies): Admission | null {
     // Write the initial entry locally, so that this member can be elected if the bootstrapping
     // member fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
-    // A learner waits for the commit, since its entry could be truncated. A voter cannot wait,
-    // since the commit may need its vote.
+    // A learner waits until the membership entry is committed, because the entry could still be
+    // truncated. A voter starts immediately, because it may be needed to commit the entry.
     const isVoter = membership.voters.includes(id) || membership.outgoing.includes(id)
     if (isCommitted || isVoter) return { contacts: membership.peers }
   }

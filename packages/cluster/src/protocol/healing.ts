@@ -31,16 +31,17 @@ export interface Policy extends Pick<
 /** Membership changes to apply atomically. Empty if there is nothing to do. */
 export type Changes = readonly MembershipChange[]
 
-/** A possible vote transfer from a voter to a learner. */
+/** A possible swap that demotes a voter and promotes a learner. */
 interface Move {
   readonly holder: MemberStatus
   readonly spare: MemberStatus
-  /** Reduction in the number of same-zone voters if the transfer is made. */
+  /** How much the swap would reduce the number of voters that share a zone. */
   readonly spread: number
 }
 
 /**
- * Election timeouts after which an unresponsive voter is replaced if a learner is waiting to start.
+ * If a learner is waiting to finish startup, an unresponsive voter is replaced after this many
+ * election timeouts.
  */
 const ROLLOUT_TIMEOUTS = 2
 
@@ -60,8 +61,8 @@ const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
 ]
 
 /**
- * Returns the next repair. Unresponsiveness alone never reduces the voter count, because partitions
- * would then erode the replication factor.
+ * Returns the next automatic membership change. An unresponsive voter is never dropped without a
+ * replacement, because network partitions would then reduce the replication factor.
  */
 export function nextRepair(roster: Roster, policy: Policy): Changes {
   for (const repair of REPAIRS) {
@@ -107,8 +108,9 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * After a full shutdown, only preferred members may be restarted. Their votes therefore move to
- * non-preferred members only once a full shutdown is ruled out.
+ * Replaces a voter that is shutting down. A non-preferred learner replaces a preferred voter only
+ * if the rest of the cluster keeps running. After a full shutdown, the operator might restart only
+ * the preferred members.
  */
 function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
   for (const voter of listVoters(roster).filter(isClosing)) {
@@ -121,8 +123,8 @@ function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Voters stopped by a scale-down still count towards the quorum. Demotes them before another
- * shutdown would lose the quorum, unless a learner can be promoted.
+ * Preserves the quorum during a scale-down, in which stopped voters still count towards the cluster
+ * size. Demotes them if one more shutdown would lose the quorum and no learner can be promoted.
  */
 function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -138,8 +140,8 @@ function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Grows from one voter directly to three, because a two-voter cluster cannot tolerate either
- * failing.
+ * Grows from one voter directly to three, because a two-voter cluster loses its quorum if either
+ * voter fails.
  */
 function grow(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -156,8 +158,8 @@ function shrink(roster: Roster): Changes {
 }
 
 /**
- * Shrinks two voters to one voter and a learner, which tolerates losing the learner or restarting
- * either member.
+ * Demotes one of two voters to a learner. The cluster then tolerates the loss of that learner, or a
+ * graceful restart of either member.
  */
 function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   const [surplus, other, ...more] = sortByExpendability(listVoters(roster))
@@ -172,7 +174,10 @@ function spreadOverZones(roster: Roster, policy: Policy): Changes {
   return moveVote(roster, policy, ({ spread }) => spread > 0)
 }
 
-/** Moves votes back to preferred members, because the others are stopped first in a scale-down. */
+/**
+ * Promotes preferred members in place of other voters, because a scale-down stops the other members
+ * first.
+ */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   return moveVote(
     roster,
@@ -182,7 +187,10 @@ function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   )
 }
 
-/** Only a voter can lead. Zones and `preferred` protect the quorum, so they take precedence. */
+/**
+ * Promotes the learner with the highest leader priority so that it can be elected. Zone placement
+ * and `preferred` take precedence, because they protect the quorum.
+ */
 function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   // Older releases do not report their priority, so assume the highest.
   const highest = Math.max(
@@ -250,8 +258,8 @@ function wantedVoters(roster: Roster): number {
 }
 
 /**
- * Two voters are allowed if explicitly configured, or if a 0.2 member cannot finish starting
- * without promotion.
+ * Whether the cluster may stay at two voters: either that count is configured, or a member runs
+ * release 0.2 and must be promoted to finish starting.
  */
 function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
   return (
@@ -263,8 +271,9 @@ function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
 }
 
 /**
- * Rules out a full shutdown. Signals arrive at slightly different times, so other members get one
- * election timeout to report that they are closing.
+ * Whether only this member is shutting down, rather than the whole cluster. The other members get
+ * one election timeout to report their own shutdown, because signals arrive at slightly different
+ * times.
  */
 function closesAlone({ phaseMs }: MemberStatus, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs

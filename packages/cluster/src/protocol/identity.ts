@@ -1,4 +1,4 @@
-/** Cluster and member identity checks. Addresses can be reused, so they identify neither. */
+/** Cluster and member identity checks. They rely on IDs, because addresses can be reused. */
 import { type Membership, type NodeId, type Peer, RaftError } from '@coracle/raft-core'
 import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from './messages.ts'
 

@@ -42,8 +42,8 @@ export function isGone(member: MemberStatus, ms: number, roster: Roster, timing:
 }
 
 /**
- * Whether the voter has responded since the member entered its current phase. `isResponsive` alone
- * would include a voter that exited just before.
+ * Whether the voter has responded since the other member entered its current lifecycle phase.
+ * `isResponsive` is not enough, because it stays true briefly after a voter exits.
  */
 export function hasOutlasted(
   voter: MemberStatus,

@@ -53,7 +53,7 @@ export interface Request {
   readonly peer: Peer
   /** Sent by the leader so that downtime tracking survives a leader change. */
   readonly absences?: readonly Absence[] | undefined
-  /** Sent to the configured contacts during the `checking` phase. */
+  /** A summary of the sender's data. Sent to its configured peers during the startup checks. */
   readonly claim?: Claim | undefined
 }
 
@@ -223,8 +223,9 @@ const REPLIES = {
 const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
 
 /**
- * Release 0.2 rejects unknown request types, so a probe is encoded as an `announce` of the process
- * ID, which never matches a member.
+ * Serialises a request. Release 0.2 rejects the `probe` type, so a probe is sent as an `announce`
+ * with the process ID in place of a member ID. No member has that ID, so the request changes
+ * nothing.
  */
 export function formatRequest(request: Request & { readonly from: Sender }): string {
   if (request.type !== 'probe') return JSON.stringify(request)

@@ -20,12 +20,13 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
 }
 
 /**
- * Sorts voters in demotion order: unresponsive, in over-represented zones, then non-preferred. Ties
- * put the leader last.
+ * Sorts voters in demotion order: first unresponsive voters, then voters in over-represented zones,
+ * then non-preferred voters. In a tie, the leader comes last.
  */
 export function sortByExpendability(voters: Roster): Roster {
   const isStaying = (voter: MemberStatus): number => Number(voter.isResponsive && !isClosing(voter))
-  // Treat priority 0 as the default, because such members often exist only to vote.
+  // Do not demote a member first just because its leader priority is 0. Such members often exist
+  // only to vote.
   const priority = (voter: MemberStatus): number => Math.max(1, priorityOf(voter))
   return voters.toSorted(
     (a, b) =>

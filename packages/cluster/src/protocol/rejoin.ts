@@ -30,8 +30,8 @@ export interface RejoinState {
 }
 
 /**
- * Maximum number of removed members to probe after a recovery. The rest are discovered through
- * their own probes.
+ * Maximum number of removed members to probe after a recovery. Any others are discovered when they
+ * contact this member.
  */
 const MAX_OUSTED = 32
 
@@ -69,8 +69,8 @@ export function isConfirmed(situation: RejoinState): boolean {
 }
 
 /**
- * Lists addresses to probe: contacts, current and force-removed members, and peers reported by
- * empty contacts.
+ * Lists the addresses to probe: configured peers, current members, members removed by a recovery,
+ * and addresses reported by peers that have no data yet.
  */
 export function listAsked({
   self,
@@ -90,7 +90,8 @@ export function listAsked({
 }
 
 export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
-  // Unlike restored data, a standalone member's data still has its membership at index 1.
+  // Neither a restored nor a standalone member has a recorded address. Only the standalone member
+  // has its membership entry at index 1.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }
@@ -104,8 +105,8 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
 }
 
 /**
- * The configured contacts identify the intended cluster. A majority decides, so one stale address
- * is tolerated.
+ * Checks that this member belongs to the same cluster as its configured peers. A majority of them
+ * is enough, so one stale address is tolerated.
  */
 function awaitedAmongStrangers({
   self,
@@ -147,8 +148,8 @@ function awaitedBesideRivals(situation: RejoinState): string | null {
 }
 
 /**
- * Standalone or restored data starts a new cluster, so the member waits for its peers as in a
- * bootstrap.
+ * A member that was restored or ran standalone is about to form a new cluster, so it waits for its
+ * peers as it would during bootstrap.
  */
 function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const { self, own, founders, contacts, replies } = situation
@@ -163,7 +164,8 @@ function awaitedAfterRunningAlone(situation: RejoinState): string | null {
 }
 
 /**
- * A member may change address only if neither it nor its peers can reach its ID at the old address.
+ * A member may change its address only if no process with the same ID is reachable at the old
+ * address, either from this member or from its peers.
  */
 function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const former = listFormerAddresses(self, own, replies)
@@ -182,8 +184,8 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
 }
 
 /**
- * Blocks a recovered member while the members it removed have newer logs or a quorum, to avoid
- * losing their writes.
+ * A forced recovery removes all other members. If those members still have a quorum or a newer log,
+ * this check blocks startup so that their writes are not lost.
  */
 function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
   const ousted = listOusted(own, replies)
@@ -240,7 +242,7 @@ function isAhead(a: Position, b: Position): boolean {
   return a.term === b.term ? a.index > b.index : a.term > b.term
 }
 
-/** Lists the cluster addresses reported by empty contacts. */
+/** Lists the member addresses reported by peers that have no data yet. */
 function listReportedPeers(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],

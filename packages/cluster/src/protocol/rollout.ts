@@ -16,7 +16,7 @@ import {
   listVoters,
 } from './member-status.ts'
 
-/** A vote transfer is in progress: the successor is catching up or about to be promoted. */
+/** The wait reason reported while a replacement voter is catching up or about to be promoted. */
 export const SUCCESSOR = 'another member to take its vote'
 
 export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {

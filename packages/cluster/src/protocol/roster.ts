@@ -4,7 +4,8 @@ import type { Settings } from '../options.ts'
 import type { Phase, Progress, Sender } from './messages.ts'
 
 /**
- * A member's last advertised state. `sender` is null if a probe returned none, as with release 0.2.
+ * The state that a member last reported. `sender` is null if the reply did not include it, as in
+ * release 0.2.
  */
 export interface AdvertisedState {
   readonly sender: Sender | null
@@ -46,8 +47,8 @@ export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
- * Grace period in election timeouts before inherited downtime counts, since the member may have
- * just restarted.
+ * A new leader waits this many election timeouts before counting downtime reported by the previous
+ * leader, because the member may have just restarted.
  */
 const CONFIRMING_TIMEOUTS = 4
 
