@@ -44,7 +44,10 @@ export type RestoredMoment = Pick<BackupState, 'moment' | 'warnings'>
 
 /** Placeholder for server snapshots, which contain no cluster ID or log position. */
 const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
-/** Caps the initial log index, because a bumped revision far exceeds any real log length. */
+/**
+ * Upper limit for the initial log index. The index is estimated from the revision, which an earlier
+ * restore may have increased by billions.
+ */
 const MAX_FIRST_INDEX = 1_000_000_000
 
 /**
@@ -102,8 +105,8 @@ export async function restoreEmbeddedAt(
   const location = await locateEmptyLog(directory)
   await using state = await openBackup({ ...source, scratch: source.scratch ?? directory })
   const first = state.toFirstContents({ bumpRevision })
-  // A time-based revision also exceeds the revisions of any previously restored cluster that was
-  // never backed up.
+  // Derive the revision from the clock. An earlier restored cluster may have issued revisions that
+  // never reached the archive, and they must not be reused.
   const revision = raiseRevision(
     first.revision,
     bumpRevision === undefined ? undefined : 0,

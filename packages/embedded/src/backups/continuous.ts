@@ -32,7 +32,8 @@ export async function prepareBackupAgent(
     const agent = start(client)
     return {
       async close() {
-        // Without a quorum, the agent's last requests would block the server's drain until they time out.
+        // Close the client too. Without a quorum, its pending requests would block server shutdown
+        // until they time out.
         await using _ = client
         await agent.close()
       },

@@ -19,9 +19,9 @@ export async function skipRevisions(
   await applyLog(log, stored, keys)
   const meta = { position, membership, membershipIndex: position.index }
   await keys.persist(meta, waiting())
-  // Discard all entries except the recovery entry, so that joining members receive a snapshot.
-  // Replaying the log would give them the old revisions. Use a reset, because compaction is not
-  // durable.
+  // Discard all log entries except the entry written by the recovery, so that joining members
+  // receive a snapshot instead of replaying the old revisions. Reset the log rather than compacting
+  // it, because compaction is not durable.
   const entries = await log.entries(position.index, position.index + 1, BATCH)
   const reset = { term: (termRuns.at(-2) ?? compacted).term, index: position.index - 1 }
   await log.append({ reset, entries, hardState })
@@ -41,8 +41,8 @@ async function applyLog(
   keys: DurableKvStateMachine,
 ): Promise<void> {
   let applied = (await keys.loadSnapshot(waiting()))?.position.index ?? 0
-  // The latest snapshot is in the log storage after a restore, or if the store was previously
-  // in-memory.
+  // The log storage may have a newer snapshot than the key-value store. That happens after a
+  // restore, or if the member previously kept its keys in memory.
   const newer = (snapshot?.position.index ?? 0) > applied ? await log.readSnapshot() : null
   if (newer !== null) {
     await keys.writeSnapshot(newer.meta, newer.chunks)
