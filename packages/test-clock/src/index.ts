@@ -19,7 +19,10 @@ interface Time {
   readonly environment: Environment
 }
 
-/** Must be non-zero, or a busy request loop would starve all timers. */
+/**
+ * Virtual time that passes per event-loop iteration. Must be non-zero, or a busy request loop would
+ * starve all timers.
+ */
 const TURN_MS = 0.1
 
 let current: Time | undefined
@@ -46,8 +49,8 @@ export const until: Waiting['until'] = waiting.until
 export const eventually: Waiting['eventually'] = waiting.eventually
 
 /**
- * Starts the clock. Cleanup hooks run in reverse order, so it keeps running until all resources
- * that use it are closed.
+ * Starts the virtual clock. Cleanup hooks run in reverse order, so the clock stops only after the
+ * resources that use it are closed.
  */
 function startTime(): Time {
   const clock = new VirtualClock()
