@@ -54,7 +54,7 @@ function run(
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {
-      // If several rows have the badge, return the row that acquired it first.
+      // If several rows have the same `badge` value, return the row that was given the value first.
       const rank = (key: number): number =>
         how.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)

@@ -36,11 +36,14 @@ export interface StepContext {
   /** Awaited by each `pause` step. */
   readonly pause: () => Promise<void>
   /**
-   * Consistency of nested reads. A linearizable read does not join an enclosing local read, and may
-   * see a later revision.
+   * Consistency level of nested reads. A linearizable read nested in a local read uses its own
+   * snapshot, and may see a later revision.
    */
   readonly consistency?: 'local' | 'linearizable'
-  /** Whether nested calls pass `within`, as strict mode requires. */
+  /**
+   * Whether nested calls pass the outer transaction in the `within` option, as strict mode
+   * requires.
+   */
   readonly isExplicit?: boolean
 }
 

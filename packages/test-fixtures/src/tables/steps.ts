@@ -7,7 +7,7 @@ export interface Row {
   readonly balance: number
   readonly log: readonly number[]
   readonly color: string
-  /** Has a unique index. */
+  /** This column has a unique index. */
   readonly badge: number | null
 }
 
@@ -22,7 +22,9 @@ export type Step =
       readonly limit: number
       readonly reverse: boolean
     }
-  /** `from` is a row key for `count`, and a `log` item for the other types. */
+  /**
+   * For `count`, `from` is a row key. For the other types, it is an element of a row's `log` array.
+   */
   | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
   | { readonly type: 'by-badge'; readonly badge: number }
@@ -32,7 +34,10 @@ export type Step =
   | { readonly type: 'side-by-side'; readonly keys: readonly number[] }
   | { readonly type: 'pause' | 'throw' }
 
-/** Exceeds the threshold up to which range reads are validated per key. */
+/**
+ * Number of row keys. Large enough that some range reads are too big to be checked for conflicts
+ * key by key.
+ */
 const KEYS = 24
 /** Page size for `by-item` queries. */
 export const PAGE_ITEMS = 5
@@ -89,8 +94,8 @@ export function rowsWritten(
 /** Generates a random transaction. `below(n)` must return a random integer in [0, n). */
 export function randomSteps(below: (bound: number) => number): Step[] {
   const steps = Array.from({ length: 1 + below(4) }, () => randomStep(below))
-  // This step must be last, because its write order is unspecified and affects which duplicate a
-  // later read returns.
+  // The concurrent step must come last. Its writes occur in an unspecified order, so a later read
+  // of a duplicate value would be unpredictable.
   if (below(12) === 0) steps.push({ type: 'side-by-side', keys: [below(3), below(3), below(KEYS)] })
   return steps
 }

@@ -200,7 +200,8 @@ export class VirtualLink implements Carrier, Connection {
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // Commits that delete expired rows have no session key.
+  // Recognise a commit by its session key. Commits that delete expired rows have no session key, so
+  // match their expiry index keys instead.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 
