@@ -59,7 +59,7 @@ test('the restored state matches the cluster at every revision', async () => {
     )
 })
 
-test('records lease grants and revocations, including unused leases and revocations during agent downtime', async () => {
+test('backs up lease grants and revocations, even if they produce no watch event', async () => {
   const { client, to, runner } = await newBackedUp()
   const leases = async () =>
     (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
@@ -139,7 +139,7 @@ test('close flushes pending writes to the archive', async () => {
   expect(await runner.stopped).toBeNull()
 })
 
-test('reports an archive outage and keeps buffered changes across a compaction', async () => {
+test('reports an archive outage and loses no changes if the cluster compacts during it', async () => {
   const { client, to, runner } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const bringBack = await takeAway(to)

@@ -22,7 +22,7 @@ test('a restored snapshot omits compacted history, unless the revision is not bu
   expect((await buffer(state.snapshot({ bumpRevision: 0 }))).length).toBeGreaterThan(2_000_000)
 })
 
-test('dropping history preserves the current keys at every index size', async () => {
+test('dropping compacted history preserves the current keys regardless of the memory limit', async () => {
   const { client, to } = await newBackedUp()
   for (let at = 0; at < 60; at++) {
     const success = [

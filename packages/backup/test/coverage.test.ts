@@ -15,7 +15,7 @@ import {
   untilIdle,
 } from './support.ts'
 
-test('a target time after the agent stopped warns, and an in-place restore requires allowStale', async () => {
+test('restoring to a time after the agent stopped gives a warning, and needs allowStale if done in place', async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   await client.put('k/unsaved', '')
@@ -30,7 +30,7 @@ test('a target time after the agent stopped warns, and an in-place restore requi
   ).toHaveLength(1)
 })
 
-test('heartbeats extend backup coverage while the cluster is idle', async () => {
+test('heartbeats show that the backup of an idle cluster is still up to date', async () => {
   const { client, to: from } = await newBackedUp({ verifyIntervalMs: 50 })
   await untilIdle(client, () => listFiles(from))
   const at = new Date()

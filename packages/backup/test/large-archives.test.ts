@@ -51,16 +51,19 @@ test.for([
   { revision: 23_000, time: Infinity },
   { revision: Infinity, time: 23_000 },
   { revision: Infinity, time: 20_000 },
-])('the full backup for %o is found by listing only nearby files', async (target) => {
-  const { archive, files, counts } = newLargeArchive(40_000)
-  const recent = { name: timeline, fulls: [files[35_000]], last: files.at(-1) }
-  expect(await seekFull({ archive, signal: NEVER } as never, recent as never, target)).toBe(
-    files[20_000],
-  )
-  expect(counts.listed).toBeLessThan(10_000)
-})
+])(
+  'finds the full backup for the restore target %o without listing the entire archive',
+  async (target) => {
+    const { archive, files, counts } = newLargeArchive(40_000)
+    const recent = { name: timeline, fulls: [files[35_000]], last: files.at(-1) }
+    expect(await seekFull({ archive, signal: NEVER } as never, recent as never, target)).toBe(
+      files[20_000],
+    )
+    expect(counts.listed).toBeLessThan(10_000)
+  },
+)
 
-test('a long chain is verified in bounded steps, up to its last file', async () => {
+test('verifies every file of a long backup chain in batches of limited size', async () => {
   const { archive, files, counts } = newLargeArchive()
   const chain = new Chain(archive, { full: files[0]!, changes: files.slice(1), isSizeKnown: true })
   const lost = files.pop()!

@@ -24,7 +24,7 @@ test('updates the TTL of a reused lease ID even after a failed poll', async () =
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
 })
 
-test('does not revoke a lease that gained keys during a poll', async () => {
+test('does not revoke a lease if keys were attached to it while leases were being polled', async () => {
   const copies = await afterRegrant(async () => [])
   const batch = await copies.survey()
   expect(copies.withoutReused(batch).ended).toEqual([7n])

@@ -70,14 +70,17 @@ test.each(['"s3://b/p"', 's3//b/p', 'user@nas:/p', '~/p', 'p\r'])(
 test.each([
   ['already exists', { contents: `<Contents><Key>p&#13;/${FULL}</Key></Contents>` }],
   ['existing archive failed', { status: 403 }],
-])('a prefix with a trailing CR stays in use, with the warning "%s"', async (reason, response) => {
-  expect(await open('s3://b/p\r', response)).toEqual({
-    address: 's3://b/p\r',
-    warnings: [expect.stringContaining(reason)],
-  })
-})
+])(
+  'an S3 prefix that ends in a carriage return is used as is, with the warning "%s"',
+  async (reason, response) => {
+    expect(await open('s3://b/p\r', response)).toEqual({
+      address: 's3://b/p\r',
+      warnings: [expect.stringContaining(reason)],
+    })
+  },
+)
 
-test('agents and restores report a mistyped location that stays in use', async () => {
+test('backup and restore both warn when they use an archive location that looks mistyped', async () => {
   const { client, runner, to } = await newBackedUp({ to: resolve('p') })
   await runner.close()
   await rename(to, `${to}\r`)

@@ -49,7 +49,7 @@ test('two clusters sharing an archive report a conflict until one timeline is re
   await expectRestorable(client, { from })
 })
 
-test('a restore is ambiguous even before an idle cluster detects its clone', async () => {
+test('a restore fails as ambiguous if an idle cluster and its clone share the archive', async () => {
   const { client, to: from, runner } = await newBackedUp({ verifyIntervalMs: 60_000 })
   await untilIdle(client, () => listFiles(from))
   const staging = await newRestored({ from })
@@ -90,7 +90,7 @@ test.for(['a longer', 'no stored'])(
   },
 )
 
-test('the owner of a timeline can shorten its retention', async () => {
+test('an agent can shorten the retention period of its own timeline', async () => {
   const { client, to, runner } = await newBackedUp({ keepMs: Infinity })
   await runner.close()
   const [oldest] = await listFiles(to)
@@ -109,7 +109,7 @@ test('a cluster that has lost most of its voters starts a new timeline', async (
   await expectRestorable(client, { from: to })
 })
 
-test('a cluster and its clone both abandon their shared timeline', async () => {
+test('a cluster and its clone both start new timelines after writing to the same timeline', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   await untilIdle(client, () => listFiles(from))
   await using snapshot = await spoolSnapshot(client.snapshot(), await newDirectory())
@@ -183,7 +183,7 @@ test('a timeline written by two clusters fails verification and must be selected
   await expect(openBackup({ from })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })
 
-test('a delayed heartbeat from a previous agent with a fast clock is not a conflict', async () => {
+test('a delayed heartbeat from the previous agent is not mistaken for another cluster, despite clock skew', async () => {
   const { client, to, archive, timeline, header } = await newStopped()
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>

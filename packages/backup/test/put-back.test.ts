@@ -58,7 +58,7 @@ test('skips keys attached to leases', async () => {
   expect(await plan('a/')).toMatchObject({ changes: [], leased: 2 })
 })
 
-test('a write after the preview is not overwritten', async () => {
+test('does not overwrite a key that changed after the restore was planned', async () => {
   const { client, plan, read } = await withSaved({ a: 'old' })
   await client.delete('a')
   const planned = await plan('a')
@@ -67,7 +67,7 @@ test('a write after the preview is not overwritten', async () => {
   expect(await read('a')).toEqual({ a: 'newer' })
 })
 
-test('an interrupted restore leaves the database closed until a new plan completes it', async () => {
+test('an interrupted restore leaves the database locked until the restore is run again', async () => {
   const before = { ...manyRows(), 'db/.catalog': CATALOG }
   const { client, plan, read } = await withSaved(before)
   await client.delete({ prefix: 'db/users/' })
@@ -89,27 +89,30 @@ test('an interrupted restore leaves the database closed until a new plan complet
 test.for([
   ['a catalog', { 'db/.catalog': CATALOG }],
   ['only a session', { 'db/.sessions/1f': '1' }],
-] as const)('reverts writes made after the preview to a database with %s', async ([, own]) => {
-  const before = { 'db/users/1': 'row', ...own }
-  const { client, plan, read } = await withSaved(before)
-  await client.delete('db/users/1')
-  await client.put('db/.deleted/users', '')
-  const planned = await plan('d')
-  expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
-  await client.put('db/users/1', 'newer')
-  const { revision } = await client.put('db/users/2', 'row')
-  // Simulate an in-flight request that arrives after the restore has locked the database.
-  const txn = client.txn.bind(client)
-  vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
-    await client.put('db/jobs/1', 'late')
-    return await txn(request)
-  })
-  // Writing the restore marker consumes one revision.
-  expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
-  expect(await read('db/')).toEqual(before)
-})
+] as const)(
+  'reverts database writes made after the restore was planned (database has %s)',
+  async ([, own]) => {
+    const before = { 'db/users/1': 'row', ...own }
+    const { client, plan, read } = await withSaved(before)
+    await client.delete('db/users/1')
+    await client.put('db/.deleted/users', '')
+    const planned = await plan('d')
+    expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
+    await client.put('db/users/1', 'newer')
+    const { revision } = await client.put('db/users/2', 'row')
+    // Simulate an in-flight request that arrives after the restore has locked the database.
+    const txn = client.txn.bind(client)
+    vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
+      await client.put('db/jobs/1', 'late')
+      return await txn(request)
+    })
+    // Writing the restore marker consumes one revision.
+    expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
+    expect(await read('db/')).toEqual(before)
+  },
+)
 
-test('reopens the database if the restore fails before changing a row', async () => {
+test('unlocks the database if the restore fails before changing a row', async () => {
   const { client, plan, read } = await withSaved({ 'db/users/1': 'row', 'db/.catalog': CATALOG })
   await client.delete('db/users/1')
   const planned = await plan('db/')
@@ -120,7 +123,7 @@ test('reopens the database if the restore fails before changing a row', async ()
   expect(await read('db/')).toEqual({ 'db/.catalog': CATALOG })
 })
 
-test('a restore superseded by another restore stops and leaves the database closed', async () => {
+test('a restore stops without unlocking the database if a second restore takes over', async () => {
   const { client, plan } = await withSaved({ ...manyRows(), 'db/.catalog': CATALOG })
   await client.delete({ prefix: 'db/users/' })
   const count = () => void client.put('db/.catalog', CLOSED)
@@ -133,7 +136,7 @@ test('a restore superseded by another restore stops and leaves the database clos
   await expect(again.apply()).rejects.toThrow('Calls of the database db/ may wait')
 })
 
-test('rejects a restore point inside another in-place restore', async () => {
+test('rejects a restore point at which another in-place restore was in progress', async () => {
   const { plan } = await withSaved({ 'db/.catalog': CLOSED })
   await expect(plan('db/')).rejects.toThrow('another put-back')
 })

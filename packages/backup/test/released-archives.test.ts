@@ -73,17 +73,20 @@ test.for(released.releases())('restores archives written by %s intact', async (r
   expect(await takeInventory(into, inventory.revision)).toEqual(inventory)
 })
 
-test.for(released.releases())('a new agent continues the timeline of %s', async (release) => {
-  const into = await newDirectory()
-  await released.unpack(release, { into })
-  const [from, keyFile] = [join(into, 'encrypted'), join(into, 'key')]
-  await using state = await openBackup({ from, keyFile })
-  const client = await newServerWith(state.contents)
-  await client.delete({ prefix: '.coracle/backup/runners/' })
-  await newAgent(client, { to: from, keyFile, keepMs: Infinity })
-  await expectRestorable(client, { from, keyFile })
-  expect(await verifyBackups({ from, keyFile })).toMatchObject({
-    timelines: [{ name: state.moment.timeline, spans: [{}] }],
-    problems: [],
-  })
-})
+test.for(released.releases())(
+  'a new agent appends to an archive written by release %s',
+  async (release) => {
+    const into = await newDirectory()
+    await released.unpack(release, { into })
+    const [from, keyFile] = [join(into, 'encrypted'), join(into, 'key')]
+    await using state = await openBackup({ from, keyFile })
+    const client = await newServerWith(state.contents)
+    await client.delete({ prefix: '.coracle/backup/runners/' })
+    await newAgent(client, { to: from, keyFile, keepMs: Infinity })
+    await expectRestorable(client, { from, keyFile })
+    expect(await verifyBackups({ from, keyFile })).toMatchObject({
+      timelines: [{ name: state.moment.timeline, spans: [{}] }],
+      problems: [],
+    })
+  },
+)

@@ -52,21 +52,24 @@ test.for([
   ['restarted', 'truncated', 'full backup'],
   ['restarted', 'deleted', 'change file'],
   ['restarted', 'truncated', 'change file'],
-] as const)('a %s agent reports and replaces a %s %s', async ([agent, harm, kind]) => {
-  const { client, to, runner } = await newBackedUp(FAST)
-  const changes = await findFile(to, await saved(client, 'a'))
-  await saved(client, 'b')
-  const full = (await listFiles(to)).find((name) => name.endsWith('.full'))!
-  if (agent === 'restarted') await runner.close()
-  const release = blockFulls()
-  await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
-  if (agent === 'restarted') await newAgent(client, { to, ...FAST })
-  await until(async () => (await fetchStatus(client))?.revision === 0)
-  expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
-  release()
-  await expectRestorable(client, { from: to })
-  expect((await fetchStatus(client))?.problem).toBeNull()
-})
+] as const)(
+  'reports and replaces an unusable backup file (agent: %s, fault: %s, file: %s)',
+  async ([agent, harm, kind]) => {
+    const { client, to, runner } = await newBackedUp(FAST)
+    const changes = await findFile(to, await saved(client, 'a'))
+    await saved(client, 'b')
+    const full = (await listFiles(to)).find((name) => name.endsWith('.full'))!
+    if (agent === 'restarted') await runner.close()
+    const release = blockFulls()
+    await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
+    if (agent === 'restarted') await newAgent(client, { to, ...FAST })
+    await until(async () => (await fetchStatus(client))?.revision === 0)
+    expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
+    release()
+    await expectRestorable(client, { from: to })
+    expect((await fetchStatus(client))?.problem).toBeNull()
+  },
+)
 
 test('takes a new full backup if the archive is wiped while the cluster is idle', async () => {
   const { client, to } = await newBackedUp(FAST)
@@ -105,7 +108,7 @@ test('a compaction during the first upload leaves no gap', async () => {
   })
 })
 
-test('a cluster restored from an archive with a corrupt last file is backed up', async () => {
+test('backups resume after a restore from an archive whose last file is corrupt', async () => {
   const { client, to, runner } = await newBackedUp()
   const revision = await saved(client)
   await saved(client)
@@ -142,7 +145,7 @@ test('a healthy standby replaces a failing agent', async () => {
   expect(await verifyBackups({ from: to })).toMatchObject({ timelines: [{}], problems: [] })
 })
 
-test('a standby with its own directory causes a warning for as long as it runs', async () => {
+test('warns while a standby agent uses a different directory from the active agent', async () => {
   const { client } = await newBackedUp(FAST)
   const standby = await newAgent(client, { to: await newDirectory(), ...FAST })
   await until(async () => (await fetchStatus(client))?.warnings !== undefined)
@@ -167,7 +170,7 @@ test('the status warns about failed deletions until a retry succeeds', async () 
   await until(async () => (await fetchStatus(client))?.warnings === undefined)
 })
 
-test('an agent that is closed immediately saves the earlier writes, or warns', async () => {
+test('closing an agent right after startup either backs up earlier writes or logs a warning', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('k', '')
   const runner = await newAgent(client, { to })
@@ -197,7 +200,7 @@ test.for([
   })
 })
 
-test('retention keeps the files needed to bypass a truncated full backup', async () => {
+test('retention keeps older files if a newer full backup is truncated', async () => {
   const { client, to, runner } = await newBackedUp()
   await requestFullBackup(client)
   await requestFullBackup(client)

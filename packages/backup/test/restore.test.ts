@@ -119,7 +119,7 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
     )
 })
 
-test('a clock reset before the newest full backup still causes a warning', async () => {
+test('warns about a backward clock jump even if it preceded the newest full backup', async () => {
   const setTime = useFakeDate()
   const { client, to: from, runner } = await newBackedUp()
   for (const time of ['10:30', '10:15', '10:40']) {
@@ -235,7 +235,7 @@ test('applies user and lease changes from files whose revisions were already rep
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('a stale revocation record does not remove a lease with a newer key', () => {
+test('replaying an old revocation does not remove a lease that a later write uses', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
   const ledger = new LeaseAuthState({} as AuthState, [])
   ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])

@@ -89,7 +89,7 @@ test.each([
   expect(urls).toEqual([expect.stringMatching(url)])
 })
 
-test('a large upload uses small writes, which reset the idle timer, and is retried intact', async () => {
+test('a large upload is sent in small chunks and is resent completely on retry', async () => {
   const [content, intact] = [randomBytes(1 << 20), [] as boolean[]]
   const AWS_ENDPOINT_URL = await startMock(async (request, response) => {
     const attempt = intact.push(content.equals(await buffer(request)))

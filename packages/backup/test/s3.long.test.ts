@@ -88,7 +88,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect(inspect(error, { depth: 9 })).not.toMatch(/hush|of-the-test/)
   })
 
-  test('an agent survives an outage, is idle between verifications, and can close while S3 hangs', async () => {
+  test('an agent recovers from an S3 outage, makes no needless requests, and can close while S3 hangs', async () => {
     const [from, env] = [`${bucket.address}/runner`, bucket.variables]
     const { client, runner } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
     bucket.fault = () => 'lose'

@@ -21,12 +21,15 @@ test('a directory listing is sorted and filtered, and omits hidden files', async
   expect(new Set(top)).toEqual(new Set(['a.txt', 'a/', 'ab/', 'b/']))
 })
 
-test.each([0, 249, 250, 251, 1_000])('%i names are sorted in runs of 200', async (length) => {
-  const names = Array.from({ length }, (_, at) => `ü\n${(at * 37) % 1_009}`)
-  const listAfter = (after = '') => Readable.from(names.filter((name) => name > after))
-  const sorted = sortNames(listAfter, await newDirectory(), 200)
-  expect(await Readable.from(sorted).toArray()).toEqual(names.toSorted())
-})
+test.each([0, 249, 250, 251, 1_000])(
+  'sorts %i names by merging sorted batches of 200',
+  async (length) => {
+    const names = Array.from({ length }, (_, at) => `ü\n${(at * 37) % 1_009}`)
+    const listAfter = (after = '') => Readable.from(names.filter((name) => name > after))
+    const sorted = sortNames(listAfter, await newDirectory(), 200)
+    expect(await Readable.from(sorted).toArray()).toEqual(names.toSorted())
+  },
+)
 
 test('S3 pages are fetched on demand, and only the first request has start-after', async () => {
   const queries: unknown[] = []
