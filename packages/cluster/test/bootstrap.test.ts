@@ -77,7 +77,7 @@ test('does not bootstrap if another contact already belongs to a cluster', () =>
   expect(foundingMembership(a, founders, replies)).toBeNull()
 })
 
-test('a learner is admitted only by a committed entry', () => {
+test('a learner starts only after the entry that adds it is committed', () => {
   const membership = { ...bootstrapMembership([a]), learners: ['b'], peers: [a, b] }
   const admission = (isCommitted: boolean) =>
     findAdmission(

@@ -31,7 +31,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('a re-bootstrapped cluster detects a recovered member that starts later', async () => {
+test('a cluster that was bootstrapped again detects a member that starts later with recovered data', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -48,7 +48,7 @@ test('a re-bootstrapped cluster detects a recovered member that starts later', a
   expect(await count(a)).toBe(21)
 })
 
-test('recovered data can start last when moved to an initial member', async () => {
+test('an initial member that is given the recovered data can start after the other members', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   await recoverMember({ storage: d.open() })
@@ -71,7 +71,7 @@ test('initial members that start later join the recovered member', async () => {
   expect(await count(a)).toBe(21)
 })
 
-test('a stale recovered member does not make a restored cluster unready', async () => {
+test('a restored cluster stays ready when contacted by a recovered member with older data', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (let calls = 0; calls < 20; calls += 1) await count(a)
@@ -106,7 +106,7 @@ test('a restored member reports peers that still run the original cluster', asyn
   expect(await count(b)).toBe(21)
 })
 
-test('two separately restored non-initial members detect the conflict', async () => {
+test('two members that were restored separately detect the conflict, even if neither is in founders', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   await closeAll([a, b, c, d, e])

@@ -46,7 +46,7 @@ test('an initial member that lost its disk rejoins as a voter with a new ID', as
   expect(votersOf(successor)).toEqual(idsOf(successor, b, c))
 })
 
-test('wiped initial members wait until the surviving member is recovered', async () => {
+test('initial members that lost their disks wait until the surviving member is recovered', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders()
   const { result } = await eventually(() => c.node.propose(COMMAND))
   await Promise.all([a.close(), b.close(), c.close()])

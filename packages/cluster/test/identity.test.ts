@@ -33,7 +33,7 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     replies: new Map(Object.entries(replies)),
   })
 
-test('a single contact from another cluster does not block a rejoin', () => {
+test('a member can rejoin even if one configured peer belongs to another cluster', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
   expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
@@ -80,7 +80,7 @@ test('does not bootstrap after a discovered cluster member becomes unreachable',
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('contacts from two different clusters are reported and block joining', async () => {
+test('a member logs the conflict and does not join if its configured peers belong to different clusters', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)

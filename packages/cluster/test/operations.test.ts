@@ -120,7 +120,7 @@ test('the lead callback runs on each new leader and aborts on leadership loss or
   expect(runs.filter(({ signal }) => !signal.aborted)).toEqual([])
 })
 
-test('lead settles when its callback settles or its signal aborts', async () => {
+test('lead() finishes when its callback finishes or its signal aborts', async () => {
   const { lead } = await start({})
   await lead(() => {})
   await expect(lead(() => Promise.reject(new Error('no mail')))).rejects.toThrow('no mail')
@@ -133,7 +133,7 @@ test('lead settles when its callback settles or its signal aborts', async () => 
   expect(work).toHaveBeenCalledOnce()
 })
 
-test('lead waits while the read queue is full', async () => {
+test('lead() waits while the read queue is full', async () => {
   const { node, lead } = await start({ maxPendingReads: 1 })
   const { index } = await node.propose(COMMAND)
   const reading = node.read({ consistency: { atLeast: index + 1 } })
@@ -168,7 +168,7 @@ test('a backup contains all acknowledged writes and restores as a new cluster', 
   expect(restored.health().clusterId).not.toBe(info.clusterId)
 })
 
-test('rejects a corrupt, truncated or extended backup', async () => {
+test('rejects a backup that is corrupt, is truncated or has trailing bytes', async () => {
   const backup = await buffer((await start({})).backup())
   await readBackup([...backup].map((byte) => Uint8Array.of(byte)))
   const damaged = [...backup.keys()].flatMap((at) => [
@@ -328,14 +328,17 @@ test('an exception in the log callback is reported once and does not stop the me
   expect(printed.mock.calls).toEqual([['coracle: log has thrown Error: disk full']])
 })
 
-test.each(founders)('%s becomes leader if it has the highest leaderPriority', async (preferred) => {
-  const network = virtualNetwork()
-  const members = await Promise.all(
-    founders.map((address) => {
-      const leaderPriority = address === preferred ? 2 : 1
-      return start({ network, founders, address, leaderPriority, storage: memoryStorage() })
-    }),
-  )
-  const { node } = members[founders.indexOf(preferred)]!
-  await eventually(() => expect(node.status().role).toBe('leader'))
-})
+test.each(founders)(
+  'member %s becomes leader if it has the highest leaderPriority',
+  async (preferred) => {
+    const network = virtualNetwork()
+    const members = await Promise.all(
+      founders.map((address) => {
+        const leaderPriority = address === preferred ? 2 : 1
+        return start({ network, founders, address, leaderPriority, storage: memoryStorage() })
+      }),
+    )
+    const { node } = members[founders.indexOf(preferred)]!
+    await eventually(() => expect(node.status().role).toBe('leader'))
+  },
+)

@@ -62,7 +62,7 @@ test('learner downtime accumulates across leader changes', async () => {
   }
 })
 
-test('voters are spread across zones, and tolerance counts zone failures', async () => {
+test('voters are spread across zones, and fault tolerance is reported in zones', async () => {
   const [a, b, c, d, e] = (await startFleet({ zone: 'north' })).machines
   const healthOf = async ({ member }: Machine) => await member.fetchHealth()
   const warnings = [expect.stringContaining('the loss of the zone north would stop')]

@@ -13,12 +13,12 @@ test('repeated restores produce increasing revisions that stay below 10^14 until
   expect(restore('2061')).toBeLessThan(1e14)
 })
 
-test('restored revisions exceed revisions restored by an earlier release', () => {
+test('a restore produces a higher revision than a previous restore by an older release', () => {
   expect(restore('2027-07-02')).toBeGreaterThan(released('2027-07-01'))
   expect(restore('2027-10', released('2027-08'))).toBeGreaterThan(released('2027-09'))
 })
 
-test('a revision slightly ahead of the clock is raised by the default step or the given bump', () => {
+test('a restore adds a fixed increment if the revision already exceeds the clock-derived value', () => {
   const last = restore('2040') + 1e9
   expect(restore('2040', last)).toBe(last + 1e9)
   expect(restore('2040', last, 5)).toBe(last + 5)

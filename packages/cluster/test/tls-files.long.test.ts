@@ -32,26 +32,29 @@ function createFiles(contents = OLD): TlsFiles {
 test.each([
   ['TCP', tcpTransport],
   ['gRPC', grpcTransport],
-])('renewed files apply to inbound and outbound connections over %s', async (_, transport) => {
-  const founders = await freeAddresses(2)
-  const tlsFiles = createFiles()
-  const events: string[] = []
-  const starting = Promise.all([
-    startInRealTime({
-      address: founders[0]!,
-      founders,
-      transport,
-      tlsFiles,
-      log: ({ type }) => events.push(type),
-    }),
-    startInRealTime({ address: founders[1]!, founders, transport, tls: NEW }),
-  ])
-  await expect.poll(() => events).toContain('waiting')
-  write(tlsFiles, NEW)
-  const [member] = await starting
-  expect(member.node.status().membership.voters).toHaveLength(2)
-  expect(events).toContain('tls-reloaded')
-})
+])(
+  'renewed certificates are used for inbound and outbound connections over %s',
+  async (_, transport) => {
+    const founders = await freeAddresses(2)
+    const tlsFiles = createFiles()
+    const events: string[] = []
+    const starting = Promise.all([
+      startInRealTime({
+        address: founders[0]!,
+        founders,
+        transport,
+        tlsFiles,
+        log: ({ type }) => events.push(type),
+      }),
+      startInRealTime({ address: founders[1]!, founders, transport, tls: NEW }),
+    ])
+    await expect.poll(() => events).toContain('waiting')
+    write(tlsFiles, NEW)
+    const [member] = await starting
+    expect(member.node.status().membership.voters).toHaveLength(2)
+    expect(events).toContain('tls-reloaded')
+  },
+)
 
 test('invalid files are logged, and the previous certificates stay in use', async () => {
   const [first = '', second = ''] = await freeAddresses(2)
@@ -85,7 +88,7 @@ test.each<[string, () => ClusterOptions]>([
   )
 })
 
-test('a failed reload is retried without a further change, and reported once', async () => {
+test('a failed certificate reload is reported once and retried even if the files do not change', async () => {
   const { cert } = createFiles()
   const watcher = await fileWatcher([cert])
   writeFileSync(cert, 'renewed')

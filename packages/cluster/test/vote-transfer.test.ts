@@ -6,7 +6,7 @@ import { COMMAND } from './support.ts'
 const JOIN = { founders: [], join: ['a', 'b', 'c'] }
 const pass = (ms: number) => virtualWorld().clock.sleep(ms)
 
-test('voters that close concurrently transfer all votes to the new members', async () => {
+test('new members replace all voters when the voters shut down concurrently', async () => {
   const [a, b, c, d, e, f] = (await startFleet()).machines
   await startAll([d, e, f], JOIN)
   await closeAll([a, b, c])
@@ -15,7 +15,7 @@ test('voters that close concurrently transfer all votes to the new members', asy
 })
 
 test.for(['leader', 'follower'])(
-  'a %s transfers its vote after a brief partition',
+  'a %s that shuts down is replaced as a voter despite a brief partition',
   async (role) => {
     const { machines, transports } = await startFleet()
     const [a, b, c, d] = machines
@@ -36,7 +36,7 @@ test.for(['leader', 'follower'])(
   },
 )
 
-test('a vote transfer waits for a slow successor to catch up', async () => {
+test('a voter delays its shutdown until a slow replacement has caught up', async () => {
   const { machines, transports } = await startFleet({ maxPromotionLag: 1, maxMessageBytes: 1 })
   const [a, b, c, d] = machines
   await d.start(JOIN)
@@ -52,7 +52,7 @@ test('a vote transfer waits for a slow successor to catch up', async () => {
   expect(votersAt(leader)).toContain('d')
 })
 
-test('a failed vote transfer is logged', async () => {
+test('logs a warning if a voter cannot be replaced before it shuts down', async () => {
   const [a, b, c, d] = (await startFleet()).machines
   await d.start(JOIN)
   let resume = (): void => {}
@@ -67,7 +67,7 @@ test('a failed vote transfer is logged', async () => {
   expect(votersAt(c)).toBe('abc')
 })
 
-test('learners are not promoted during a staggered full shutdown', async () => {
+test('learners are not promoted when all members shut down at slightly different times', async () => {
   const [a, b, c, d, e] = (await startFleet()).machines
   await startAll([d, e])
   await Promise.all([closeAll([a, b, c]), pass(700).then(() => closeAll([d, e]))])
