@@ -9,7 +9,7 @@ test.each([
   [{ corsOrigins: ['http://page.example'] }, 200, 421],
   [{ browserHosts: ['db.example'] }, 403, 200],
 ])(
-  'listenClients with %j returns %i for a cross-origin request and %i for a custom host name',
+  'with options %j, the client port returns HTTP %i for a cross-origin request and HTTP %i for a custom host name',
   async (options, foreign, named) => {
     const location = await newDirectory()
     await using server = await startEmbedded({

@@ -11,7 +11,7 @@ const ENDINGS: Record<string, (server: Embedded) => Promise<void>> = {
 }
 
 test.for(Object.keys(ENDINGS))(
-  '%s completes in-flight requests and rejects new requests as not applied',
+  'stopping with %s completes in-flight requests and rejects new requests without applying them',
   async (name) => {
     const { voter, learner } = await startWithLearner()
     const { client } = learner
@@ -38,7 +38,7 @@ test('a member resumes serving after leave() fails', async () => {
   await Promise.all([refused, client.put('a', '')])
 })
 
-test('close() immediately clears readiness and gracefully stops leader tasks', async () => {
+test('close() immediately marks the member as not ready and gracefully stops leader tasks', async () => {
   const { client, member, close } = await start({ location: await newDirectory() })
   let rounds = 0
   const leading = member.lead(async ({ signal }) => {

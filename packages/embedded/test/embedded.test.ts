@@ -170,7 +170,7 @@ test('startup waits for both the log lock and the store lock', async () => {
   expect(await listKeys(server)).toEqual(['a', 'b'])
 })
 
-test('with waitForMajority disabled, serves local reads and publishes its address once a quorum is available', async () => {
+test('with waitForMajority disabled, a member serves local reads without a quorum and publishes its address later', async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]
   const [first, second] = founders.map((address, at): EmbeddedOptions => ({
