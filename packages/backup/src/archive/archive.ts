@@ -30,7 +30,8 @@ export interface Origin extends Pick<BackupStatus, 'parent'> {
 }
 
 /**
- * A sampled write: the base64 key, its revision and a digest of the value (empty for a deletion).
+ * A sampled write, used to check that the cluster's history still matches the archive. Consists of
+ * the base64 key, its revision and a digest of the value (empty for a deletion).
  */
 export type Witness = readonly [key: string, revision: number, digest: string]
 

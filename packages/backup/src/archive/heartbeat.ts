@@ -1,7 +1,7 @@
 /**
- * Heartbeat file format (persistent). The heartbeat is a timeline's only mutable file. An idle
- * cluster produces no change files, so it would otherwise be indistinguishable from a cluster that
- * is down or has no agent.
+ * Heartbeat file format (persistent). The agent rewrites this file periodically to show that the
+ * backup is up to date, because an idle cluster produces no other files. All other files in a
+ * timeline are immutable.
  */
 import { json } from 'node:stream/consumers'
 import { hasStoreCode, isUnreadable } from '../base/error.ts'
@@ -17,7 +17,7 @@ export interface Heartbeat {
   readonly time: number
   /** A running agent writes the next heartbeat within this time. 0 after a clean shutdown. */
   readonly ttlMs: number
-  /** The files up to `revision` contain every write from before `savedUntil`. */
+  /** All writes made before `savedUntil` are backed up, at or below this revision. */
   readonly revision: number
   readonly savedUntil: number
   readonly fullRevision: number
@@ -56,7 +56,8 @@ export async function isShared(
 }
 
 /**
- * Writes a separate marker file, because the other cluster would overwrite a flag in the heartbeat.
+ * Records that two clusters wrote to this timeline. Uses a separate file, because the other cluster
+ * would overwrite a flag in the heartbeat file.
  */
 export async function markShared(
   archive: Archive,

@@ -10,7 +10,8 @@ export interface FileMetadata {
   /** Exclusive start revision of a change file. Equals `revision` for a full backup. */
   readonly after: number
   /**
-   * The last revision in the file. Equals `after` if the file contains only lease or auth changes.
+   * The last revision in the file. If the file has only lease or auth changes, this equals the
+   * `after` field.
    */
   readonly revision: number
   /** Timestamp of the last record, in Unix milliseconds. */

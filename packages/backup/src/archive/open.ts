@@ -24,8 +24,8 @@ export interface ArchiveOptions {
 }
 
 /**
- * Throws a TypeError or RangeError for invalid options. `names` lists the caller's additional
- * options, starting with the archive location.
+ * Throws a TypeError or RangeError for invalid options. `names` lists additional allowed options.
+ * Its first element is the option that holds the archive location.
  */
 export function checkArchiveOptions(
   options: ArchiveOptions,

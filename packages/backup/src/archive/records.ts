@@ -10,7 +10,10 @@ import type { Batch } from '../follow/copy.ts'
 
 /** Record timestamps, in Unix milliseconds. */
 export interface Times {
-  /** The change occurred between `since` and `time`. They differ if the agent was lagging. */
+  /**
+   * The change occurred between the timestamps `since` and `time`. They are equal unless the agent
+   * was lagging.
+   */
   readonly since: number
   readonly time: number
 }

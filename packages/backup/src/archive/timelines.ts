@@ -43,7 +43,7 @@ interface Span {
   last: ArchiveFile
 }
 
-/** A backward jump of the agent's clock after revision `after`. */
+/** Records that the agent's clock jumped backwards, and the last revision before the jump. */
 interface ClockReset {
   readonly after: number
   readonly from: number
@@ -103,8 +103,8 @@ export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'hea
 }
 
 /**
- * Reads the origin from one of several file headers. Returns null if all are corrupt or in cold
- * storage.
+ * Reads the source cluster's identity from a file header, trying several files. Returns null if all
+ * of them are corrupt or in cold storage.
  */
 export async function readOrigin(
   archive: Archive,

@@ -23,7 +23,10 @@ export class LeaseCopies {
    * new keys.
    */
   readonly #doubtful = new Set<bigint>()
-  /** Leases being rechecked. They are kept until the poll result is applied to the target. */
+  /**
+   * Leases whose TTL the current poll is rechecking. They stay in this set until the target has
+   * applied the result.
+   */
   readonly #surveyed = new Set<bigint>()
 
   constructor(source: Source) {

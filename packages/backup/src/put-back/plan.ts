@@ -37,10 +37,10 @@ export interface PutBack {
    */
   readonly databases: readonly string[]
   /**
-   * Applies the plan in one or more transactions and resolves with the preceding revision. Once
-   * that revision is backed up, restoring to it undoes this restore.
+   * Applies the plan in one or more transactions. Resolves with the cluster's revision just before
+   * the first write. To undo the restore, restore to that revision once it is backed up.
    *
-   * Rejects with `CHANGED` if a key outside the databases changed after planning, or with
+   * Rejects with `CHANGED` if a key outside `databases` changed after planning, or with
    * `UNFINISHED` if the plan may be partially applied. After `UNFINISHED` or a crash, create a new
    * plan for the remaining changes. All other errors leave the data unchanged.
    */

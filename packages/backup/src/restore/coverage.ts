@@ -19,7 +19,10 @@ export function describeLostTail({ name, heartbeat, last }: Timeline): readonly 
   ]
 }
 
-/** Reports lost timelines that would have been selected for a restore to this time. */
+/**
+ * Reports timelines whose backup files are all missing, if a restore to this time would have used
+ * them.
+ */
 export function describeLostTimelines(
   { timelines, emptied }: Listing,
   time: number,

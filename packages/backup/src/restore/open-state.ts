@@ -116,7 +116,10 @@ interface Base {
   readonly damage: readonly BackupError[]
 }
 
-/** Lists the entire timeline only if the nearest full backup cannot be found or read. */
+/**
+ * Finds the full backup to restore from. Lists the entire timeline only if the backup nearest to
+ * the target cannot be found or read.
+ */
 async function findBase(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   if (!timeline.isPartial) return await findFull(reader, timeline, target)
   const file = await seekFull(reader, timeline, target)

@@ -1,5 +1,6 @@
 /**
- * Replays change files on top of a full backup until the target or a break in the chain is reached.
+ * Replays change files on top of a full backup. Stops at the restore target or at the first missing
+ * revision.
  */
 import { createHash } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'

@@ -1,4 +1,4 @@
-/** Finds the full backup for an old target without listing the entire timeline. */
+/** Finds the full backup for an older restore point without listing every file in the timeline. */
 import type { ArchiveFile } from '../archive/names.ts'
 import type { Timeline } from '../archive/timelines.ts'
 import { isUnreadable } from '../base/error.ts'

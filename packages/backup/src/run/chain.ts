@@ -27,8 +27,8 @@ export class Chain {
   readonly #archive: Archive
   readonly #changes: ArchiveFile[]
   /**
-   * Number of files written by earlier agents. They are verified sooner, because their original
-   * sizes are unknown.
+   * Number of files written by earlier agents. These files are read back sooner, because this agent
+   * has no expected size to check them against.
    */
   #inherited: number
   #nextListed = 0
@@ -58,7 +58,7 @@ export class Chain {
     this.isSizeKnown = true
   }
 
-  /** Each call continues where the previous one stopped. */
+  /** Verifies the next batch of change files, continuing from the previous call. */
   async verifyChanges(signal: AbortSignal): Promise<void> {
     await this.#compareSizes(signal)
     if (this.#nextRead >= this.#inherited) this.#inherited = 0

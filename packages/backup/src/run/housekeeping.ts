@@ -15,8 +15,8 @@ import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
 
 /**
- * Back off for a long time: each attempt lists the archive, and permission errors are rarely fixed
- * quickly.
+ * Maximum retry delay for deleting old files, in backup intervals. It is long because each attempt
+ * lists the archive, and permission errors are rarely fixed quickly.
  */
 const INTERVALS_PER_DELETION = 720
 

@@ -103,7 +103,10 @@ export class Journal {
     this.#add(encodeNote({ auth }, this.#times()), true)
   }
 
-  /** Marks replication as lagging, so revisions may be older than their arrival time. */
+  /**
+   * Marks replication as lagging: incoming revisions may have been committed well before they
+   * arrive.
+   */
   fallBehind(): void {
     const { since, time } = this.#times()
     this.#lag = { since, until: time }

@@ -17,9 +17,9 @@ export interface BackupOptions extends ArchiveOptions {
   /** Interval between change files, from 10 ms to one hour. Default 5,000. */
   readonly intervalMs?: number | undefined
   /**
-   * Interval between full backups of a non-idle cluster, in milliseconds. A full backup is taken
-   * sooner if the change files outgrow the previous one. Default: one day or half of `keepMs`,
-   * whichever is less.
+   * Interval between full backups, in milliseconds. An idle cluster is skipped. A full backup is
+   * taken sooner if the changes since the last full backup exceed its size. Default: one day or
+   * half of `keepMs`, whichever is less.
    */
   readonly fullIntervalMs?: number | undefined
   /**

@@ -22,11 +22,14 @@ export class Ownership {
   readonly #journal: Journal
   readonly #timeline: string
   readonly #ttlMs: number
-  /** Listing cursors: the last known revision of every other timeline. */
+  /** The last known revision of each of the other timelines. The next listing starts there. */
   readonly #lastRevisions = new Map<string, number>()
   /** The monotonic time of the session's first heartbeat. */
   #claimedAtMs: number | null = null
-  /** The last delayed heartbeat from a previous agent that overwrote ours. */
+  /**
+   * The most recent heartbeat from a previous agent that arrived late and overwrote this agent's
+   * heartbeat.
+   */
   #delayed: Heartbeat | null = null
 
   constructor(runner: AgentContext, key: StatusKey, journal: Journal) {
@@ -106,7 +109,7 @@ export class Ownership {
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
     const { archive } = this.#runner
     const heartbeat = await readHeartbeat(archive, other, signal)
-    // Also check the files, because 0.4 agents write no heartbeats.
+    // Also check the files, because agents running release 0.4 write no heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0
     let last: ArchiveFile | undefined
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file

@@ -63,7 +63,7 @@ export async function* findExpired(
     signal,
   )
   if (base === undefined) return
-  // Delete full backups first, so that a crash never leaves a full backup with a broken chain.
+  // Delete full backups first, so that a crash cannot leave a full backup without its change files.
   yield fulls.slice(0, fulls.indexOf(base))
   for await (const files of inBatches(archive.listFiles(timeline, { kind: 'changes', signal }))) {
     const expired = files.filter(({ revision }) => revision < base.revision)

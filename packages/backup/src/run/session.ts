@@ -34,8 +34,8 @@ const BACKLOG_BYTES = 256 << 10
  */
 const IDLE_PER_SNAPSHOT = 20
 /**
- * Long backoff for snapshots, which can repeatedly fail near completion, for example if `scratch`
- * is too small.
+ * Maximum retry delay for snapshots, in backup intervals. It is long because a snapshot can
+ * repeatedly fail near the end, for example if the temporary directory is too small.
  */
 const INTERVALS_PER_SNAPSHOT = 60
 /** Timeout for requests during shutdown, when the cluster may have lost its quorum. */

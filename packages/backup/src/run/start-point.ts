@@ -17,12 +17,15 @@ import { fetchUsersMark } from './users.ts'
 export interface StartPoint {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header
-  /** The files up to `last` contain every write from before this time. */
+  /** All writes made before this time are in the archive. */
   readonly savedUntil: number
   readonly chain: ChainFiles | null
-  /** Why the files up to `last` cannot be restored. */
+  /** Why the existing backup cannot be restored, if it is unusable. */
   readonly damage: string | null
-  /** A snapshot that the session must upload as `last` and then dispose. */
+  /**
+   * A new snapshot. The session must upload it as the file described by `last`, and then dispose
+   * it.
+   */
   readonly snapshot: TakenSnapshot | null
   /** The timeline's newest existing full backup. */
   readonly previousFull: ArchiveFile | undefined

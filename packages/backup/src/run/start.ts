@@ -38,8 +38,8 @@ const ELECTION_MS = 1_500
 const POLL_MS = 20
 const CUT_OFF_MS = 2_000
 /**
- * Maximum restart backoff, in intervals. Each attempt costs two writes, to join and leave the
- * election.
+ * Maximum restart delay, as a multiple of the backup interval. Each attempt costs two writes, to
+ * join and leave the election.
  */
 const INTERVALS_PER_ATTEMPT = 6
 

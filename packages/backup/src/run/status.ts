@@ -98,7 +98,10 @@ export class StatusKey {
     await this.write({ ...status, parent, timeline: null, revision: 0, fullRevision: 0 }, signal)
   }
 
-  /** Resolves with the key's modification revision. */
+  /**
+   * Checks that the cluster has not been restored, and returns the status key's modification
+   * revision.
+   */
   async #checkHistory(signal: AbortSignal): Promise<number> {
     // Capture this before the read, because a concurrent write may update it.
     const known = this.#known

@@ -8,7 +8,7 @@ import { spool } from '../base/spool.ts'
  * listings need no temporary file.
  */
 const RUN_NAMES = 20_000
-/** The merge holds one block of each run in memory. */
+/** Names per block. The merge keeps one block of each sorted run in memory. */
 const BLOCK_NAMES = 128
 /** NUL cannot appear in a file name. */
 const SEPARATOR = '\0'
