@@ -154,8 +154,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
     const { membership, membershipIndex } = data.atStart
-    // A second recovery would hide the original log position, which is needed to detect peers with
-    // newer logs.
+    // Do not recover twice. That would overwrite the original log position, which is needed to
+    // detect peers with newer logs.
     if (data.recoveredAt !== null && membershipIndex === data.last.index)
       return {
         membership,

@@ -7,7 +7,9 @@ import type { MemberContext } from './context.ts'
  */
 const REMEMBERED_MS = 600_000
 
-/** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
+/**
+ * A recovery or restore raises the term by at least this much, far more than normal elections do.
+ */
 const RAISED_TERM = 1_000_000
 
 interface Conflict {
@@ -52,7 +54,8 @@ export class ClusterIdConflicts {
     const { settings, data } = this.#context
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    // Ignore a restored member with a shorter log, because its backup may come from this cluster.
+    // A restored member with a shorter log does not take precedence, because it may hold an old
+    // backup of this cluster.
     const isBetter =
       origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
     const isOutweighing = isBetter && data.last.term < RAISED_TERM

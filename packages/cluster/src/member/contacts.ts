@@ -85,8 +85,8 @@ export class Contacts {
   }
 
   /**
-   * A member can join through any alias of a peer. Initial members must use each other's exact
-   * addresses, because `founders` determines the initial voters.
+   * Whether the address may differ from the peer's advertised address. That is allowed for joining,
+   * but not between initial members, because `founders` determines the initial voters.
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings

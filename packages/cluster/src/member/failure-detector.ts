@@ -99,7 +99,10 @@ export class FailureDetector {
     return hasAnswered ? 0 : (this.#election.absences.get(id) ?? 0)
   }
 
-  /** Returns the member's high-water mark if it is lagging and has made no progress. */
+  /**
+   * Returns the member's last recorded replication position if it is lagging and has not advanced
+   * since.
+   */
   #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
     const mark = this.#marks.get(id)
     const peer = peers.find((each) => each.id === id)

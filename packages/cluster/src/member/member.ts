@@ -81,8 +81,8 @@ export interface Operations {
 export interface RunningMember<Result = unknown> extends Member<Result>, Operations {
   /**
    * Runs the first phase of `close`, so that callers can drain requests before the node stops.
-   * Marks the member as not ready, aborts `lead` callbacks and transfers the vote. Never rejects;
-   * failures are reported by `close`.
+   * Marks the member as not ready, aborts `lead` callbacks and lets a learner replace it as a
+   * voter. Never rejects; failures are reported by `close`.
    *
    * @internal
    */

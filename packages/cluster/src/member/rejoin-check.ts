@@ -21,7 +21,7 @@ import { WaitingLog } from './waiting-log.ts'
 export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
-  /** Addresses of non-empty members that contacted us but are not in our membership. */
+  /** Addresses of peers that have data and contacted this member, but are not in its membership. */
   readonly #callers = new Set<string>()
 
   constructor(context: MemberContext) {

@@ -1,7 +1,7 @@
 /**
  * Mutual TLS from a shared secret. Every member derives the same Ed25519 key and self-signed
- * certificate from it, and trusts no other. Unlike a pre-shared key, that works with any transport
- * that takes certificates.
+ * certificate from the secret, and trusts only that certificate. Unlike TLS-PSK, this approach
+ * works with any transport that accepts certificates.
  */
 import {
   createHash,

@@ -18,15 +18,15 @@ import { openTlsFiles, type TlsFiles, type TlsSource } from './tls-files.ts'
 /** A member with an address requires exactly one of `secret`, `tls` (or `tlsFiles`) and `insecure`. */
 export interface SocketOptions {
   /**
-   * Authenticates peers and encrypts their traffic. With a list, the member authenticates with the
-   * first secret and accepts all.
+   * A shared secret that authenticates peers and encrypts their traffic. Given a list, the member
+   * authenticates with the first secret and accepts peers that use any of the secrets.
    */
   readonly secret?: Secret | readonly Secret[] | undefined
   /** Mutual TLS: this member's `cert` and `key`, and the `ca` of its peers. */
   readonly tls?: TlsMaterial
   /**
-   * Mutual TLS from files, which are reloaded about a second after they change. Open connections
-   * continue. `tls` may then add other options, such as `minVersion`.
+   * PEM files for mutual TLS. They are reloaded about a second after they change, without closing
+   * existing connections. Use `tls` for additional options, such as `minVersion`.
    */
   readonly tlsFiles?: TlsFiles | undefined
   /** Disables authentication. Anyone who can reach the port can read and modify the data. */

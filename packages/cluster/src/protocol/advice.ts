@@ -4,7 +4,7 @@ import { NO_ADDRESS } from '../options.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import { hasData, type Replies } from './messages.ts'
 
-/** Maximum number of foreign members listed in a message. */
+/** Maximum number of another cluster's members to list in a message. */
 const MAX_NAMED = 16
 
 /** Describes what a leaderless member is waiting for. */

@@ -78,7 +78,7 @@ export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   return null
 }
 
-/** Describes what an empty member is waiting for. */
+/** Describes what a member with no data is waiting for. */
 export function awaitedByEmpty(self: Peer, founders: readonly string[], replies: Replies): string {
   const unreachable = describeUnreachable(replies)
   const members = membersAmong(replies)

@@ -214,8 +214,8 @@ function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => bool
     const [spare] = chooseSpares(1, spares, others)
     if (spare === undefined) return []
     const spread = countNeighbours(holder, others) - countNeighbours(spare, others)
-    // Confirm that all voters are alive, because the learner may be needed to replace one that just
-    // exited.
+    // Swap only if all voters are confirmed alive. If a voter has just exited, the learner is
+    // needed to replace that voter instead.
     const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
     if (isWhole && isBetter({ holder, spare, spread })) return [promote(spare), demote(holder)]
   }

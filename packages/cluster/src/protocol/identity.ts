@@ -49,8 +49,8 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 }
 
 /**
- * Throws if another process has this member's ID, unless the ID is registered at this member's
- * address. Duplicate IDs would allow double voting (§5.2).
+ * Throws if another process has this member's ID, because duplicate IDs would allow double voting
+ * (§5.2). The process at the ID's registered address is exempt.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return

@@ -47,7 +47,10 @@ export interface Request {
   readonly cluster: string
   /** The target cluster. Other clusters reply but do not act on the request. */
   readonly clusterId?: ClusterId | undefined
-  /** The expected receiver address. Omitted for `join` names, which may resolve to any member. */
+  /**
+   * The address that the receiver must have. Omitted for host names from the `join` option, which
+   * may resolve to any member.
+   */
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
@@ -93,7 +96,8 @@ interface EmptyReply {
 
 export interface MemberReply {
   /**
-   * Peers do not act on a `checking` member's membership, because its data may still be rejected.
+   * `checking` means that the sender is still validating its data at startup. Peers do not act on
+   * its membership until that check passes.
    */
   readonly state: 'member' | 'checking'
   readonly from?: Sender | undefined

@@ -53,7 +53,7 @@ export function awaitedByReturning(situation: RejoinState): string | null {
   )
 }
 
-/** Whether the outcome is certain regardless of outstanding replies. */
+/** Whether the startup check can finish without waiting for the remaining replies. */
 export function isConfirmed(situation: RejoinState): boolean {
   const { self, own, founders, contacts, replies } = situation
   if (isBeginning(situation) || !isRunning(own, replies)) return false
@@ -213,7 +213,10 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
   )
 }
 
-/** Waits for probes from the previous cluster, which may still be running at unknown addresses. */
+/**
+ * Gives the previous cluster time to contact this member, because it may still be running at
+ * unknown addresses.
+ */
 function awaitedByListener(situation: RejoinState): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
   if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
