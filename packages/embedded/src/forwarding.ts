@@ -11,7 +11,10 @@ const MARK = 'forward '
 type Reply = { response: string } | { code: number; message: string } | null
 
 export class Forwarding {
-  /** Until this is set, forwarded requests are reported as not executed. */
+  /**
+   * The server that handles forwarded requests. While it is null, senders get a "not executed"
+   * response.
+   */
   server: Pick<EtcdServer, 'answerForwarded'> | null = null
   #port: Port | null = null
 

@@ -147,8 +147,8 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
 }
 
 /**
- * Rejects a non-empty directory early, before the temporary backup copy can fill a running member's
- * disk.
+ * Returns the log directory, or rejects if it has data. Checking early avoids filling a running
+ * member's disk with a temporary copy of the backup.
  */
 async function locateEmptyLog(directory: string): Promise<string> {
   const location = await locateLog(directory)
@@ -156,7 +156,10 @@ async function locateEmptyLog(directory: string): Promise<string> {
   return location
 }
 
-/** Estimates the log index as one entry per revision, because members compare their log lengths. */
+/**
+ * Builds backup metadata for a snapshot that has none. Members compare log lengths, so the log
+ * index is estimated as one entry per revision.
+ */
 function toInfo({ revision }: KvContents): BackupInfo {
   return { ...NO_INFO, index: Math.min(revision, MAX_FIRST_INDEX) }
 }
