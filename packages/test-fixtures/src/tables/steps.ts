@@ -53,7 +53,7 @@ export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
   row: newRow(100),
 }))
 
-/** Reads that expose lost writes and missing index entries. */
+/** Read steps that detect lost writes and missing index entries. */
 export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },
   ...COLORS.map((color) => ({ type: 'by-color', color }) as const),

@@ -25,7 +25,7 @@ type Reach = 'open' | 'refused' | 'silent'
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
-/** Probability that the local member catches up on each access. */
+/** Probability that the simulated lagging member catches up each time it is accessed. */
 const CATCHING_UP = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 

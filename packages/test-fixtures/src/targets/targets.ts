@@ -78,7 +78,10 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
   })),
 ]
 
-/** Target for the API test suite. The proxy handles some requests without forwarding them. */
+/**
+ * Runs the API tests through etcd's gRPC proxy, which handles some requests itself instead of
+ * forwarding them.
+ */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
   canRun: ETCD.canRun,
