@@ -119,7 +119,7 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
     )
 })
 
-test('a clock reset before the newest full backup still causes a warning', async () => {
+test('warns about a backward clock jump even if it preceded the newest full backup', async () => {
   const setTime = useFakeDate()
   const { client, to: from, runner } = await newBackedUp()
   for (const time of ['10:30', '10:15', '10:40']) {
@@ -189,8 +189,8 @@ test('reports a corrupt full backup and falls back to replaying change files', a
 })
 
 /**
- * Writes a file that duplicates only the revisions of existing files, as an agent might after a
- * pause.
+ * Writes a change file that repeats the revisions of existing files, without their lease or auth
+ * changes. An agent might do this after a process pause.
  */
 async function writeOverlap(
   from: string,
@@ -235,7 +235,7 @@ test('applies user and lease changes from files whose revisions were already rep
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('a stale revocation record does not remove a lease with a newer key', () => {
+test('replaying an old revocation does not remove a lease that a later write uses', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
   const ledger = new LeaseAuthState({} as AuthState, [])
   ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])

@@ -21,7 +21,7 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** Returns the wait reason for member a of cluster 1 when it starts at `address`. */
+/** Returns why member `a` of cluster 1 must wait when it starts at `address`. */
 const awaited = (address: string, replies: Record<string, Reply>) =>
   awaitedByReturning({
     self: { id: 'a1', address },
@@ -33,7 +33,7 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     replies: new Map(Object.entries(replies)),
   })
 
-test('a single contact from another cluster does not block a rejoin', () => {
+test('a member can rejoin even if one configured peer belongs to another cluster', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
   expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
@@ -80,12 +80,13 @@ test('does not bootstrap after a discovered cluster member becomes unreachable',
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('contacts from two different clusters are reported and block joining', async () => {
+test('a member logs the conflict and does not join if its configured peers belong to different clusters', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
-  // b has different contacts, so it treats a as part of an unrelated deployment.
+  // Member `b` is configured with different peers, so it treats member `a` as part of an unrelated
+  // deployment.
   await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
   await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
   expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])

@@ -30,7 +30,8 @@ export interface Origin extends Pick<BackupStatus, 'parent'> {
 }
 
 /**
- * A sampled write: the base64 key, its revision and a digest of the value (empty for a deletion).
+ * A sampled write, used to check that the cluster's history still matches the archive. Consists of
+ * the base64 key, its revision and a digest of the value (empty for a deletion).
  */
 export type Witness = readonly [key: string, revision: number, digest: string]
 
@@ -42,8 +43,9 @@ export interface Header {
   readonly witnesses: readonly Witness[]
   readonly usersMark: string
   /**
-   * The range of timestamps that are ambiguous because a clock moved backwards. Null if there are
-   * none. Undefined if unknown, because release 0.4 wrote to the timeline.
+   * The range of timestamps that occurred twice because a clock moved backwards, or null if there
+   * is no such range. Undefined for timelines written by release 0.4, which did not track clock
+   * changes.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
 }

@@ -17,15 +17,15 @@ export interface ArchiveOptions {
    */
   readonly scratch?: string | undefined
   /**
-   * The `AWS_` variables for an s3:// address, including an access key. Default: `process.env`, and the AWS
-   * SDK's credential providers if it has no access key.
+   * The `AWS_*` environment variables for an s3:// address. They must include an access key.
+   * Defaults to `process.env`, with a fallback to the AWS SDK's credential providers.
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
 }
 
 /**
- * Throws a TypeError or RangeError for invalid options. `names` lists the caller's additional
- * options, starting with the archive location.
+ * Throws a TypeError or RangeError for invalid options. `names` lists additional allowed options.
+ * Its first element is the option that holds the archive location.
  */
 export function checkArchiveOptions(
   options: ArchiveOptions,

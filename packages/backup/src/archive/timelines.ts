@@ -43,7 +43,7 @@ interface Span {
   last: ArchiveFile
 }
 
-/** A backward jump of the agent's clock after revision `after`. */
+/** Records that the agent's clock jumped backwards, and the last revision before the jump. */
 interface ClockReset {
   readonly after: number
   readonly from: number
@@ -53,8 +53,8 @@ interface ClockReset {
 interface ScanOptions {
   readonly signal: AbortSignal
   /**
-   * Skips files older than the full backup recorded in the heartbeat, unless that would leave no
-   * full backup.
+   * Skips files older than the full backup named in the heartbeat file. Ignored if the remaining
+   * files include no full backup.
    */
   readonly recentOnly?: boolean
   readonly onForeign?: (name: string) => void
@@ -103,8 +103,8 @@ export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'hea
 }
 
 /**
- * Reads the origin from one of several file headers. Returns null if all are corrupt or in cold
- * storage.
+ * Reads the source cluster's identity from a file header, trying several files. Returns null if all
+ * of them are corrupt or in cold storage.
  */
 export async function readOrigin(
   archive: Archive,
@@ -159,7 +159,8 @@ function extendSpans(spans: Span[], file: ArchiveFile): void {
   if (span === undefined) {
     if (file.kind === 'full') spans.push({ first: file, last: file })
   } else if (file.kind === 'changes') {
-    // A change file that straddles a full backup is listed after it, and joins the two spans.
+    // A change file can start before a full backup and end after it. Such a file connects the two
+    // revision ranges, so merge them.
     spans.length = at + 1
     span.last = file
   }

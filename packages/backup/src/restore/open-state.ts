@@ -116,7 +116,10 @@ interface Base {
   readonly damage: readonly BackupError[]
 }
 
-/** Lists the entire timeline only if the nearest full backup cannot be found or read. */
+/**
+ * Finds the full backup to restore from. Lists the entire timeline only if the backup nearest to
+ * the target cannot be found or read.
+ */
 async function findBase(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   if (!timeline.isPartial) return await findFull(reader, timeline, target)
   const file = await seekFull(reader, timeline, target)
@@ -126,9 +129,7 @@ async function findBase(reader: Reader, timeline: Timeline, target: Target): Pro
   return await findFull(reader, complete ?? timeline, target)
 }
 
-/**
- * Finds the newest intact full backup. Corrupt backups are bypassed by replaying more change files.
- */
+/** Finds the newest intact full backup before the target, skipping corrupt backups. */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   const damage: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {

@@ -22,11 +22,14 @@ export class Ownership {
   readonly #journal: Journal
   readonly #timeline: string
   readonly #ttlMs: number
-  /** Listing cursors: the last known revision of every other timeline. */
+  /** The last known revision of each of the other timelines. The next listing starts there. */
   readonly #lastRevisions = new Map<string, number>()
   /** The monotonic time of the session's first heartbeat. */
   #claimedAtMs: number | null = null
-  /** The last delayed heartbeat from a previous agent that overwrote ours. */
+  /**
+   * The most recent heartbeat from a previous agent that arrived late and overwrote this agent's
+   * heartbeat.
+   */
   #delayed: Heartbeat | null = null
 
   constructor(runner: AgentContext, key: StatusKey, journal: Journal) {
@@ -59,8 +62,8 @@ export class Ownership {
       throw new HistoryError('shared')
     }
     const claimedAtMs = this.#claimedAtMs ?? performance.now()
-    // Delay shortening the retention until a conflict would have been detected, in case this
-    // cluster is a clone.
+    // Do not shorten the stored retention period immediately. This cluster may be a clone, and
+    // detecting the original cluster takes time.
     const isOwner =
       storedMs <= this.#runner.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
@@ -92,8 +95,8 @@ export class Ownership {
   }
 
   /**
-   * Detects a heartbeat from another cluster. While this agent is leader, each previous agent can
-   * write at most one delayed heartbeat.
+   * Whether another cluster wrote the stored heartbeat. One unexpected heartbeat per previous agent
+   * is tolerated, because it may have been in flight during failover.
    */
   #isForeign(stored: Heartbeat): boolean {
     if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false
@@ -106,7 +109,7 @@ export class Ownership {
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
     const { archive } = this.#runner
     const heartbeat = await readHeartbeat(archive, other, signal)
-    // Also check the files, because 0.4 agents write no heartbeats.
+    // Also check the files, because agents running release 0.4 write no heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0
     let last: ArchiveFile | undefined
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file

@@ -154,8 +154,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
     const { membership, membershipIndex } = data.atStart
-    // A second recovery would hide the original log position, which is needed to detect peers with
-    // newer logs.
+    // Do not recover twice. That would overwrite the original log position, which is needed to
+    // detect peers with newer logs.
     if (data.recoveredAt !== null && membershipIndex === data.last.index)
       return {
         membership,
@@ -190,8 +190,8 @@ function notEmpty(): RaftError {
 }
 
 /**
- * With no recorded address, the restored member waits for its contacts like a formerly standalone
- * member.
+ * The snapshot records no address for the member. At startup, it is therefore treated like a
+ * standalone member that is forming a cluster, and waits for its configured peers.
  */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])

@@ -1,10 +1,15 @@
 import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
 import type { MemberContext } from './context.ts'
 
-/** Outlasts a process manager's restart backoff, which can reach five minutes. */
+/**
+ * How long a conflict is remembered. Longer than a process manager's restart backoff, which can
+ * reach five minutes.
+ */
 const REMEMBERED_MS = 600_000
 
-/** A recovery or restore raises the term by at least this much. Normal elections never reach it. */
+/**
+ * A recovery or restore raises the term by at least this much, far more than normal elections do.
+ */
 const RAISED_TERM = 1_000_000
 
 interface Conflict {
@@ -14,9 +19,9 @@ interface Conflict {
 }
 
 /**
- * Tracks members that list this member as a contact but have a different cluster ID. They fail to
- * start, yet their data may be authoritative: this cluster may have been bootstrapped while they
- * were down.
+ * Tracks peers that are configured to join this member but have a different cluster ID. Those peers
+ * cannot start. They may still hold the real data, if this cluster was bootstrapped while they were
+ * down.
  */
 export class ClusterIdConflicts {
   readonly #context: MemberContext
@@ -49,7 +54,8 @@ export class ClusterIdConflicts {
     const { settings, data } = this.#context
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    // Ignore a restored member with a shorter log, because its backup may come from this cluster.
+    // A restored member with a shorter log does not take precedence, because it may hold an old
+    // backup of this cluster.
     const isBetter =
       origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
     const isOutweighing = isBetter && data.last.term < RAISED_TERM

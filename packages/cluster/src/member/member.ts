@@ -27,9 +27,9 @@ export interface Member<Result = unknown> extends AsyncDisposable {
   leave(options?: Waiting): Promise<void>
 
   /**
-   * Shuts down gracefully without leaving the cluster, so the member can be restarted. Transfers
-   * its vote to a ready learner, if any, and transfers leadership. Equivalent to disposing the
-   * member.
+   * Shuts down gracefully without leaving the cluster, so the member can be restarted. If a learner
+   * is ready, it replaces this member as a voter. A leader also transfers leadership. Equivalent to
+   * disposing the member.
    */
   close(): Promise<void>
 }
@@ -81,8 +81,8 @@ export interface Operations {
 export interface RunningMember<Result = unknown> extends Member<Result>, Operations {
   /**
    * Runs the first phase of `close`, so that callers can drain requests before the node stops.
-   * Marks the member as not ready, aborts `lead` callbacks and transfers the vote. Never rejects;
-   * failures are reported by `close`.
+   * Marks the member as not ready, aborts `lead` callbacks and lets a learner replace it as a
+   * voter. Never rejects; failures are reported by `close`.
    *
    * @internal
    */

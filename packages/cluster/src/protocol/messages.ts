@@ -47,13 +47,16 @@ export interface Request {
   readonly cluster: string
   /** The target cluster. Other clusters reply but do not act on the request. */
   readonly clusterId?: ClusterId | undefined
-  /** The expected receiver address. Omitted for `join` names, which may resolve to any member. */
+  /**
+   * The address that the receiver must have. Omitted for host names from the `join` option, which
+   * may resolve to any member.
+   */
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
   /** Sent by the leader so that downtime tracking survives a leader change. */
   readonly absences?: readonly Absence[] | undefined
-  /** Sent to the configured contacts during the `checking` phase. */
+  /** A summary of the sender's data. Sent to its configured peers during the startup checks. */
   readonly claim?: Claim | undefined
 }
 
@@ -93,7 +96,8 @@ interface EmptyReply {
 
 export interface MemberReply {
   /**
-   * Peers do not act on a `checking` member's membership, because its data may still be rejected.
+   * `checking` means that the sender is still validating its data at startup. Peers do not act on
+   * its membership until that check passes.
    */
   readonly state: 'member' | 'checking'
   readonly from?: Sender | undefined
@@ -223,8 +227,9 @@ const REPLIES = {
 const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
 
 /**
- * Release 0.2 rejects unknown request types, so a probe is encoded as an `announce` of the process
- * ID, which never matches a member.
+ * Serialises a request. Release 0.2 rejects the `probe` type, so a probe is sent as an `announce`
+ * with the process ID in place of a member ID. No member has that ID, so the request changes
+ * nothing.
  */
 export function formatRequest(request: Request & { readonly from: Sender }): string {
   if (request.type !== 'probe') return JSON.stringify(request)

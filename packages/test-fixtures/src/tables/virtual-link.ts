@@ -25,7 +25,7 @@ type Reach = 'open' | 'refused' | 'silent'
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
-/** Probability that the local member catches up on each access. */
+/** Probability that the simulated lagging member catches up each time it is accessed. */
 const CATCHING_UP = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
@@ -200,7 +200,8 @@ export class VirtualLink implements Carrier, Connection {
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // Commits that delete expired rows have no session key.
+  // Recognise a commit by its session key. Commits that delete expired rows have no session key, so
+  // match their expiry index keys instead.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 
