@@ -1,7 +1,7 @@
 /** Player state: the current timeline, frame and playback status. */
 import { batch, computed, effect, signal } from '@preact/signals'
 import { addressOf, placeOf } from '../run/address.ts'
-import { FREE_PLAY, type StoryFile } from '../run/story.ts'
+import { type Chapter, FREE_PLAY, type StoryFile } from '../run/story.ts'
 
 /** Injected at build time. */
 declare const STORY_FILES: readonly StoryFile[]
@@ -30,7 +30,7 @@ export const selected = computed(
   () => frame.value.nodes.find(({ id }) => id === selectedId.value) ?? frame.value.nodes[0],
 )
 /** The current chapter, or undefined once the user has branched off the story. */
-export const chapter = computed(() => {
+export const chapter = computed((): Chapter | undefined => {
   const { timeline, at } = place.value
   return at > timeline.fork ? undefined : timeline.story.chapters.find(({ end }) => at <= end)
 })
