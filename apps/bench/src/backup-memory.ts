@@ -38,7 +38,10 @@ async function* compare(kind: string, open: () => Promise<Storage>): AsyncGenera
   }
 }
 
-/** The archive starts one day longer than the retention period, so one day of files expires. */
+/**
+ * The archive initially covers one day more than the retention period, so pruning deletes one day
+ * of files.
+ */
 async function measure(
   open: () => Promise<Storage>,
   days: number,
@@ -54,7 +57,8 @@ async function measure(
     `--endpoints=${cluster.leader}`,
     `--keep=${days}d`,
   ]
-  // Reserve one revision per synthetic day, below the first real backup.
+  // Advance the revision first, so that each day of fake backup files can have a lower revision
+  // than the real backup.
   for (let day = 0; day <= days; day++) await etcd.put('key', '')
   await using first = backup(...run)
   await untilSaved(etcd, first)

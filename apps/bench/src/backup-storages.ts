@@ -1,4 +1,7 @@
-/** Archive locations that can be padded with millions of empty files. */
+/**
+ * Backup storage backends that can be filled with millions of empty files to simulate a large
+ * archive.
+ */
 import { once } from 'node:events'
 import { existsSync, linkSync, writeFileSync } from 'node:fs'
 import { mkdtemp, opendir, rm, unlink } from 'node:fs/promises'
@@ -79,7 +82,7 @@ const PAGE_SIZE = 1_000
 
 class MemoryBucket {
   readonly objects = new Map<string, Buffer>()
-  /** Sorted. Includes deleted objects. */
+  /** Object names in sorted order, including the names of deleted objects. */
   readonly #names: string[] = []
 
   put(name: string, body: Buffer): void {

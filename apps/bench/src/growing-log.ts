@@ -11,8 +11,8 @@ const SAMPLE = 200_000
 const WINDOW_BYTES = 1 << 20
 
 /**
- * Measures time per entry and memory usage as the log grows without compaction. Memory should stay
- * constant, because only a bounded entry window and the term table are kept.
+ * Measures time per entry and memory usage as the log grows without compaction. Memory usage should
+ * stay constant, because a node keeps only recent entries and term boundaries in memory.
  */
 export function benchGrowingLog(progress: (what: string) => void): readonly Row[] {
   commit(startPair(), 100_000)

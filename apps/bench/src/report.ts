@@ -13,7 +13,7 @@ export interface Row {
   readonly note?: string
 }
 
-/** Yields a row as soon as it is measured. */
+/** A benchmark, which yields each result as soon as it is available. */
 export type Bench = (
   progress: (what: string) => void,
 ) => AsyncIterable<Row> | Iterable<Row> | Promise<Iterable<Row>>

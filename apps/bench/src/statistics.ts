@@ -23,7 +23,7 @@ export function middleRound<Round>(
   return middle
 }
 
-/** `part` is in [0, 1]. */
+/** Returns a percentile of `values`. `part` is a fraction, such as 0.99 for p99. */
 export function percentile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b)
   return sorted[Math.floor((sorted.length - 1) * part)] ?? Number.NaN

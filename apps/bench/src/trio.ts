@@ -20,7 +20,7 @@ export interface Load {
   readonly pace: 'together' | 'apart'
 }
 
-/** Three processes that implement the line protocol in replica/member.ts. */
+/** A three-process cluster, controlled over stdin and stdout as described in replica/member.ts. */
 export interface Trio extends AsyncDisposable {
   /** Measures the leader's throughput for one second. */
   rate(load: Load): Promise<number>

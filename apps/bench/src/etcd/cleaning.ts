@@ -8,7 +8,10 @@ import { compare, inTurn, type Round } from './rounds.ts'
 import { FLAGS, KEY_BYTES, MAX_SECONDS, overwrite, runnerOf, writtenPerByte } from './scale.ts'
 import { type Cluster, type Product, startClusters } from './servers.ts'
 
-/** Garbage collection starts when half of the data is obsolete, which takes one pass. */
+/**
+ * Number of times to overwrite the data set before measuring. After the first pass, half of the
+ * stored data is obsolete and garbage collection starts.
+ */
 const AGEING_PASSES = 2
 const MEASURED_PASSES = 2
 const ROUNDS = 5

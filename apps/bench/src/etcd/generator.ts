@@ -5,8 +5,8 @@ import { runClients } from './node-clients.ts'
 import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 
 /**
- * Uses etcd's Go client if it builds. Falls back to in-process clients, which use several times
- * more CPU.
+ * Returns a load generator that uses etcd's Go client. If the Go build fails, falls back to Node.js
+ * clients, which use several times more CPU.
  */
 export async function loadGenerator(): Promise<Generator> {
   try {

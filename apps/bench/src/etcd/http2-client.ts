@@ -200,7 +200,7 @@ function windowUpdate(bytes: number): Buffer {
   return frame(WINDOW_UPDATE, 0, 0, payload)
 }
 
-/** A header field without indexing. */
+/** Encodes an HPACK literal header field without indexing. */
 function literal(name: string, value: string): Buffer {
   const [from, to] = [Buffer.from(name, 'latin1'), Buffer.from(value, 'latin1')]
   return Buffer.concat([Buffer.of(0, from.length), from, Buffer.of(to.length), to])

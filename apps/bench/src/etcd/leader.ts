@@ -28,7 +28,7 @@ interface Status {
   readonly revision: bigint
 }
 
-/** Null if the member does not respond. */
+/** Returns the member's status, or null if the member does not respond. */
 export async function statusOf(address: string): Promise<Status | null> {
   const { requests, responses } = codecsOf('etcdserverpb.Maintenance/Status')
   const client = connect(address)

@@ -1,6 +1,6 @@
 /** Closed-loop workloads for the etcd API. Each workload runs one operation type on random keys. */
 
-/** `txn`: a comparison, a put and a get. */
+/** The request type. `txn` is a transaction that contains a comparison, a put and a get. */
 export type Operation = 'get' | 'put' | 'txn'
 
 export interface Load {

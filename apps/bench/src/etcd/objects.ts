@@ -37,7 +37,9 @@ interface Work {
   readonly call: (client: Client, address: string) => Promise<unknown>
 }
 
-/** The writes come last, so that both servers read the same history. */
+/**
+ * The write workloads run last, so that the read workloads see the same data on Coracle and etcd.
+ */
 const WORK: readonly Work[] = [
   {
     what: 'list 500 of 2 kB',
@@ -70,7 +72,7 @@ const WORK: readonly Work[] = [
   { what: 'put 500 kB', clients: 8, call: put(500_000) },
 ]
 
-/** Requires empty clusters. */
+/** Runs the Kubernetes-like workloads. The clusters must be empty. */
 export async function* measureObjects(clusters: Round<Cluster>): AsyncGenerator<Row> {
   await inTurn(clusters, 1, fill)
   for (const work of WORK) {

@@ -26,7 +26,10 @@ export async function inTurn<Server, Result>(
   return results
 }
 
-/** Returns the round with the median ratio, or Coracle's median if etcd was not measured. */
+/**
+ * Returns the round with the median ratio of Coracle's result to etcd's. If etcd was not measured,
+ * returns Coracle's median round.
+ */
 export function compare<Result>(
   rounds: readonly Round<Result>[],
   valueOf: (result: Result) => number,

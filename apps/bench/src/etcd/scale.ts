@@ -14,13 +14,13 @@ const FEW_KEYS = 1_000
 const ROUNDS = 5
 const SECONDS = 10
 const LOAD = { connections: 4, clients: 64 }
-/** 100,000 values of the default size. */
+/** Bytes written between compactions, equal to 100,000 values of the default size. */
 const BYTES_PER_COMPACTION = 51_200_000
 export const FLAGS: readonly string[] = [`--quota-backend-bytes=${2 ** 35}`]
 export const MAX_SECONDS = 1_800
 /**
- * Skip larger stores: at 5 GB on two cores, a new etcd 3.7 member fails to catch up under load
- * within 45 minutes.
+ * The largest store for which snapshot transfer is measured under load. With 5 GB on two cores, a
+ * new etcd 3.7 member does not catch up within 45 minutes.
  */
 const MAX_MEGABYTES_UNDER_LOAD = 1_000
 
@@ -81,8 +81,8 @@ export function runnerOf(
 }
 
 /**
- * Computes write amplification across all rounds, because a large store may checkpoint in only one
- * round.
+ * Computes write amplification over all rounds combined. Per-round values would be misleading,
+ * because a large store may write only one checkpoint in the whole run.
  */
 export function writtenPerByte(
   rounds: readonly Round<Written>[],
@@ -98,8 +98,8 @@ export function writtenPerByte(
 }
 
 /**
- * Interleaves the large and small stores, because noise on a shared machine exceeds the effect of
- * store size.
+ * Compares put throughput on a large and a small store. The runs alternate, because background load
+ * would otherwise hide the difference.
  */
 async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promise<Row> {
   await using small = await startCluster(CORACLE, 1, FLAGS)

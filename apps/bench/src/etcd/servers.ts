@@ -16,8 +16,8 @@ import { cpuMsOf, diskBytesOf, memoryOf, writtenBytesOf } from './usage.ts'
 export type { Product }
 
 /**
- * Not detached, to match etcd. Linux schedules each session as a group (`sched_autogroup_enabled`),
- * so detached servers would have higher scheduling latency.
+ * Run Coracle in this process's session, like etcd. Linux schedules each session as a group
+ * (`sched_autogroup_enabled`), so a detached server would wait longer for the CPU.
  */
 export const CORACLE: Product = {
   name: 'Coracle',
@@ -57,7 +57,7 @@ export interface Cluster extends AsyncDisposable {
   writtenBytes(): Promise<readonly number[]>
   /** The size of all data directories. */
   diskBytes(): Promise<number>
-  /** Adds a learner and starts it. Disposal removes it. */
+  /** Adds and starts a learner. Disposing the result removes the learner from the cluster. */
   join(): Promise<Learner>
   /** Kills the first member with SIGKILL and returns a function that restarts it. */
   killLeader(): Promise<() => void>

@@ -6,16 +6,22 @@ import type { Measured } from './load.ts'
 import { writes } from './restarts.ts'
 import type { Cluster, Learner } from './servers.ts'
 
-/** Slower transfers are considered stalled. */
+/** A snapshot transfer that is slower than this rate is considered stalled. */
 const MIN_MEGABYTES_PER_SECOND = 2
-/** How long the receiver runs between pauses. */
+/**
+ * The new member is paused periodically to measure baseline throughput. This is the time between
+ * pauses.
+ */
 const SECONDS_PER_PAUSE = 4
-/** etcd accepts connections long before it responds. */
+/**
+ * Status requests need a timeout, because a starting etcd member accepts connections long before it
+ * can respond.
+ */
 const STATUS_TIMEOUT_MS = 1_000
 
 /**
- * Adds a member and returns the seconds it takes to reach the leader's initial revision. Rejects
- * with the member's output if it exits or stalls.
+ * Adds a member and returns the number of seconds it takes to replicate the existing data. If the
+ * member exits or stalls, rejects with an error that includes its output.
  */
 export async function transfer(
   cluster: Cluster,
@@ -52,9 +58,9 @@ async function trickle({ leader }: Cluster): Promise<void> {
 }
 
 /**
- * Measures a transfer under load. `seconds` excludes pauses. `share` is client throughput relative
- * to a baseline taken while the receiver is paused. A shared machine is too noisy to take the
- * baseline in advance.
+ * Measures a snapshot transfer under load. The receiver is paused periodically to measure baseline
+ * client throughput, which varies over time on a shared machine. Returns the transfer time without
+ * the pauses (`seconds`) and client throughput as a fraction of the baseline (`share`).
  */
 export async function transferUnderLoad(
   cluster: Cluster,

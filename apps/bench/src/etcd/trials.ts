@@ -25,7 +25,10 @@ const PUT = '/etcdserverpb.KV/Put'
 const RANGE = '/etcdserverpb.KV/Range'
 const TXN = '/etcdserverpb.KV/Txn'
 
-/** The trials run in order on one cluster, so large data sets come last. */
+/**
+ * The benchmarks share one cluster. Large data sets are loaded last so that they do not affect the
+ * other results.
+ */
 export const TRIALS: readonly Trial[] = [
   { what: 'events to 1,000 watchers of a key', run: fanOut },
   { what: 'lease keep-alives, 1,000 clients', run: keepAlives },
@@ -127,7 +130,10 @@ function keyOf(number: number): string {
   return `million/${String(number).padStart(7, '0')}`
 }
 
-/** The time until each member serves a linearizable get of the last key. */
+/**
+ * Restarts the cluster and measures the time until every member can serve a linearizable read of
+ * the last key.
+ */
 async function restart(cluster: Cluster): Promise<Figure> {
   await cluster.restart('SIGTERM')
   const began = performance.now()

@@ -17,8 +17,9 @@ export interface Watchers extends Disposable {
 }
 
 /**
- * Opens `count` watchers on a hundred streams, each with its own key. Resolves when all are created. Events are
- * counted without decoding, since a decoding client would be the bottleneck.
+ * Opens `count` watchers, spread over 100 streams, and resolves when all are created. Each stream
+ * watches a different key. Events are counted without being decoded, so that the client is not the
+ * bottleneck.
  */
 export async function openWatchers(
   address: string,

@@ -67,7 +67,8 @@ export async function timeCalls(
 export type Consistency = 'linearizable' | 'local'
 
 /**
- * Populates the tables and returns a factory that creates a `Shop` for a given read consistency.
+ * Populates the tables. Returns a function that creates a workload client (`Shop`) with the given
+ * read consistency.
  */
 export async function openShop(etcd: EtcdClient): Promise<(consistency: Consistency) => Shop> {
   const db = database(etcd, {

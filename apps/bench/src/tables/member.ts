@@ -1,6 +1,6 @@
 /**
- * A child process that runs an embedded member. Sends an IPC message when ready, and one response
- * per `Order`.
+ * A child process that runs an embedded member. It notifies the parent over IPC when it is ready,
+ * and then responds to each command (`Order`).
  */
 import { on } from 'node:events'
 import { type EmbeddedOptions, startEmbedded } from '@coracle/embedded'

@@ -69,8 +69,8 @@ class Member implements AsyncDisposable {
 }
 
 /**
- * Loads the data into one member, then replicates it by snapshot transfer, which saves two thirds
- * of the work.
+ * Starts the cluster. The data is loaded into one member and copied to the other two as a snapshot,
+ * so that only one member has to execute the writes.
  */
 export async function startService(options: ServiceOptions): Promise<Service> {
   const { rows, rowBytes, keepIn, servesClients } = options

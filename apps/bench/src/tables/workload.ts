@@ -10,7 +10,7 @@ export interface Account {
 export interface Load {
   readonly inFlight: number
   readonly seconds: number
-  /** The rows in [from, to) are chosen at random. */
+  /** Each transaction picks a random row in the range [from, to). */
   readonly from: number
   readonly to: number
 }
@@ -61,8 +61,8 @@ export function locateRow(row: number): string {
 }
 
 /**
- * Runs for the full duration even if `inFlight` is 0, so that stalls can be measured on idle
- * members.
+ * Runs the workload. If `inFlight` is 0, still waits for the full duration, so that the caller can
+ * measure event-loop delay on an idle member.
  */
 export async function measure(
   transact: (row: number) => Promise<unknown>,

@@ -13,7 +13,7 @@ export interface Network {
 export interface WanCluster extends AsyncDisposable {
   /** The client addresses, starting with the leader's. */
   readonly addresses: readonly string[]
-  /** The links are unrestricted until this is called. */
+  /** Applies the given latency and bandwidth limit to the links, which initially have neither. */
   restrict(network: Network): void
 }
 

@@ -82,8 +82,8 @@ async function repeat(
 }
 
 /**
- * Counts writes in the interval. Writes that straddle a boundary are prorated, because they
- * complete in batches.
+ * Counts the writes in a time interval. A write that is partly inside the interval counts
+ * proportionally. Writes complete in batches, so counting only completions would be imprecise.
  */
 function countWithin(samples: readonly Sample[], from: number, until: number): number {
   let count = 0

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
 
 /**
- * The index of the process that opened this accepted loopback connection, or -1. Unlike parsing the
- * handshake, this works for every peer protocol. Linux only.
+ * Finds the process at the other end of a loopback connection, and returns its index in `pids` or
+ * -1. Works with any peer protocol, but only on Linux.
  */
 export function findCaller(accepted: Socket, pids: readonly number[]): number {
   const ends = [accepted.remotePort, accepted.localPort]
