@@ -27,7 +27,10 @@ export interface Cluster extends AsyncDisposable {
   readonly firstRevision: number
   /** Returns a client for a random member, with or without TLS. */
   anyClient(): EtcdClient
-  /** Writes the last log lines of each member next to its data, and keeps both after disposal. */
+  /**
+   * Saves each member's recent log output, and prevents the logs and data directories from being
+   * deleted on disposal.
+   */
   keep(): Promise<void>
 }
 

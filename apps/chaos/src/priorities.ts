@@ -5,12 +5,19 @@ import type { Report } from './report.ts'
 import { until } from './until.ts'
 
 /**
- * Priorities by member index. The first three are the preferred leader, a fallback and an arbiter.
+ * Leader priorities by member index. Member 0 is the preferred leader, member 1 is the fallback,
+ * and member 2 only serves as a tiebreaker.
  */
 const PRIORITIES = [3, 2, 0, 1, 1]
-/** The maximum backoff after repeated leadership takeovers, plus a margin. */
+/**
+ * Time allowed for the preferred member to regain leadership: the maximum backoff between
+ * leadership transfers, plus a margin.
+ */
 const RETURN_MS = 400_000
-/** Twice the minimum delay before a leadership takeover. */
+/**
+ * How long the preferred member must remain the leader: twice the minimum delay before a
+ * priority-based leadership transfer.
+ */
 const STAY_MS = 10_000
 
 export function priorityFlag(position: number): string {

@@ -9,7 +9,7 @@ export interface Random {
   shuffled<Item>(items: readonly Item[]): readonly Item[]
 }
 
-/** Mulberry32. */
+/** Creates a seeded Mulberry32 random number generator. */
 export function randomFrom(seed: number): Random {
   let state = seed >>> 0
   const next = (): number => {

@@ -8,7 +8,10 @@ import { until, WaitTimeout } from './until.ts'
 
 const MIB = 1 << 20
 
-/** Allowed usage above an empty member's baseline, independent of run duration. */
+/**
+ * How far each resource may exceed its usage on an empty member. The limits do not depend on the
+ * length of the run.
+ */
 const ALLOWANCES = {
   watchers: 0,
   /** Allows for open log segments and idle client connections. */
@@ -67,7 +70,10 @@ export function excessOf(now: Resources, level: Resources): readonly string[] {
     .map((what) => `it has ${now[what]} ${what}, and had ${level[what]}`)
 }
 
-/** Reclaims disk space. First writes small entries to evict large entries from the retained log. */
+/**
+ * Reclaims disk space. Log compaction keeps the most recent entries, so this first makes small
+ * writes to ensure that no large entries are kept.
+ */
 async function tidy({ client }: Member): Promise<void> {
   const options = { timeoutMs: 30_000 }
   const puts = await Promise.all(Array.from({ length: 500 }, () => client.put('tidy', '', options)))

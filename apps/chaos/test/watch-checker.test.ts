@@ -13,7 +13,6 @@ function setUp(): {
   return { report, checker, one: checker.subscribe('one'), two: checker.subscribe('two') }
 }
 
-/** The violation, or null. */
 function violationIn({ signal }: Report): string | null {
   const reason: unknown = signal.reason
   return reason instanceof Violation ? `${reason.rule}: ${reason.message}` : null

@@ -118,8 +118,8 @@ function fetchStatus(client: EtcdClient): Promise<BackupStatus> {
 }
 
 /**
- * Delays full backup uploads until their revision is compacted, and checks that the backup still
- * catches up.
+ * Delays the upload of a full backup until the cluster has compacted the backup's revision. Checks
+ * that later changes are still backed up.
  */
 async function slowDownFullBackup(context: Context): Promise<void> {
   const { bucket, client, prefix } = context
@@ -140,8 +140,8 @@ async function slowDownFullBackup(context: Context): Promise<void> {
 }
 
 /**
- * Runs a restored cluster that backs up to the same archive with a shorter retention period, while
- * the original is idle.
+ * Starts a second cluster from a backup while the original cluster is idle. The second cluster
+ * backs up to the same archive, with a shorter retention period.
  */
 async function runSecondCluster(context: Context, { full }: Chain): Promise<void> {
   const { bucket, client, prefix, random, source } = context

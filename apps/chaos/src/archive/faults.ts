@@ -32,8 +32,8 @@ export class Runners implements AsyncDisposable {
   }
 
   /**
-   * Pauses the active agent until its lease expires. On resuming, it uploads buffered changes,
-   * producing overlapping files.
+   * Pauses the active backup agent until its lease expires. The resumed agent uploads its buffered
+   * changes, so the archive ends up with overlapping revision ranges.
    */
   async pause(ms: number): Promise<void> {
     const victim = await this.#takeWorking()

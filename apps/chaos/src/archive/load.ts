@@ -10,7 +10,7 @@ import type { KeyValue } from '@coracle/kv-state-machine'
 import type { Random } from '../random.ts'
 import { until } from '../until.ts'
 
-/** Keyspace digests by sampled revision. */
+/** Maps each sampled revision to a hash of all key-value pairs at that revision. */
 export type Samples = ReadonlyMap<number, string>
 
 const KEYS = 200

@@ -1,4 +1,4 @@
-/** Backs up one product under load and fault injection, then verifies the archive. */
+/** Backs up a cluster under load and fault injection, then verifies the archive. */
 import { isDeepStrictEqual } from 'node:util'
 import { listBackups, type MomentOptions, type SourceOptions, verifyBackups } from '@coracle/backup'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -58,8 +58,8 @@ export async function runBackup(
 }
 
 /**
- * Compares users, roles and leases once the cluster is idle, because they are not versioned by
- * revision.
+ * Checks that the latest backup has the cluster's users, roles and leases. These cannot be read at
+ * a past revision, so the cluster must be idle.
  */
 function untilLatestIsEqual(client: EtcdClient, source: SourceOptions): Promise<boolean> {
   return until('the latest state has the leases, users and roles of the cluster', async () => {

@@ -1,6 +1,6 @@
 /**
- * Checks that a backup reported as "up to date" matches the cluster once the detection interval has
- * passed.
+ * Checks that an "up to date" backup status is accurate: once the agent has had time to detect
+ * corruption, a restore must match the cluster.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { SourceOptions } from '@coracle/backup'
@@ -13,7 +13,10 @@ import { digest } from './load.ts'
 import { listPairs, restore } from './restore.ts'
 
 export const INTERVAL_MS = 100
-/** Two verification intervals, each of twelve backup intervals. */
+/**
+ * Time allowed for detecting corruption. The agent verifies the archive every 12 backup intervals,
+ * and gets two attempts.
+ */
 const DETECTION_MS = 2 * 12 * INTERVAL_MS
 /**
  * Grace period for slow requests and agent failover on a busy machine. The summary reports how
@@ -22,8 +25,9 @@ const DETECTION_MS = 2 * 12 * INTERVAL_MS
 const GRACE_MS = 10_000
 
 /**
- * Waits for a correct "up to date" status after a fault. Returns true if the status was incorrect
- * during the grace period.
+ * Waits until the backup status is "up to date" and a restore matches the cluster. Returns true if
+ * the status was still wrong after the detection deadline, but became correct within the grace
+ * period.
  */
 export async function checkUpToDate(client: EtcdClient, source: SourceOptions): Promise<boolean> {
   await setTimeout(DETECTION_MS)
@@ -50,7 +54,10 @@ export async function checkUpToDate(client: EtcdClient, source: SourceOptions): 
   return wasLate
 }
 
-/** The status is written after the revision that it reports, so the agents' own keys are excluded. */
+/**
+ * Hashes the key-value pairs. Excludes the backup agents' own keys, because an agent updates its
+ * status only after the backup is written.
+ */
 function digestData(pairs: readonly KeyValue[]): string {
   return digest(pairs.filter(({ key }) => !String(Buffer.from(key)).startsWith(BACKUP_KEYS.prefix)))
 }

@@ -18,7 +18,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
   reload: underLoad(async (fleet, chosen) => {
     const old = { ...chosen }
     fleet.launch(chosen)
-    // A process manager waits a while for the new process before it stops the old one.
+    // Let the old and new processes overlap briefly, as they would under a process manager.
     await setTimeout(1_000)
     await fleet.stopAll([old], 'SIGINT')
     await fleet.awaitReady(chosen)

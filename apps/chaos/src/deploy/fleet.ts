@@ -31,7 +31,7 @@ export class Fleet implements AsyncDisposable {
   machines: Machine[] = []
   /** Initial members. If empty, new processes join through the existing machines. */
   founders: readonly string[] = []
-  /** The highest ticket number issued. */
+  /** The highest sequence number (ticket) that the example service has issued. */
   tickets = 0
   readonly #drawPort: () => Promise<number>
   readonly #processes = new Set<Process>()
@@ -137,7 +137,10 @@ export class Fleet implements AsyncDisposable {
     return fetch(`http://127.0.0.1:${port}${path}`, { headers })
   }
 
-  /** Requests the next ticket, retrying round-robin like a client behind a load balancer. */
+  /**
+   * Requests the next sequence number from the example service. Retries on each machine in turn,
+   * like a load balancer.
+   */
   async takeTicket(): Promise<void> {
     const expected = this.tickets + 1
     let attempts = expected
@@ -150,7 +153,10 @@ export class Fleet implements AsyncDisposable {
     this.tickets = expected
   }
 
-  /** Waits until every machine reports the expected failure tolerance and no warnings. */
+  /**
+   * Waits until every machine reports that the cluster can tolerate `expected` failures, with no
+   * warnings.
+   */
   async awaitTolerance(expected: number): Promise<void> {
     for (const machine of this.machines)
       await until(`${machine.address} reports a tolerance of ${expected}`, async () => {

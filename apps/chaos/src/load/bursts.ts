@@ -1,6 +1,7 @@
 /**
- * Writes one transaction to an idle cluster, so that no later traffic can mask a stalled watch
- * stream. Live events use different code paths from historical events, depending on their size.
+ * Checks that watchers receive all events of a large transaction. The cluster is otherwise idle,
+ * because later writes could unblock a stalled stream and hide the bug. Several value sizes are
+ * used to cover the different code paths for live events.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Cluster } from '../cluster.ts'

@@ -1,6 +1,6 @@
 /**
- * Checks historical watches: replaying events on top of an old listing must produce the current
- * listing.
+ * Checks watches that start at a past revision. Applying their events to the data at that revision
+ * must produce the current data.
  */
 import { setTimeout } from 'node:timers/promises'
 import { type EtcdClient, intervalOf } from '@coracle/etcd-client'
@@ -34,7 +34,8 @@ export interface CatchUp {
 }
 
 /**
- * Runs one catch-up check. The caller sets any timeout, because delays are expected during faults.
+ * Checks that a watch from a past revision delivers every change. Has no timeout of its own,
+ * because delays are expected during faults.
  */
 export async function catchUp(
   client: EtcdClient,
@@ -54,7 +55,9 @@ export async function catchUp(
   report.count('watches that caught up')
 }
 
-/** Repeats the catch-up check with a slow consumer while faults are injected. */
+/**
+ * Repeatedly checks watches from past revisions, using a slow consumer, while faults are injected.
+ */
 export async function catchUpRepeatedly(
   cluster: Cluster,
   history: History,

@@ -6,7 +6,10 @@ import { backOff } from './back-off.ts'
 import type { WatchChecker } from './watch-checker.ts'
 
 const INTERVAL_MS = 5_000
-/** Number of intervals of history to retain behind the slowest watcher (about 50 MB). */
+/**
+ * Amount of history to keep before the slowest watcher's revision, in compaction intervals (about
+ * 50 MB).
+ */
 const KEPT_INTERVALS = 6
 
 /** Protects this revision and later revisions from compaction. */

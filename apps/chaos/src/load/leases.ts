@@ -1,6 +1,6 @@
 /**
- * Clients renew leases for a while and then abandon them. Checks that abandoned leases expire, but
- * never within one TTL of sending an acknowledged renewal, even across leader changes.
+ * Clients renew leases for a while and then stop. Checks that each lease eventually expires, but no
+ * sooner than one TTL after its last successful renewal was sent, even if the leader changes.
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
@@ -12,7 +12,10 @@ const CLIENTS = 4
 const TTL_SECONDS = 3
 const TTL_MS = TTL_SECONDS * 1_000
 
-/** Allows for several elections, each of which extends all leases. */
+/**
+ * How long a lease may outlive its TTL. Every leader election extends all leases, so this allows
+ * for several elections.
+ */
 export const OVERDUE_MS = 60_000
 
 export interface Leases {

@@ -7,7 +7,7 @@ import { isIntact } from './values.ts'
 /** Prefix for keys with checksummed values. */
 export const OBJECTS = 'object/'
 
-/** The summary of each key. */
+/** Maps each key to a string with its value size, revision and checksum. */
 export type Listing = Map<string, string>
 
 /** Lists a prefix using pagination. */

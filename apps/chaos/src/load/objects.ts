@@ -45,7 +45,7 @@ export const KINDS: readonly Kind[] = [
 const BYTES_PER_MS = 600
 const DELETED_SHARE = 0.1
 
-/** The last acknowledged write of a key. A deletion has no summary. */
+/** The last acknowledged put or delete of a key. Only puts have a `summary`. */
 interface Written {
   readonly revision: number
   readonly summary: string | undefined
@@ -77,7 +77,7 @@ function writerOf(
 ): () => Promise<number> {
   const random = randomFrom(keys)
   const acknowledged = new Map<string, Written>()
-  /** Keys with an indeterminate delete that may still be applied. */
+  /** Keys for which a delete request failed but may still take effect. */
   const doubtful = new Set<string>()
   return async () => {
     const first = random.between(0, keys)

@@ -1,6 +1,7 @@
 /**
- * Runs get, put, delete and compare-and-set operations on a few keys through all members. Keys are
- * checked for linearizability and retired regularly to bound memory usage.
+ * Runs get, put, delete and compare-and-set operations on a few keys through all members, and
+ * checks each key's history for linearizability. Switches to new keys regularly to bound memory
+ * usage.
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
@@ -26,7 +27,7 @@ interface Register {
   seen: string | null
 }
 
-/** The prefix of all registers. */
+/** The prefix of the keys that are checked for linearizability. */
 export const REGISTERS = 'register/'
 
 const CLIENTS = 8
@@ -34,7 +35,7 @@ const LIVE_REGISTERS = 4
 const MAX_OPERATIONS = 200
 const MAX_UNKNOWN = 8
 
-/** Resolves after the signal has aborted and every history is checked. */
+/** Runs the workload until the signal aborts, then checks the remaining operation histories. */
 export async function useRegisters(
   cluster: Cluster,
   checker: WatchChecker,
@@ -110,7 +111,8 @@ async function record({
     return true
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
-    // Omit the operation. If it was actually applied, the linearizability check will fail.
+    // The error guarantees that the operation was not applied, so leave it out of the history. The
+    // linearizability check will fail if that guarantee was broken.
     if (error.outcome === 'not-applied') return false
     const { POSITIVE_INFINITY: returnedAt } = Number
     register.history.push({ input, calledAt, returnedAt, output: undefined, client })

@@ -1,4 +1,7 @@
-/** Starts one register watcher per member. Each watcher fails over to the next member. */
+/**
+ * Starts one watcher per member on the keys of the linearizability workload. Each watcher fails
+ * over to the next member.
+ */
 import type { WatchedEvent } from '@coracle/etcd-client'
 import type { Cluster } from '../cluster.ts'
 import { connect } from '../member.ts'
@@ -28,7 +31,7 @@ export async function watchRegisters(
   await Promise.all(watchers)
 }
 
-/** Each revision changes one register. */
+/** Passes events to the watch checker. Assumes that each revision changes exactly one key. */
 function deliver(events: readonly WatchedEvent[], subscription: Subscription): void {
   for (const { type, pair } of events)
     subscription.receive(

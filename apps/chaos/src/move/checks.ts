@@ -15,7 +15,10 @@ export async function revisionOf(client: EtcdClient): Promise<number> {
   return (await client.range(PROBE)).revision
 }
 
-/** Resolves with a description of the content. Rejects if keys, their revisions or the leases differ. */
+/**
+ * Checks that both clusters have the same keys, revisions and leases, and returns a summary of the
+ * data.
+ */
 export async function checkEqual({ old, next }: Clients): Promise<string> {
   const [original, copy] = await Promise.all([contentOf(old), contentOf(next)])
   if (original !== copy)

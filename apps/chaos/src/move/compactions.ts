@@ -1,6 +1,6 @@
 /**
- * Compacts the source cluster far more often than Kubernetes does, but only up to the last
- * replicated revision.
+ * Compacts the source cluster far more often than Kubernetes does. Never compacts revisions that
+ * have not yet been copied to the target cluster.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { type Clients, PROBE, revisionOf } from './checks.ts'

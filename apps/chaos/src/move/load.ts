@@ -5,7 +5,10 @@
 import { etcdClient } from '@coracle/etcd-client'
 import { Violation } from '../report.ts'
 
-/** A client of the cluster, which has to be restarted with the new endpoints. */
+/**
+ * An application that uses the cluster. It must be restarted to switch to the target cluster's
+ * endpoints.
+ */
 export interface Application extends AsyncDisposable {
   /** Resolves with the revision of the write. */
   write(name: string, value: string): Promise<number>

@@ -56,7 +56,7 @@ export async function longestPauseDuring(
 
 interface Probe extends AsyncDisposable {
   readonly writes: readonly Write[]
-  /** Resolves after the next acknowledgement. */
+  /** Resolves when the next write is acknowledged. */
   acknowledged(): Promise<unknown>
 }
 

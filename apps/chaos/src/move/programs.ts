@@ -1,7 +1,10 @@
 /** Helpers for running CLI commands. */
 import { Child, coracle, describeExit } from '@coracle/tooling-processes'
 
-/** Timeout that fails the run and prints the replication lag if a command never catches up. */
+/**
+ * Timeout for a CLI command. If a migration never catches up, the run fails and prints the
+ * replication lag.
+ */
 const LONGEST_COMMAND_MS = 600_000
 
 export function startCoracle(...args: readonly string[]): Child {

@@ -56,7 +56,8 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   note('the new cluster is started')
   await wait()
 
-  // Bias the kill time towards the initial catch-up phase.
+  // Prefer short delays, so that the migration command is usually killed while it is still catching
+  // up.
   const share = Math.random() ** 3
   const restored = await revisionOf(next.client)
   await using killed = migrate()

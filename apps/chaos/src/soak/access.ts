@@ -1,4 +1,4 @@
-/** The credentials that the driver and the measured processes share. */
+/** Credentials shared by the soak test runner and the processes under test. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { etcdClient, type EtcdClient, type User } from '@coracle/etcd-client'

@@ -34,8 +34,8 @@ const GENERIC_TYPES = [
 /** Allowed growth per metric or metric kind, independent of run duration. */
 const TOLERANCES: Readonly<Record<string, number>> = {
   objects: 100,
-  // Allow more growth for types used in bounded buffers, such as the receipts for the last 2,048 to
-  // 4,096 forwarded writes.
+  // Allow more growth for generic object types, which also fill bounded caches. For example, a node
+  // keeps deduplication records for the last 2,048 to 4,096 forwarded writes.
   ...Object.fromEntries(GENERIC_TYPES.map((type) => [`objects: ${type}`, 6_000])),
   'heap bytes': 1 << 20,
   timers: 5,
@@ -47,8 +47,9 @@ const TOLERANCES: Readonly<Record<string, number>> = {
 }
 
 /**
- * Reports growth only if the last window's minimum exceeds the maximum of the first window after
- * warm-up. This ignores the sawtooth pattern of logs and caches.
+ * Compares the first samples after warm-up with the last samples of the run. A metric counts as
+ * growing only if its late minimum exceeds its early maximum, so logs and caches that grow and
+ * shrink periodically are not reported.
  */
 export function trendsOf(samples: readonly Sample[]): Trend[] {
   return Object.entries(samples.at(-1)?.metrics ?? {}).flatMap(([process, latest]) =>

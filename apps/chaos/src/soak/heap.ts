@@ -11,7 +11,9 @@ export interface HeapSnapshot {
 /** These types grow and shrink as V8 compiles and discards code. */
 const ENGINE_TYPES = new Set(['code', 'hidden', 'object shape', 'synthetic'])
 
-/** Counts objects by class, and other values by type. The bytes include buffers. */
+/**
+ * Counts heap objects by class and other values by type. The reported total size includes buffers.
+ */
 export function summarizeHeap({ snapshot, nodes, strings }: HeapSnapshot): Record<string, number> {
   const { node_fields: fields, node_types: types } = snapshot.meta
   const totals: Record<string, number> = {}

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The soak test: resource use must stay flat while resources are acquired and released. */
+/** Soak test that detects leaks by repeatedly acquiring and releasing resources. */
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -53,7 +53,7 @@ if (values.evaluate === undefined) {
 for (const product of values.product) await evaluate(product)
 process.exit()
 
-/** A failure does not stop the other product. */
+/** Runs the soak test for one product. If it fails, the other product's test continues. */
 async function run(product: string): Promise<void> {
   try {
     await soak({

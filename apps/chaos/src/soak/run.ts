@@ -1,4 +1,4 @@
-/** Drives one product through its cycles, and records the samples. */
+/** Runs the soak test workloads against one product and records its resource usage. */
 import { appendFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -22,9 +22,12 @@ interface SoakOptions {
   readonly product: string
   readonly directory: string
   readonly cycles: number
-  /** The cycles are spread over this time. A slow machine takes longer. */
+  /** Target duration of the run, which may be exceeded on a slow machine. */
   readonly durationMs: number
-  /** Restricts batches without maintenance to `CHEAP_RESOURCES`. */
+  /**
+   * If true, most batches exercise only `CHEAP_RESOURCES`. Batches that run maintenance tasks still
+   * exercise all resources.
+   */
   readonly isLight: boolean
 }
 
@@ -33,7 +36,7 @@ interface Run extends SoakOptions, Deployment {
   readonly renewCertificates: () => void
 }
 
-/** The number of concurrent cycles of each resource. */
+/** Number of concurrent acquire-and-release cycles per resource type. */
 const BATCH = 100
 const BATCHES_PER_MAINTENANCE = 5
 

@@ -1,6 +1,7 @@
 /**
- * A measured application: a client of the server, or a service with an embedded member. It reads
- * one command per line, and logs `done` after its start and after each command.
+ * An application whose resource usage the soak test measures. It either connects to a server or
+ * embeds a member. It reads one command per line, and logs `done` after startup and after each
+ * command.
  */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
@@ -12,7 +13,9 @@ import { CHEAP_RESOURCES, type Cycles, WORKLOADS } from './workloads.ts'
 
 export interface ServiceConfig {
   readonly directory: string
-  /** The member for each workload; null if another process runs the workload. */
+  /**
+   * The member URL that each workload connects to, or null if another process runs that workload.
+   */
   readonly urls: readonly (string | null)[]
   readonly embedded?: EmbeddedOptions
 }
@@ -65,7 +68,10 @@ function openWorkloads(): Cycles {
   return Object.fromEntries(entries)
 }
 
-/** The timers of `AbortSignal.timeout` would outlive the cycle, and appear in the samples. */
+/**
+ * Avoids `AbortSignal.timeout`, whose timer stays active after the operation completes and would
+ * look like a leak.
+ */
 async function withTimeout(cycle: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
   const timeout = new AbortController()
   const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS)

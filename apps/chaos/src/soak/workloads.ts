@@ -1,6 +1,6 @@
 /**
- * A cycle acquires, uses and releases a resource. Names are unique so that leaked map entries
- * accumulate.
+ * Soak test workloads. Each iteration (cycle) acquires, uses and releases a resource. Every
+ * resource has a unique name, so that a leaked map entry is never overwritten.
  */
 import { EventEmitter, once } from 'node:events'
 import { coordination } from '@coracle/coordination'
@@ -20,12 +20,12 @@ interface Context {
   readonly onError: (error: unknown) => void
 }
 
-/** Makes the log roll over many times in a run. */
+/** Large enough to cause many log segment rotations during a run. */
 const VALUE = 'v'.repeat(2_000)
 
 /**
- * One workload for each member. Watches have their own member, because locks, live queries and
- * backups replay history, which can release memory that closed watches retain.
+ * One workload per member. Watches run on a dedicated member. Locks, live queries and backups
+ * replay history, which can free memory held by closed watches and would hide such a leak.
  */
 export const WORKLOADS: readonly ((context: Context) => Cycles)[] = [
   (context) => ({ ...leasesAndLocks(context), ...queriesAndJobs(context) }),
@@ -53,7 +53,7 @@ function connections({ url, directory }: Context): Cycles {
     async 'connections and logins'(id, signal) {
       // Use TLS for only one in ten connections, because handshakes are expensive.
       await using etcd = connect(id % 10 === 0 ? url : url.replace('https:', 'http:'), directory)
-      // The connection closes while this watch is open.
+      // Leave this watch open to test cleanup when the connection closes.
       await etcd.watchBatches(`connections/${id}`, { signal })[Symbol.asyncIterator]().next()
     },
   }
@@ -68,7 +68,7 @@ function leasesAndLocks({ etcd, onError }: Context): Cycles {
       const lease = kept ?? (await etcd.leases.grant(5, { signal }))
       await etcd.put(`leases/${id}`, '', { lease: lease.id, signal })
     },
-    // Two cycles contend for each lock.
+    // Consecutive IDs map to the same lock name, so that each lock is contended.
     locks: (id, signal) => locks.lock(String(id >> 1), { signal }, () => {}),
   }
 }
