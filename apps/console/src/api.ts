@@ -147,8 +147,8 @@ export interface Alarm {
   readonly memberId: Id
   readonly type: 'NOSPACE' | 'CORRUPT'
   /**
-   * True if `coracle migrate` raised the alarm to block writes. In that case, `memberId` is a
-   * placeholder.
+   * True if `coracle migrate` raised this alarm to make the cluster read-only. In that case,
+   * `memberId` does not identify a real member.
    */
   readonly isFreeze: boolean
 }
@@ -177,8 +177,8 @@ export interface Preview {
 export interface Version {
   readonly revision: number
   /**
-   * A revision at which this version is readable, because `revision` may be compacted. Null for a
-   * deletion.
+   * The revision to request when reading this version, or null for a deletion. It can differ from
+   * `revision`, which may already be compacted.
    */
   readonly readAt: number | null
 }
@@ -187,7 +187,10 @@ export interface History {
   /** Sorted newest first. */
   readonly versions: readonly Version[]
   readonly hasMore: boolean
-  /** False on etcd, where history only goes back to the key's most recent creation. */
+  /**
+   * Whether the history includes deletions. False on etcd, where it only goes back to the key's
+   * most recent creation.
+   */
   readonly hasDeletions: boolean
 }
 
@@ -206,9 +209,9 @@ export interface Lease extends Preview {
 
 export interface Lock {
   readonly name: Key
-  /** Number of contenders, including the holder. */
+  /** Number of clients that hold or are waiting for the lock. */
   readonly count: number
-  /** The first few contenders, in queue order. */
+  /** The lock holder and the first few waiters, in queue order. */
   readonly queue: readonly { key: Key; lease: Id; revision: number; value: string }[]
 }
 
@@ -260,7 +263,8 @@ export interface Activity {
 export type SeriesName = 'reads' | 'writes' | 'failures' | `${'read' | 'write'}${'Median' | 'P99'}`
 
 /**
- * Per-second traffic for a prefix or client. The other field identifies its top client or prefix.
+ * Traffic per second for one key prefix or one client. A prefix entry also names its busiest
+ * client, and a client entry also names its busiest prefix.
  */
 export interface Load {
   readonly prefix: Key

@@ -5,7 +5,8 @@
 import * as z from 'zod/mini'
 
 /**
- * Maximum length of an escaped key. Escaping takes linear time and blocks the member's event loop.
+ * Maximum length of an escaped key. Processing longer keys would block the member's event loop for
+ * too long.
  */
 const MAX_KEY_LENGTH = 65_536
 const MAX_NAME_LENGTH = 4_096
@@ -20,7 +21,7 @@ const whole = z.int(WHOLE).check(z.nonnegative(WHOLE))
 const HEX = 'must be up to 16 hexadecimal digits'
 const id = z.string(HEX).check(z.regex(/^[\da-f]{1,16}$/i, HEX))
 const BASE64 = 'must be base64'
-/** Bounded by the request body size limit. */
+/** No length check is needed, because the request body size is already limited. */
 const base64 = z.string(BASE64).check(z.regex(/^[A-Za-z\d+/]*={0,2}$/, BASE64))
 const key = text(MAX_KEY_LENGTH)
 const name = text(MAX_NAME_LENGTH)
@@ -48,8 +49,8 @@ export const REQUESTS = {
 
   children: object({ prefix: key, from: key, range }),
   /**
-   * Streams changes. Details are limited to the `listed` prefix, so that busier prefixes do not
-   * displace them.
+   * Streams the keys that change under `prefix`. Change details are sent only for keys under
+   * `listed`, so that writes elsewhere cannot fill up the list of recent changes.
    */
   changes: object({ prefix: key, range, listed: key }),
   /** A `revision` of 0 reads the latest value. */
@@ -73,7 +74,10 @@ export const REQUESTS = {
   /** Finds the database that contains a key or prefix. */
   enclosingDatabase: object({ key }),
   contents: object({ database }),
-  /** `values` holds the raw user input for the leading key parts or index fields. */
+  /**
+   * Lists rows. `values` contains the unparsed search terms for the leading fields of the primary
+   * key or index.
+   */
   rows: object({
     database,
     table: word,
@@ -108,12 +112,12 @@ export const REQUESTS = {
   locks: nothing,
 
   /**
-   * etcd does not report sizes, so this fails there with `unsupported` unless `mayReadValues`
-   * allows a full scan.
+   * Returns storage usage under a prefix. On etcd, this requires reading every value, so the
+   * request fails with `unsupported` unless `mayReadValues` is set.
    */
   usage: object({ prefix: key, mayReadValues: flag }),
   activity: nothing,
-  /** Returns write rates for each child prefix, limited by the granularity of the statistics. */
+  /** Returns the write rate of each child prefix for which the server collects statistics. */
   writers: object({ prefix: key }),
 }
 

@@ -17,8 +17,8 @@ export interface QueryOptions {
   /** Refetch when a key with this prefix changes. */
   readonly below?: Key
   /**
-   * Disables adaptive throttling, for queries whose latency reflects an unresponsive member rather
-   * than server load.
+   * Slow queries are normally refetched less often to protect the server. Set this flag to opt out
+   * if the query is only slow when a member is unresponsive.
    */
   readonly isCheap?: boolean
   /** Request timeout, after which the server is considered disconnected. Default: no limit. */

@@ -18,8 +18,8 @@ export class RequestError extends Error {
   }
 
   /**
-   * Parses an error response. Bodies other than `Failure` come from a proxy or the server's HTTP
-   * access checks.
+   * Parses an error response. The body is normally a JSON `Failure`, but proxies and the server's
+   * HTTP access checks use other formats.
    */
   static async read(response: Response): Promise<RequestError> {
     const { status, headers } = response

@@ -44,7 +44,10 @@ export function hrefOf(view: View, parameters: Parameters = {}): string {
   return `#/${view}${query && `?${query}`}`
 }
 
-/** Returns the tree's key range filter, used for roles that grant a range rather than a prefix. */
+/**
+ * Returns the key range that the key tree is limited to. Used when a role grants access to a range
+ * rather than a prefix.
+ */
 export function shownRange(): KeyRange {
   const { from, to } = route.value
   return { from, to }

@@ -11,7 +11,10 @@ const STORED = 'coracle.login'
 /** Persisted in session storage. The password is never stored. */
 export const login = signal(JSON.parse(sessionStorage.getItem(STORED) ?? 'null') as Login | null)
 export const mustSignIn = signal(false)
-/** Guards against accidental edits only. The server enforces permissions. */
+/**
+ * Whether edit mode is on. This toggle only prevents accidental edits; permissions are enforced by
+ * the server.
+ */
 export const isEditing = signal(false)
 
 effect(() => sessionStorage.setItem(STORED, JSON.stringify(login.value)))

@@ -9,7 +9,8 @@ import { useQuery } from '../data/query.ts'
 import { POLLED } from './frame.tsx'
 
 /**
- * Cursor stack from the second page to the current page. `offset` is the number of preceding items.
+ * The cursors of the pages visited so far, excluding the first page. `offset` is the number of
+ * items before a page.
  */
 type Trail = readonly { readonly after: string; readonly offset: number }[]
 

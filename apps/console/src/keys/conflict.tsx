@@ -6,8 +6,9 @@ import { Notice } from '../parts/layout.tsx'
 import { Difference } from './difference.tsx'
 
 /**
- * Optimistic concurrency control for editors. On conflict, keeps the draft and shows the concurrent
- * change. Saving again overwrites only that revision. `pair` is undefined for a new key.
+ * Optimistic concurrency control for editors. If another client changed the key, keeps the draft
+ * and shows the other client's value. Saving again overwrites that value, unless the key has
+ * changed once more. `pair` is undefined for a new key.
  */
 export function useConflict(key: Key, pair: Pair | undefined) {
   /** The conflicting version, or null if the key was deleted concurrently. */

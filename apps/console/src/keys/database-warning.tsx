@@ -4,7 +4,10 @@ import { hrefOf } from '../data/route.ts'
 import { openDialog } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 
-/** Warns that raw writes to a tables database bypass its indexes and queues. */
+/**
+ * Warns that directly editing the keys of a `@coracle/tables` database does not update its indexes
+ * and queues.
+ */
 export function DatabaseWarning({ name }: { name: Key }) {
   const { data: database } = useQuery('enclosingDatabase', { key: name.replace(/[^/]*$/, '') })
   if (!database) return null

@@ -14,7 +14,10 @@ interface Draft {
   readonly text: string
 }
 
-/** Edits `pair`, or creates a key that starts with `name`. */
+/**
+ * The value editor. If `pair` is omitted, it creates a new key, and the key field is prefilled with
+ * `name`.
+ */
 export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   const [key, setKey] = useState(name)
   const [original] = useState(() => draftOf(fromBase64(pair?.value ?? ''), 'Text'))

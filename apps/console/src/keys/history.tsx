@@ -86,8 +86,8 @@ export function KeyHistory({ name, current }: Props) {
 }
 
 /**
- * Fetches history separately, because the selected version or its predecessor may not be on the
- * current page.
+ * Shows the selected version. Uses its own query, because this version or the previous version may
+ * not be on the current history page.
  */
 function Selected({ revision, ...props }: Props & { revision: number }) {
   const show = ({ versions: [version, previous] }: History) => {

@@ -1,6 +1,6 @@
 interface KeyFieldProps {
   value: string
-  /** If true, the key is read-only. */
+  /** Whether the key already exists, in which case the input is read-only. */
   exists: boolean
   placeholder?: string
   onInput: (value: string) => void

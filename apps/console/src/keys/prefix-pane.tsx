@@ -99,8 +99,8 @@ function Deletions({ prefix }: { prefix: Key }) {
 }
 
 /**
- * Restores keys across multiple deletions, because Kubernetes and most scripts delete keys
- * individually.
+ * A button that undoes several deletions at once. Kubernetes and most scripts delete keys one by
+ * one, so each key is listed as a separate deletion.
  */
 function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
   const oldest = Math.min(...deletions.map(({ revision }) => revision))

@@ -72,7 +72,8 @@ function* linesOf(fields: readonly Field[], names: Names, depth: number): Iterab
       continue
     }
     const text = textOf(value)
-    // Prefer text, because short strings often happen to be valid messages.
+    // Prefer displaying the value as text, because short strings often also parse as Protobuf
+    // messages.
     const mayNest = depth < MAX_DEPTH && (text === null || value[0] === FIRST_TAG)
     const nested = mayNest ? fieldsOf(value) : null
     if (nested !== null) {

@@ -9,7 +9,7 @@ import { useWidth } from './width.ts'
 interface Line {
   readonly name: SeriesName
   readonly label: string
-  /** The name of a colour token. */
+  /** The name of a CSS colour variable, without the leading `--`. */
   readonly color: string
 }
 

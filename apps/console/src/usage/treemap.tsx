@@ -7,7 +7,7 @@ export interface Tile {
   readonly color: string
   readonly amount: number
   readonly caption: string
-  /** The fraction of the tile that is hatched, from 0 to 1. */
+  /** The fraction of the size used by old revisions, from 0 to 1. Drawn as a hatched area. */
   readonly historyShare: number
 }
 
