@@ -92,7 +92,7 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   return [rule, `${node} appended ${entries}`]
 }
 
-/** Whether another event already describes how the message was handled. */
+/** Whether the step has an event that already describes how the receiver handled this message. */
 function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
   return events.some((event) =>
     event.type === 'message-ignored'
@@ -174,7 +174,8 @@ function ruleOfRole(
   if (term !== before?.term) return RULES.term
   if (leader !== null) return RULES.follow
   if (node?.role === 'removed') return RULES.removal
-  // The leader-down notification that caused this change is described separately.
+  // This change was caused by a notification that the leader is down, which gets its own
+  // explanation.
   if (before.role === 'follower') return null
   if (before.role === 'pre-candidate') return RULES.preVote
   return before.role === 'leader' ? RULES.checkQuorum : RULES.majority

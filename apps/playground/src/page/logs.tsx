@@ -58,8 +58,8 @@ export function Logs() {
 }
 
 /**
- * Shows the replica count of each leader entry. During joint consensus, old and new voters get
- * separate rows.
+ * Shows how many voters store each entry in the leader's log. During joint consensus, old and new
+ * voters get separate rows.
  */
 function Copies({ columns }: { columns: readonly number[] }) {
   const leader = leaderOf(frame.value)

@@ -29,7 +29,9 @@ export const frameBefore = computed(() =>
 export const selected = computed(
   () => frame.value.nodes.find(({ id }) => id === selectedId.value) ?? frame.value.nodes[0],
 )
-/** The current chapter, or undefined once the user has branched off the story. */
+/**
+ * The current chapter of the guided tour, or undefined once the user has deviated from the tour.
+ */
 export const chapter = computed(() => {
   const { timeline, at } = place.value
   return at > timeline.fork ? undefined : timeline.story.chapters.find(({ end }) => at <= end)
@@ -47,7 +49,10 @@ export function playTo(end: number): void {
   })
 }
 
-/** Toggles playback. Stories stop at their last frame; custom runs continue until paused. */
+/**
+ * Toggles playback. A guided tour stops at its last frame, whereas an interactive run continues
+ * until paused.
+ */
 export function togglePlaying(): void {
   const { timeline, at } = place.value
   if (isPlaying.value) pause()
@@ -68,7 +73,7 @@ function stepForward(): void {
   else act('advance')
 }
 
-/** Applies a move at the current frame and discards all later frames. */
+/** Applies a user action at the current frame and discards all later frames. */
 export function act(move: string): void {
   attempt('That move is not possible', () => {
     const { timeline, at } = place.value

@@ -6,7 +6,7 @@ import type { Message, NodeId } from '@coracle/raft-core'
 import type { NodeView } from '@coracle/simulator/scenario'
 import type { Frame } from './story.ts'
 
-/** Limited by the ring layout and by the number of distinct election timeouts. */
+/** The diagram has no space for more nodes, and each node needs a distinct election timeout. */
 const MAX_NODES = 9
 const ID = `S[1-${MAX_NODES}]`
 const COMMANDS = [
@@ -19,7 +19,10 @@ const COMMANDS = [
 ]
 const COMMAND = new RegExp(`^(${COMMANDS.join('|')})$`)
 
-/** Checks a move from a URL against the allowlist, because other commands could hang the page. */
+/**
+ * Whether a command from a URL is an allowed user action. Arbitrary scenario commands could hang
+ * the page.
+ */
 export function isMove(move: string): boolean {
   const commands = move.split('\n')
   return commands.length <= 4 && commands.every((command) => COMMAND.test(command))
@@ -70,8 +73,8 @@ function partition(side: readonly NodeId[], all: readonly NodeId[]): string {
 }
 
 /**
- * Adds a node that is waiting to join. If there is none, starts a new node on the leader's side of
- * any partition.
+ * Returns the commands that add a member. Uses a node that is already waiting to join, or else
+ * starts a new node that can reach the leader.
  */
 export function addMember(frame: Frame): string | null {
   const leader = leaderOf(frame)

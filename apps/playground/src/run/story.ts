@@ -1,4 +1,7 @@
-/** Converts a scenario file into a story. Comments become narration, and commands become frames. */
+/**
+ * Converts a scenario file into a guided tour (`Story`). Comments become narration, and commands
+ * become animation frames.
+ */
 import {
   type ScenarioStep,
   type ScenarioStepper,

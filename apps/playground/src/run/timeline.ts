@@ -1,16 +1,22 @@
 import { type ScenarioStepper, scenarioStepper } from '@coracle/simulator/scenario'
 import { type Frame, frameOf, type Story } from './story.ts'
 
-/** Bounds memory use and the time needed to replay a link. */
+/** Limits memory use and the time needed to replay a run from a shared URL. */
 export const MAX_STEPS = 3_000
 
-/** An immutable run, consisting of a story prefix followed by the user's moves. */
+/**
+ * An immutable sequence of frames: the start of a guided tour, followed by the results of the
+ * user's actions.
+ */
 export class Timeline {
   readonly story: Story
   readonly frames: readonly Frame[]
-  /** The last frame that belongs to the story. */
+  /** Index of the last scripted frame. Later frames result from user actions. */
   readonly fork: number
-  /** Cached cluster state at the last frame. `branch` transfers ownership to the new timeline. */
+  /**
+   * Cached cluster state at the last frame. It is mutable, so `branch()` moves it to the new
+   * timeline instead of sharing it.
+   */
   #stepper: ScenarioStepper | null = null
 
   constructor(story: Story, frames = story.frames, fork = frames.length - 1) {
@@ -23,7 +29,7 @@ export class Timeline {
     return this.frames.length - 1
   }
 
-  /** The user's moves. */
+  /** The user's actions, as scenario commands. */
   get moves(): readonly string[] {
     return this.frames.slice(this.fork + 1).map(({ move }) => move)
   }
