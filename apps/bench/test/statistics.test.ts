@@ -6,7 +6,7 @@ test('percentiles sort samples numerically', () => {
   expect([0, 1].map((part) => percentile([100, 9, 20], part))).toEqual([9, 100])
 })
 
-test('reports both values from the round with the median ratio', () => {
+test('reports the pair of measurements whose ratio is the median of all rounds', () => {
   const rounds = [
     [10, 10],
     [20, 5],
