@@ -19,7 +19,7 @@ test('listing comparison reports missing and extra keys', () => {
   expect(() => expectEqual('rule', { expected: none, found: one })).toThrow('a has x, not nothing')
 })
 
-test('reports resources that exceed their allowance or were not measured', () => {
+test('reports resources whose usage exceeds the limit or was not measured', () => {
   const level = {
     watchers: 0,
     descriptors: 30,

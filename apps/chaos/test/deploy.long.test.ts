@@ -10,7 +10,7 @@ import { Fleet } from '../src/deploy/fleet.ts'
 const createFleet = () =>
   Fleet.create(join(import.meta.dirname, '..'), async () => (await freePorts(1))[0]!)
 
-test('the example service keeps a correct count through the documented deployment procedures', async () => {
+test("the example service's counter stays correct during the documented deployment procedures", async () => {
   await using fleet = await createFleet()
   await found(fleet)
   const metrics = await (await fleet.get(fleet.machines[0]!, '/metrics')).text()

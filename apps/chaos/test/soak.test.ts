@@ -18,7 +18,7 @@ test.each([
   ['descriptors', 2],
   ['heap bytes', 300_000],
   ['disk bytes: log', 5 << 20],
-])('growth of %s by %d per sample is a leak', (metric, step) => {
+])('reports a leak if the metric "%s" grows by %d per sample', (metric, step) => {
   expect(isGrowing(metric, (sample) => sample * step)).toBe(true)
 })
 
@@ -26,7 +26,7 @@ test.each<[string, (sample: number) => number]>([
   ['growth during the warm-up', (sample) => Math.min(sample, 3) * 1_000],
   ['a sawtooth', (sample) => (sample % 4) * 1_000],
   ['a spike in the last sample', (sample) => (sample === SAMPLES - 1 ? 1_000 : 0)],
-])('%s is not a leak', (_, valueAt) => {
+])('does not report %s as a leak', (_, valueAt) => {
   expect(isGrowing('timers', valueAt)).toBe(false)
 })
 
