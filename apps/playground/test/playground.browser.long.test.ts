@@ -48,7 +48,7 @@ async function step(page: Page, count: number): Promise<void> {
 }
 
 test.runIf(hasChromium)(
-  'plays Figure 8, branches at (c) to commit, and replays the branch from its URL',
+  "a user can change the outcome of Raft's Figure 8 and replay the result from the URL",
   async () => {
     const page = await open('')
     await page.getByRole('link', { name: 'Figure 8', exact: true }).click()
@@ -99,14 +99,17 @@ test.runIf(hasChromium)(
   },
 )
 
-test.runIf(hasChromium)('shows an error for an invalid link until the next step', async () => {
-  const page = await open('#story=election')
-  await page.goto(`${url}#moves=fly`)
-  expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
-  await press(page, 'Step')
-  await page.waitForURL(/story=election&at=1/)
-  expect(await page.getByRole('alert').count()).toBe(0)
-})
+test.runIf(hasChromium)(
+  'shows an error for an invalid URL and clears it on the next step',
+  async () => {
+    const page = await open('#story=election')
+    await page.goto(`${url}#moves=fly`)
+    expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
+    await press(page, 'Step')
+    await page.waitForURL(/story=election&at=1/)
+    expect(await page.getByRole('alert').count()).toBe(0)
+  },
+)
 
 test.runIf(hasChromium).each([
   ['light', 1440],
@@ -124,8 +127,11 @@ test.runIf(hasChromium).each([
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
 })
 
-test.runIf(hasChromium)('the last story link is visible on a phone screen', async () => {
-  const page = await open('#story=joint-needs-both', { viewport: { width: 390, height: 800 } })
-  const link = page.getByRole('link', { name: 'Joint consensus' })
-  expect(await link.evaluate((a) => a.getBoundingClientRect().right)).toBeLessThan(390)
-})
+test.runIf(hasChromium)(
+  'the link to the last guided tour is visible on a phone screen',
+  async () => {
+    const page = await open('#story=joint-needs-both', { viewport: { width: 390, height: 800 } })
+    const link = page.getByRole('link', { name: 'Joint consensus' })
+    expect(await link.evaluate((a) => a.getBoundingClientRect().right)).toBeLessThan(390)
+  },
+)

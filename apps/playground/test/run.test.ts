@@ -23,17 +23,22 @@ const termsOf = ({ nodes }: Frame): string =>
 const rulesAt = (timeline: Timeline, at: number) =>
   notesOf(timeline.frame(at), timeline.frame(at - 1)).map(({ rule }) => rule)
 
-test.each(stories)('$title reaches the same final state as its scenario', ({ name, text }) => {
-  const { frames, story } = open(`#story=${name}`)
-  for (const { id, log, term, commitIndex } of frames.at(-1)!.nodes.filter(moves.isRunning)) {
-    const [held, status] = runScenario(`${text}\nlog ${id}\nstatus ${id}\n----`)
-      .split('\n')
-      .slice(-2)
-    expect(held).toBe(`${id} holds ${log.map((entry) => `${entry.term}/${entry.index}`).join(' ')}`)
-    expect(status).toContain(`at term ${term}, committed up to ${commitIndex}`)
-  }
-  expect(story.chapters.filter((chapter) => chapter.text === '')).toEqual([])
-})
+test.each(stories)(
+  'the guided tour "$title" ends in the same state as its scenario file',
+  ({ name, text }) => {
+    const { frames, story } = open(`#story=${name}`)
+    for (const { id, log, term, commitIndex } of frames.at(-1)!.nodes.filter(moves.isRunning)) {
+      const [held, status] = runScenario(`${text}\nlog ${id}\nstatus ${id}\n----`)
+        .split('\n')
+        .slice(-2)
+      expect(held).toBe(
+        `${id} holds ${log.map((entry) => `${entry.term}/${entry.index}`).join(' ')}`,
+      )
+      expect(status).toContain(`at term ${term}, committed up to ${commitIndex}`)
+    }
+    expect(story.chapters.filter((chapter) => chapter.text === '')).toEqual([])
+  },
+)
 
 describe('Figure 8', () => {
   test.each([
@@ -43,7 +48,7 @@ describe('Figure 8', () => {
     ['figure-8', '(d)', '13 13 13 13 135', 1],
     ['figure-8-commits', 'Figure', '124 124 12 1 13', 1],
     ['figure-8-commits', '(e)', '124 124 124 1 13', 3],
-  ])('%s %s shows the expected logs', (name, panel, terms, commitIndex) => {
+  ])('in the tour %s, chapter %s shows the expected logs', (name, panel, terms, commitIndex) => {
     const timeline = open(`#story=${name}`)
     const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(panel))!
     expect(termsOf(timeline.frame(end))).toBe(terms)
@@ -71,7 +76,7 @@ test.each([
   ['pre-vote-after-isolation', 'S3 returns', 'noPreVote'],
   ['joint-needs-both', 'Three of five', 'joint'],
   ['joint-needs-both', 'Both majorities', 'change'],
-] as const)('%s: chapter "%s" cites the %s rule', (name, chapter, rule) => {
+] as const)('in the tour %s, chapter "%s" cites the Raft rule "%s"', (name, chapter, rule) => {
   const timeline = open(`#story=${name}`)
   const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(chapter))!
   expect(rulesAt(timeline, end)).toContain(RULES[rule])
@@ -83,7 +88,7 @@ test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
-test.each(files)('$title: random moves round-trip through the URL', ({ name }) => {
+test.each(files)('restores random user actions in the tour "$title" from the URL', ({ name }) => {
   const random = createRandom(name)
   let timeline = open(`#story=${name}`)
   for (let turn = 1; turn <= 150; turn += 1) {
@@ -114,6 +119,6 @@ test.each([
   ['#moves=tick S1 999999999', 'is no move'],
   ['#moves=crash S7', 'there is no node S7'],
   [`#moves=heal*${MAX_STEPS},heal`, `a run ends after ${MAX_STEPS} steps`],
-])('rejects %s', (address, why) => {
+])('rejects the invalid URL fragment %s', (address, why) => {
   expect(() => open(address)).toThrow(why)
 })
