@@ -17,9 +17,9 @@ export interface Arguments {
   readonly keepGoing: boolean
   /** The simulation to run. See `USAGE` for the choices. */
   readonly machine: Machine
-  /** Runs storage-memory instead of virtual disks. */
+  /** Whether to use `@coracle/storage-memory` instead of the simulator's disks. */
   readonly memoryStorage: boolean
-  /** Runs transport-memory instead of a virtual network. */
+  /** Whether to use `@coracle/transport-memory` instead of the simulator's network. */
   readonly memoryTransport: boolean
   /** Prints a table of all faults, events and outcomes. */
   readonly coverage: boolean

@@ -1,6 +1,6 @@
 import type { Report } from './report.ts'
 
-/** Counts each fault and event, both in total and by number of seeds. */
+/** Counts how often each fault and event occurred, and in how many runs. */
 export class CoverageTable {
   readonly #rows = new Map<string, { times: number; seeds: number }>()
   readonly #faults: readonly string[]

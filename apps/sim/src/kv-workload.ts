@@ -44,7 +44,7 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
     },
     draw(random, load, number) {
       const input = drawKeyValue(random, load, number)
-      // etcd has no append.
+      // The etcd API has no append operation, so send a put instead.
       return input.type === 'append' ? { ...input, type: 'put' } : input
     },
     isRead: ({ type }) => type === 'get',
@@ -83,13 +83,14 @@ function subjectOf(
 }
 
 /**
- * Schedules compactions and revision bumps by log index, so that they are independent of batching.
+ * Returns the compaction or revision bump to run at this log index, if any. Using the index keeps
+ * the schedule independent of how entries are batched.
  */
 function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
   if (index % JUMP_EVERY !== 0) return null
-  // Bump to just below the next multiple of 2^31 (occasionally 2^48), so that later writes cross
-  // it. Stay well below 2^53, where the store runs out of revisions and rejects writes.
+  // Raise the revision to just below a multiple of 2^31 (occasionally 2^48), so that later writes
+  // test for integer overflow. Stay well below the maximum revision of 2^53.
   const step = index % (5 * JUMP_EVERY) === 0 && revision < 2 ** 52 ? 2 ** 48 : 2 ** 31
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }

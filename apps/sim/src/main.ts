@@ -42,12 +42,14 @@ async function main(): Promise<number> {
   return BROKEN
 }
 
-/** Runs with at least this many seeds must cover every fault. */
+/** A run with at least this many seeds must inject every type of fault at least once. */
 const MANY_SEEDS = 200
 
 interface Outcome {
   readonly broken: readonly Report[]
-  /** Faults that were never injected despite a sufficient number of seeds. */
+  /**
+   * Fault types that were never injected. Only reported for runs with at least `MANY_SEEDS` seeds.
+   */
   readonly missing: readonly string[]
 }
 
@@ -84,7 +86,8 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   progress.end()
   if (how.coverage) console.log(coverage.toString())
   if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
-  // Full fault coverage requires the built-in disks and network and a file-backed state machine.
+  // Some faults can only be injected with the simulator's own disks and network, and with a state
+  // machine that stores files.
   const isWhole =
     prints.length >= MANY_SEEDS &&
     how.machine === 'kv' &&
@@ -107,8 +110,8 @@ function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Argu
 }
 
 /**
- * Computes the combined fingerprint, which depends on the seeds and the code but not on the host or
- * thread count.
+ * Combines the event hashes of all seeds. The result depends only on the seeds and the code, not on
+ * the machine or the number of threads.
  */
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)

@@ -5,8 +5,8 @@ export const TABLE_HEAD = '| id | mutation | bug | as in | violation |'
 const HEAD = `${TABLE_HEAD}\n| --- | --- | --- | --- | --- |\n`
 
 /**
- * Merges results into the table at the end of the page. Rows are ordered by `names`, and unlisted
- * mutations are removed.
+ * Merges results into the Markdown table at the end of `page`. Sorts the rows in the order of
+ * `names`, and removes rows that are not in `names`.
  */
 export function withRows(
   page: string,

@@ -63,8 +63,8 @@ async function main(): Promise<number> {
 }
 
 /**
- * This is a separate function because, inside a loop, esbuild's `using` transform rethrows an error
- * in every later iteration.
+ * Do not inline this function into the loop. When esbuild transpiles `using` in a loop, an error
+ * from one iteration is rethrown in all later iterations.
  */
 async function tryMutation(
   mutation: Mutation,

@@ -16,8 +16,8 @@ export class SeedFailure extends Error {
 
 export interface Limits {
   /**
-   * Limit on the thread's CPU time plus idle time, in milliseconds. Excludes time spent waiting for
-   * a CPU.
+   * Time limit per seed, in milliseconds. Time that the thread spends waiting for a free CPU does
+   * not count.
    */
   readonly timeoutMs: number
   /** Number of worker threads in this process. */

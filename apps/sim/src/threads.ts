@@ -16,7 +16,7 @@ export interface Setting {
 }
 
 export interface Work {
-  /** The next seed, or null if there is none. */
+  /** Returns the next seed, or null if there are no more seeds. */
   readonly next: () => number | null
   readonly workers: number
   readonly setting: Setting

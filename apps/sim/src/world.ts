@@ -2,7 +2,7 @@ import type { Violation } from '@coracle/simulator'
 import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
 import type { Report } from './report.ts'
 
-/** Liveness deadline in the absence of faults, in election timeouts. */
+/** How long a fault-free cluster may take to make progress, in election timeouts. */
 const LIVENESS_TIMEOUTS = 100
 
 /** The clock, trace and statistics for one run. */

@@ -17,7 +17,7 @@ test('the store and its snapshots survive revision jumps beyond 32 bits', async 
   const machine = workload.open()
   const expected = new Map<string, string>()
   for (let index = 1; index <= 400; index++) {
-    // Some keys are rewritten only after several jumps.
+    // Write some keys rarely, so that several revision bumps occur between their versions.
     const key = index % 2 === 0 ? 'frequent' : `rare ${index % 120}`
     const data = workload.encode({ type: 'put', key, value: `${index}` })
     expect(await machine.apply([{ index, term: 1, data }])).toEqual([expected.get(key) ?? null])

@@ -45,15 +45,16 @@ test('preserves the quorum when a leader shuts down immediately after its electi
 
 test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // A voter that is not listed in `founders` is demoted as soon as it shuts down.
+    // A voter that is not an initial member (`founders`) is demoted as soon as it shuts down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
-    // A closing voter notifies the leader only if the membership has a learner.
+    // Add a learner, because otherwise a voter does not notify the leader when it shuts down.
     const learners = deployment.addHosts(1)
     await deployment.startAll(learners)
     await deployment.retire(learners)
     await restarted!.close()
-    // The leader misses the first probe of the new process, and its own polls fail.
+    // Partition the restarted member from the leader, so that the leader does not detect the
+    // restart.
     deployment.addresses.cut(leader.address, restarted!.address)
     deployment.world.clock.after(10, () => deployment.addresses.heal())
     const options: Partial<MemberOptions<number>> = {

@@ -1,12 +1,18 @@
 import { type Deployment, failureOf } from './deployment.ts'
 
-/** Enough writers to exceed the in-flight window and send several commands per tick. */
+/**
+ * Enough writers to exceed the leader's limit on unacknowledged appends, and to send several
+ * commands per tick.
+ */
 const WRITERS = 56
 const COMMAND = new Uint8Array(1_000)
 /** Two heartbeat intervals, expressed in election timeouts. */
 const MAX_COMMIT_DELAY = 0.4
 
-/** Saturates the leader's links. Writers are staggered to keep messages small. */
+/**
+ * Saturates the leader's network links. The writers start at different times so that their commands
+ * are not batched into large messages.
+ */
 export async function createBacklog({ world, victim }: Deployment): Promise<void> {
   const write = async (): Promise<void> => {
     while (victim.node !== null) await failureOf(victim.node.propose(COMMAND))
@@ -17,7 +23,10 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
   }
 }
 
-/** Checks that commit index updates reach followers promptly despite the backlog. */
+/**
+ * Checks that followers receive the new commit index promptly, even when log entries are queued on
+ * the network.
+ */
 export async function checkCommitDelay({ world, victim, healthy }: Deployment): Promise<void> {
   for (let sample = 0; sample < 10; sample++) {
     const { commitIndex = Infinity, peers = [] } = victim.node?.status() ?? {}

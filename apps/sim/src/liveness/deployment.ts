@@ -30,7 +30,7 @@ export class Deployment {
     return Math.max(...this.healthy.map(({ node }) => node?.status().term ?? 0))
   }
 
-  /** Starts all hosts, and gives the victim its planned role. */
+  /** Starts all hosts, and makes the faulty member a leader, follower or learner as configured. */
   async start(): Promise<void> {
     const { world, victim } = this
     const { plan } = world
@@ -60,7 +60,7 @@ export class Deployment {
     })
   }
 
-  /** Partitions the victim in the given directions. */
+  /** Blocks the faulty member's traffic in the given directions. */
   cut(...directions: readonly ('incoming' | 'outgoing')[]): void {
     const { network } = this.world
     for (const { id } of this.healthy) {
@@ -69,7 +69,10 @@ export class Deployment {
     }
   }
 
-  /** Restarts the victim after the others have compacted the entries that it needs. */
+  /**
+   * Keeps the faulty member down until the others have compacted their logs, so that it needs a
+   * snapshot when it restarts.
+   */
   async makeVictimNeedSnapshot(): Promise<void> {
     this.victim.crash()
     const commands = Array.from({ length: 3 * KEEP_ENTRIES }, () => Uint8Array.of(0))

@@ -17,10 +17,16 @@ import { ELECTION_MS, KEEP_ENTRIES, SNAPSHOT_BYTES } from './plan.ts'
 import type { World } from './world.ts'
 
 const CHUNK = new Uint8Array(2_000)
-/** Includes the offer that the node is about to reject. */
+/**
+ * Maximum number of pending incoming snapshot transfers per node, including one that the node is
+ * about to reject.
+ */
 const MAX_PENDING_OFFERS = 5
 
-/** A host with injectable faults that runs a plain Raft node or a `cluster` member. */
+/**
+ * A simulated host with fault injection. It runs either a plain Raft node or a `@coracle/cluster`
+ * member.
+ */
 export class Host {
   readonly address: string
   id: NodeId = ''
@@ -181,7 +187,10 @@ export class Host {
   }
 }
 
-/** Models clients that overwrite the same keys: only the size of the state matters. */
+/**
+ * Creates a state machine whose snapshots have a constant size, as if clients kept overwriting the
+ * same keys.
+ */
 function createFixedSizeState(bytes: number): StateMachine<null> {
   return {
     durableIndex: 0,

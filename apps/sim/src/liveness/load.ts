@@ -3,7 +3,7 @@ import { type Deployment, failureOf } from './deployment.ts'
 import type { Host } from './host.ts'
 import { ELECTION_MS, KEEP_ENTRIES, LOADS, SNAPSHOT_BYTES } from './plan.ts'
 
-/** Longer than the request timeout. */
+/** A request that takes longer than this is considered hung. Must exceed the request timeout. */
 const MAX_REQUEST_MS = 8 * ELECTION_MS
 
 /** Clients that continuously send reads and writes to the healthy members. */

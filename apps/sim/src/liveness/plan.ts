@@ -18,7 +18,8 @@ export const LOADS: Readonly<
 > = {
   light: { writers: 2, commandBytes: 2_000, intervalMs: 1_000 },
   'small commands': { writers: 6, commandBytes: 20, intervalMs: 0 },
-  // The next two workloads each create a backlog that takes two election timeouts to transmit.
+  // The next two workloads saturate the network. Each queues enough data to keep a link busy for
+  // two election timeouts.
   saturating: { writers: 5, commandBytes: 8_000, intervalMs: 0 },
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }
@@ -30,7 +31,7 @@ export interface Plan {
   readonly voters: number
   /** The initial role of the faulty member. */
   readonly victim: 'leader' | 'follower' | 'learner'
-  /** The leader priorities of the victim and of all other members. */
+  /** The leader priority of the faulty member, followed by the priority of every other member. */
   readonly priorities: readonly [number, number]
   readonly tickMs: number
   readonly roundTripMs: number
@@ -40,7 +41,7 @@ export interface Plan {
   readonly snapshotEntries: number
 }
 
-/** Generates a random plan, with overrides from `fixed`. */
+/** Generates random simulation parameters. Values in `fixed` take precedence. */
 export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scenario'>): Plan {
   const load = fixed.load ?? random.pick(['light', 'saturating', 'large commands'] as const)
   return {
@@ -55,7 +56,8 @@ export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scen
     ] as const),
     tickMs: random.pick([100, 200, 200]),
     roundTripMs: random.pick([2, 20, 80, 280, 500]),
-    // On a single connection, a saturated link starves the heartbeats by design.
+    // Heavy load requires a separate connection for log entries. On a shared connection, the
+    // entries would block heartbeats.
     hasBulkLane: load !== 'light' || random.chance(0.5),
     load,
     stateBytes: 8_000,

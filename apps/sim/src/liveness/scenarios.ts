@@ -5,7 +5,7 @@ import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
 
 /** A persistent fault that leaves a healthy majority. Durations are in election timeouts. */
 export interface Scenario {
-  /** Plan overrides required by the scenario. */
+  /** Simulation parameters that must have fixed values in this scenario. */
   readonly plan?: Partial<Plan>
   /** Grace period before the checks start. Default: 15. */
   readonly settling?: number
@@ -14,11 +14,13 @@ export interface Scenario {
   /** Maximum number of elections during the checks. Default: 0. */
   readonly maxElections?: number
   inject(deployment: Deployment): Promise<void> | void
-  /** Checks the final state of the victim. */
+  /** Checks the final state of the faulty member. */
   verify?(deployment: Deployment): Promise<void> | void
 }
 
-/** Equal priorities prevent the victim from reclaiming leadership after it recovers. */
+/**
+ * Equal leader priorities prevent the faulty member from reclaiming leadership after it recovers.
+ */
 const EQUAL = { priorities: [1, 1] } as const
 const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
@@ -88,7 +90,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** The crashes are unpredictable, so backoff can only reduce the number of elections. */
+  /**
+   * Some elections are unavoidable, because the cluster cannot predict the crashes. Backing off
+   * between leadership transfers only makes elections less frequent.
+   */
   'preferred member crashes whenever it leads': {
     plan: {
       victim: 'leader',
@@ -141,12 +146,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   /**
-   * Simulates a path that drops large packets, so the bulk connection times out after every
-   * reconnect.
+   * Simulates a network path that drops large packets. Heartbeats arrive, but the connection for
+   * log entries keeps timing out.
    */
   'leader delivers heartbeats but no entries': {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
-    // If the others split the vote, the victim can win another term with its longer log.
+    // Allow extra time. If the healthy members split the vote, the faulty leader can be re-elected
+    // because its log is longer.
     settling: 35,
     inject({ world, victim, healthy }) {
       victim.loses = ({ type }) => type === 'append-entries'

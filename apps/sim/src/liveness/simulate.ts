@@ -13,7 +13,7 @@ import { World } from './world.ts'
 export function simulateLiveness(options: {
   readonly seed: number
   readonly traceLines: number
-  /** Overrides for the generated plan. */
+  /** Overrides for the randomly generated simulation parameters. */
   readonly plan?: Partial<Plan>
 }): Promise<Report> {
   const { seed, traceLines } = options

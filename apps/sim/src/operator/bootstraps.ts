@@ -29,8 +29,8 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
   },
 
   /**
-   * Every host has data from a standalone run, either its own or from a disk image. Startup must be
-   * blocked until the operator wipes all but one host.
+   * Every host starts with data from a single-member cluster, which it either ran itself or got
+   * from a disk image. The cluster must not start until the operator wipes all hosts but one.
    */
   async 'each ran alone'(deployment) {
     const { world } = deployment

@@ -94,7 +94,7 @@ export class Deployment {
     }
   }
 
-  /** Resolves once all hosts are ready and the expected hosts are voters. */
+  /** Resolves once all hosts are ready and the cluster has the expected voters. */
   async whole(): Promise<void> {
     await this.world.eventually(`${this.name} is whole with ${this.voters} voters`, () => {
       if (!this.hosts.every(({ member }) => member?.health().isReady)) return false

@@ -50,8 +50,8 @@ async function survive(
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
 
-  // Wiped initial members may bootstrap a new cluster, because they cannot detect data on a host
-  // that is down.
+  // If the host with the data starts late, the wiped initial members cannot detect its data and may
+  // bootstrap a new cluster.
   const mayFound = founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
   if (forgotten.length + alsoChosen.length > 0 || mayFound) await followAdvice(deployment, chosen)
   for (const host of deployment.hosts) host.mayBeRefused = false
@@ -62,7 +62,10 @@ async function survive(
   await deployment.retire(deployment.hosts.slice(deployment.voters))
 }
 
-/** Stops the hosts. A sequential graceful shutdown promotes the members that were left running. */
+/**
+ * Stops the hosts one at a time. If they shut down gracefully, learners that are still running may
+ * be promoted to replace them.
+ */
 async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
   // Let every host catch up, so that any of them can be recovered without data loss.
   for (const { member } of hosts)
@@ -109,8 +112,8 @@ function checkOneCluster({ world, hosts }: Deployment): void {
 }
 
 /**
- * Follows the advice in the error message by wiping and restarting every host outside the chosen
- * member's cluster.
+ * Wipes and restarts every host that is not in the same cluster as `chosen`, as the error message
+ * instructs operators to do.
  */
 async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
@@ -129,8 +132,8 @@ async function followAdvice(deployment: Deployment, chosen: Host): Promise<void>
 }
 
 /**
- * Whether two hosts are in the same cluster. A restore changes the cluster ID, whereas a recovery
- * removes all other members.
+ * Whether two hosts are in the same cluster. Comparing cluster IDs is not enough: recovery from
+ * quorum loss keeps the ID and only removes the other members.
  */
 function serveTogether({ member: a }: Host, { member: b }: Host): boolean {
   if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false

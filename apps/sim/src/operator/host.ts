@@ -16,14 +16,17 @@ export class Host {
   refusal: string | null = null
   /** Warnings and errors reported by the latest process. */
   warnings: string[] = []
-  /** Set if the host is deliberately misconfigured, so that being rejected is not a violation. */
+  /**
+   * Set if the host is deliberately misconfigured, in which case the cluster is allowed to reject
+   * it.
+   */
   mayBeRefused = false
   readonly #world: World
   readonly #addresses: AddressNetwork
   #process: object | null = null
   #disk: MemoryDisk = this.#createDisk()
   #stalledUntilMs = 0
-  /** Pending while the disk hangs. */
+  /** Disk writes wait for this promise, which stays pending during a simulated disk hang. */
   #sync: Promise<void> = Promise.resolve()
 
   constructor(address: string, world: World, addresses: AddressNetwork) {
@@ -59,7 +62,8 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Effectively disabled, because rollouts must not rely on this timeout.
+        // Effectively disable the automatic replacement of unresponsive voters, because rollouts
+        // must work without it.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {

@@ -81,8 +81,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two initial members lose their data, and the survivor's DNS name resolves to one of them or to
-   * an extra pod.
+   * Two of the initial members lose their data. At the same time, a stale DNS record for the
+   * remaining member points to a wiped member or to an extra pod.
    */
   async 'lose a majority, with a stale name'(deployment) {
     const { world, addresses, hosts } = deployment
@@ -103,7 +103,9 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** Recovers a member while the rest of the cluster still has a quorum. */
+  /**
+   * The operator runs quorum-loss recovery on one member, although the cluster still has a quorum.
+   */
   async 'recover by mistake'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
@@ -120,8 +122,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two clusters share a secret, and each reuses an address that is still in the other's
-   * membership.
+   * Two clusters use the same secret. Each starts a member at an address that the other cluster
+   * still lists as one of its own members.
    */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment

@@ -17,8 +17,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(deployment.addHosts(deployment.voters))
     const isAtOnce = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      // Keep concurrent stalls short, because a graceful shutdown is expected to time out if a
-      // majority stalls for too long.
+      // Use only short stalls if the hosts stop concurrently. If a majority stalled for long,
+      // graceful shutdown would legitimately time out.
       await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
       await deployment.retire([host])
     }
@@ -123,7 +123,10 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
   },
 }
 
-/** Applies the timeouts only during `work`, so that other scenarios cannot rely on them. */
+/**
+ * Enables the member replacement and removal timeouts only while `work` runs, so that other
+ * scenarios cannot rely on them.
+ */
 async function withPolicy(
   deployment: Deployment,
   policy: Deployment['policy'],

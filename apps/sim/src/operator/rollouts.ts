@@ -50,8 +50,8 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Emulates a Helm chart that derives `founders` from the replica count and starts the new pods
-   * first.
+   * Emulates scaling up with a Helm chart that derives the initial member list (`founders`) from
+   * the replica count. The new pods start before the existing pods are updated.
    */
   async 'scale with founders'(deployment) {
     const { founders, hosts, world } = deployment

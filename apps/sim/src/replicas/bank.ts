@@ -1,4 +1,7 @@
-/** The state machine for `--machine mistakes`, in its correct and buggy variants. */
+/**
+ * A bank account state machine, with a correct version and several buggy versions. Used by
+ * `--machine mistakes`.
+ */
 import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
 
 interface State {
@@ -9,7 +12,7 @@ interface State {
   notes: unknown
 }
 
-/** A payment's position and the resulting balance. */
+/** A payment's position in the payment history, and the resulting balance. */
 export type Paid = readonly [position: number, balance: number]
 
 type Pay = (context: Context<State>, id: number) => Paid
@@ -41,8 +44,8 @@ const FROZEN = Object.freeze({ count: 0 })
 const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
 
 /**
- * Creates the state machine with the given bug, or the correct version for null. Each command
- * variant has distinct source code.
+ * Creates the state machine with the given bug, or without a bug if `mistake` is null. Each version
+ * of a command has different source code.
  */
 export function createBank(mistake: Mistake | null, world: World): Machine {
   const book = (state: State, id: number, sum: number): Paid => {

@@ -17,7 +17,9 @@ export class Clients {
   /** Operations with an idempotency key, which may be retried at any time. */
   readonly #keyed: Operation[] = []
   #nextId = 0
-  /** Every later read must see this many operations. */
+  /**
+   * The number of operations known to be committed. Every later read must see at least this many.
+   */
   #acknowledged = 0
   #isStopped = false
 
@@ -45,8 +47,8 @@ export class Clients {
   }
 
   /**
-   * Resolves once the host reaches the final state. If a pending removal stops the replica, waits
-   * for its replacement.
+   * Waits until the host's replica has caught up. If the replica is removed from the cluster in the
+   * meantime, waits for its replacement instead.
    */
   async #follow(host: Host<LedgerReplica>): Promise<void> {
     const { replica } = host

@@ -50,7 +50,7 @@ export async function injectFaults<Running extends AnyReplica>(
       host.start()
     },
     leave(host) {
-      // A cluster left with two voters shrinks to one.
+      // If only two voters remain, the cluster demotes one of them.
       fleet.minVoters = 1
       if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
@@ -60,8 +60,8 @@ export async function injectFaults<Running extends AnyReplica>(
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
     strikes?.(host)
-    // Only the recovery scenario tolerates a removal with an unknown outcome, which may take effect
-    // later.
+    // A failed request to leave the cluster may still take effect later. Only the `recovery`
+    // scenario tolerates that, so skip this fault in the others.
     if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
     if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
     world.record(`fault: ${name}`, host.address)
@@ -73,13 +73,13 @@ export async function injectFaults<Running extends AnyReplica>(
     host.disk.endFaults()
     host.start()
   }
-  // The remaining scenarios need a stable cluster, so wait for stalls and delayed messages to
-  // clear.
+  // All scenarios except `recovery` and `mistake` need a stable cluster, so wait until stalls have
+  // ended and delayed messages have arrived.
   if (plan.scenario !== 'recovery' && plan.scenario !== 'mistake')
     await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
 }
 
-/** Disrupts bootstrap by delaying responses and crashing or wiping their senders. */
+/** Disrupts cluster bootstrap. Delays a host's response, and crashes or wipes that host. */
 export async function disturbFounding<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
@@ -87,8 +87,8 @@ export async function disturbFounding<Running extends AnyReplica>(
   const { clock, random, plan, network } = world
   const loseDisk = (host: Host<Running>): void => {
     world.record('fault: disk lost', host.address)
-    // Drop the host's in-flight messages, which Raft cannot handle safely once a majority of disks
-    // is lost.
+    // Drop the host's in-flight messages. Delivering them after a majority of the disks have been
+    // wiped would break Raft's safety assumptions.
     for (const { id } of fleet.hosts) network.cut(host.id, id)
     host.loseDisk()
   }

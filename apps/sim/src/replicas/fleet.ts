@@ -12,7 +12,7 @@ export class Fleet<Running extends AnyReplica> {
   /** Minimum allowed voter count. Lowered only when a member leaves or shuts down gracefully. */
   minVoters: number
   readonly #world: World
-  /** The voters in each disk's bootstrap entry. */
+  /** The initial voters, as recorded in the first log entry on each disk. */
   readonly #foundings = new Map<VirtualDisk, string>()
 
   constructor(world: World, program: Program<Running>) {
@@ -33,8 +33,8 @@ export class Fleet<Running extends AnyReplica> {
   }
 
   /**
-   * Resolves once all hosts are serving, the membership matches the hosts, and the voter count is
-   * restored.
+   * Resolves once the cluster has fully recovered: every host is a serving member, there are no
+   * other members, and the number of voters is back to normal.
    */
   whole(): Promise<void> {
     return this.#world.eventually('the cluster is whole', () =>

@@ -10,7 +10,10 @@ interface State {
   readonly ids: number[]
   readonly timers: Map<string, Operation>
   version: number
-  /** Depends on time, randomness and the running version. */
+  /**
+   * A value derived from time, random numbers and the state machine version, so that nondeterminism
+   * in any of them changes the state.
+   */
   checksum: number
 }
 
@@ -30,9 +33,15 @@ export type Release = 'v1' | 'v2' | 'v2 without v1'
 export class Ledger implements Program<LedgerReplica> {
   /** The release that each host runs on its next start, by address. Default: v1. */
   readonly releases: Map<string, Release> = new Map()
-  /** Addresses of replicas with injected divergence, which are expected to stop. */
+  /**
+   * Addresses of replicas whose state is deliberately corrupted. They are expected to detect the
+   * divergence and stop.
+   */
   readonly faulty: Set<string> = new Set()
-  /** Operation IDs in order, recorded by the first replica to apply each position. */
+  /**
+   * Operation IDs in commit order. Each ID is recorded by the first replica that applies the
+   * operation.
+   */
   readonly history: number[] = []
   readonly #world: World
   readonly #running = new Map<string, Release>()
@@ -51,14 +60,18 @@ export class Ledger implements Program<LedgerReplica> {
   stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
     const { address } = host
     if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
-    // An old version may be rejected at startup, but never after it announced its version.
+    // An upgraded cluster may reject a v1 replica during startup, but not after the replica has
+    // become ready.
     else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)
       this.releases.set(address, 'v2')
     else return false
     return true
   }
 
-  /** Creates the state machine for a release. Its state diverges while `isFaulty` returns true. */
+  /**
+   * Creates the state machine for a release. While `isFaulty` returns true, it deliberately
+   * computes a different state from the other replicas.
+   */
   #machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
     const [v1, v2] = [this.#version(1, isFaulty), this.#version(2, isFaulty)]
     const migrate = (state: State): State => ({ ...state, version: state.version + 1 })

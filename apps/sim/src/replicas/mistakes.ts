@@ -1,7 +1,7 @@
 /**
- * Deploys a buggy release during fault injection, followed by a fix. Data is never repaired
- * manually: a replica that fails to start is simply restarted. If all replicas fail to start, the
- * recovery steps in the error message are followed.
+ * Deploys a buggy release during fault injection, and then deploys a fix. The simulated operator
+ * never edits data, and just restarts a replica that fails to start. If no replica starts, the
+ * operator follows the recovery steps in the error message.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
@@ -80,13 +80,15 @@ class BuggyRollout implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // If every member ran the buggy release, they may all need a log replay to rebuild the state.
+    // If every member ran the buggy release, it is possible that none of them can start with the
+    // fixed code.
     const wasEverywhere = this.#deployed.size === hosts.length
     const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Do not wait if the quorum may depend on members that cannot start until they are fixed.
+      // Wait for this replica to serve requests. Skip the wait if the bug has prevented a member
+      // from starting, because there may be no quorum until the rollout finishes.
       await world.eventually(
         `${host.address} serves the mended code`,
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
@@ -97,8 +99,8 @@ class BuggyRollout implements Program<BankReplica> {
 
   /**
    * Follows the recovery steps in the error message: start the previous release again and shut it
-   * down cleanly. This is needed after a crash if the fixed code would replay acknowledged commands
-   * to a different state.
+   * down cleanly. These steps are needed after a crash if replaying the log with the fixed code
+   * would produce a different state.
    */
   async #followRecoverySteps(): Promise<void> {
     this.#world.record('scenario: the way out of a refusal', 'begins')
@@ -117,8 +119,8 @@ class BuggyRollout implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
-    // Only crash a single-member cluster. Staggered starts in a larger cluster count as mixed code
-    // versions, which causes a warning instead of a startup error.
+    // Test the startup error after a crash only with a single member. A larger cluster briefly runs
+    // both code versions as its members restart, and then only reports a warning.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
     await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())

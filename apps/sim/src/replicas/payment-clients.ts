@@ -16,7 +16,9 @@ export class PaymentClients {
   readonly #world: World
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
-  /** The first balance returned for each position. */
+  /**
+   * The balance first reported after each payment, keyed by the payment's position in the history.
+   */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
   readonly #refused: number[] = []

@@ -7,9 +7,10 @@ export const ELECTION_MS = 80
 /** The simulation parameters generated from a seed. */
 export interface Plan {
   /**
-   * - `founding`: any number of disks are lost during bootstrap, so only safety is checked.
+   * The scenario to run:
+   * - `founding`: disks are wiped during cluster bootstrap. Only safety is checked, not liveness.
    * - `mistake`: a buggy release is deployed during fault injection and then fixed.
-   * - All other scenarios run after the cluster recovers from fault injection under load.
+   * - All other scenarios start once fault injection has ended and the cluster has recovered.
    */
   readonly scenario:
     | 'founding'

@@ -12,7 +12,7 @@ import { SerializabilityChecker, PREFIX } from './serializability-checker.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'
 
-/** A backup and the number of revisions written before the database was last cleared. */
+/** A backup, and the length of the revision history when the database was last cleared. */
 interface Saved {
   readonly backup: Backup
   readonly emptiedAt: number
@@ -57,7 +57,7 @@ export class Deployment implements Parts {
     this.#hasCallers = false
   }
 
-  /** Returns the history of the current timeline. */
+  /** Returns the database's revision history, excluding revisions that a restore discarded. */
   async readHistory(): Promise<readonly Revision[]> {
     return (await this.cluster.readHistory()).slice(this.#emptiedAt)
   }

@@ -1,6 +1,6 @@
 /**
- * Events injected under load. Each event restores the deployment to a healthy state before it
- * completes.
+ * Disruptions that are injected under load. Each function returns the deployment to a healthy state
+ * before it resolves.
  */
 import { newRow, pretendFull, type Step } from '@coracle/test-fixtures/tables'
 import type { Deployment } from './deployment.ts'
@@ -51,8 +51,8 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * Generates ten times the process's maximum commit throughput. Each transaction fills an entire
-   * batch.
+   * Submits transactions ten times faster than the process can commit them. The transactions are
+   * too large to be batched together.
    */
   async overload({ services, world }) {
     const { clock, below } = world

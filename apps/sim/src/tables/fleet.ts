@@ -1,4 +1,7 @@
-/** Processes that use a separate database, for features that the reference model does not cover. */
+/**
+ * Simulated application processes for testing features that the serializability checker does not
+ * model. They use a separate database.
+ */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
 import type { Parts } from './service.ts'
@@ -10,7 +13,7 @@ export interface Process<Tables extends Definitions> {
   readonly link: VirtualLink
 }
 
-/** Starts one process for each latency in the plan, with fault injection enabled. */
+/** Starts one process per configured network latency, with fault injection enabled. */
 export async function startFleet<Tables extends Definitions>(
   { world, cluster }: Parts,
   tables: Tables,

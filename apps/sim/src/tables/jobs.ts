@@ -1,5 +1,6 @@
 /**
- * Adds, processes and cancels keyed and grouped jobs during request failures and a worker crash.
+ * Tests queue jobs that have deduplication keys and concurrency groups. Jobs are added, processed
+ * and cancelled while requests fail and a worker crashes.
  */
 import { database, type Job, JobError, queue, table } from '@coracle/tables'
 import { type Revision, VirtualLink } from '@coracle/test-fixtures/tables'
@@ -10,7 +11,10 @@ import type { World } from './world.ts'
 const PREFIX = 'hooks/'
 const TABLES = { jobs: queue<null>(), ended: table<string>() }
 const CALLS = 16
-/** Shorter than the worker's periodic rescan interval, because a rescan would mask missed jobs. */
+/**
+ * Time allowed for draining the queue. Must be shorter than the worker's full rescan interval, or a
+ * rescan would hide bugs that skip jobs.
+ */
 const DRAIN_MS = 20_000
 
 type Process = ReturnType<typeof open>
@@ -66,7 +70,8 @@ function work({ clock, random }: World, { db }: Process, limit: number): Promise
 }
 
 function add({ clock, random }: World, { db }: Process): Promise<unknown> {
-  // A negative delay simulates a slow clock, and inserts the job behind the worker's cursor.
+  // A negative delay simulates a producer whose clock is behind. The job then lands in a part of
+  // the queue that the worker has already scanned.
   const delayMs = random.pick([0, 100, -200, -2 * clock.now])
   const options = { delayMs, group: random.pick([undefined, 'a', 'a', 'b']) }
   const key = random.pick([undefined, undefined, 'x', 'y'])

@@ -1,6 +1,6 @@
 /**
- * Injects a single event between a transaction's reads and its commit. Under heavy load, unrelated
- * conflicts would usually mask a missing conflict check.
+ * Tests conflict detection by making exactly one change between a transaction's reads and its
+ * commit. Under heavy load, unrelated conflicts would trigger a retry and hide a missing check.
  */
 import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
@@ -13,7 +13,8 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * Batches three transactions. The first writes a key that the second scans and the third reads.
+   * Commits three transactions in one batch. The first writes a key, the second scans a range
+   * containing that key, and the third reads the key directly.
    */
   async 'a batch of neighbours is overtaken'({ services: [a, b], world }) {
     const key = world.below(24)
@@ -24,7 +25,8 @@ export const RACES: Readonly<Record<string, Event>> = {
     ]
     const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
     await race(a, neighbours, async () => {
-      // Take the badge so that the first transaction violates the unique constraint.
+      // Write a row with the same value in the unique field, so that the first transaction violates
+      // the constraint.
       if (world.random.chance(0.7))
         await b?.call([{ type: 'put', key: 0, row: newRow(1, 'red', 2) }])
     })
@@ -47,8 +49,8 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * Some reads start just after a write is acknowledged, and go to a member that has not replicated
-   * it.
+   * Tests for stale reads. Some reads start just after a write is acknowledged, and go to a member
+   * that has not received the write yet.
    */
   async 'reads follow writes closely'({ services: [a, b], world, cluster: { admin } }) {
     const key = world.below(24)
@@ -65,8 +67,8 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * The live query reconnects after the revision catches up again, with no write to its table to
-   * trigger a refresh.
+   * A restore undoes a write while a live query is disconnected. Unrelated writes then advance the
+   * revision past its old value. The query must still detect the rollback when it reconnects.
    */
   async 'a restore takes a write back'(deployment) {
     const { services, world, cluster } = deployment

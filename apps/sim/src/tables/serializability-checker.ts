@@ -1,9 +1,12 @@
 /**
  * Checks transactions for strict serializability.
  *
- * Every read-write transaction records its reads in the `log` table. The commit order of these rows
- * must be a valid serial order, so no search is needed, regardless of concurrency. Restoring or
- * clearing the database starts a new timeline.
+ * Every read-write transaction records the values it read in a `log` table. The checker replays the
+ * transactions one at a time in commit order and expects the same values, so it never has to search
+ * for a valid order.
+ *
+ * A timeline is a period in which the database is neither restored nor cleared. Each timeline is
+ * checked separately.
  */
 import {
   mayWrite,
@@ -30,7 +33,10 @@ export interface Operation {
   /** Logical timestamps of the invocation and the response. */
   readonly calledAt: number
   returnedAt: number
-  /** `failed` means that the error guaranteed that nothing was written. */
+  /**
+   * `open` means still in flight. `failed` means that the transaction is known not to have
+   * committed.
+   */
   outcome: 'open' | 'unknown' | 'failed' | { readonly output: Output; readonly hasThrown: boolean }
 }
 
@@ -39,7 +45,7 @@ export interface Logged {
   readonly id: number
   readonly output: Output
   readonly hasJob: boolean
-  /** The `createRevision` of the lock that fences the transaction. */
+  /** The transaction's fencing token, which is the `createRevision` of its lock. */
   readonly held?: number | undefined
 }
 
@@ -47,7 +53,10 @@ export class SerializabilityChecker {
   readonly #world: World
   readonly #operations: Operation[] = []
   #moments = 0
-  /** The start time of the current timeline and the number of log rows that it inherited. */
+  /**
+   * The logical time at which the database was last restored or cleared, and the number of `log`
+   * rows at that time.
+   */
   #since = { moment: 0, logged: 0 }
 
   constructor(world: World) {
@@ -87,12 +96,18 @@ export class SerializabilityChecker {
     this.#world.record(`call ${kind}`, `${operation.id}`)
   }
 
-  /** Starts a new timeline. Subsequent operations must see all of `history`. */
+  /**
+   * Resets the checker after the database is restored or cleared. Later operations must see all of
+   * `history`.
+   */
   beginTimeline(history: readonly Revision[]): void {
     this.#since = { moment: this.mark(), logged: readLog(history).length }
   }
 
-  /** Checks the current timeline up to logical time `until`, and returns its final state. */
+  /**
+   * Checks the operations from the last restore or reset up to logical time `until`. Returns the
+   * resulting rows.
+   */
   check(history: readonly Revision[], until: number): Rows {
     const log = readLog(history)
     const states = this.#replay(log)
@@ -106,7 +121,8 @@ export class SerializabilityChecker {
           other.returnedAt < calledAt &&
           (!operation.isLocal || (other.caller === operation.caller && places.has(other.id))),
       )
-      // A local read may see a previous timeline until its process commits in the current timeline.
+      // After a restore or reset, a local read may return the old data until its process commits a
+      // new transaction.
       if (operation.isLocal && before.length === 0) continue
       const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
       const place = places.get(operation.id)
@@ -126,7 +142,10 @@ export class SerializabilityChecker {
     return states.at(-1) as Rows
   }
 
-  /** Returns the initial state, followed by the state after each log row. */
+  /**
+   * Replays the committed transactions. Returns the initial state, followed by the state after each
+   * transaction.
+   */
   #replay(log: readonly Logged[]): Rows[] {
     const states: Rows[] = [new Map()]
     const seen = new Set<number>()
@@ -175,7 +194,8 @@ export class SerializabilityChecker {
         this.#violated('outcome', operation, 'has the result of another attempt')
       return place
     }
-    // The operation wrote nothing, so serialise it at the earliest position that matches its reads.
+    // The operation wrote nothing, so place it at the earliest point in the serial order where the
+    // state matches the values it read.
     for (let at = floor; at < states.length; at++) {
       if (isSame(runOnModel(states[at] as Rows, steps).output, outcome.output)) return at
       if ((this.#operations[log[at]?.id ?? -1]?.calledAt ?? 0) > returnedAt) break
@@ -194,8 +214,8 @@ export class SerializabilityChecker {
 }
 
 /**
- * Extracts the transactions in commit order. A delete-only transaction is identified by its deleted
- * token.
+ * Extracts the transactions in commit order. A delete-only transaction writes no `log` row, so it
+ * is identified by the marker row that it deletes.
  */
 export function readLog(history: readonly Revision[]): Logged[] {
   return history.flat().flatMap(({ type, pair }) => {

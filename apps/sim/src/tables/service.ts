@@ -65,7 +65,10 @@ export interface CallOptions {
   readonly timeoutMs?: number
   /** Aborts the request after this delay. */
   readonly abortMs?: number
-  /** Also writes a padding row that uses over half of the request size limit. */
+  /**
+   * Whether the transaction also writes a padding row that takes up more than half of the maximum
+   * request size.
+   */
   readonly isLarge?: boolean
 }
 
@@ -106,7 +109,7 @@ export class Service {
   }
 
   /**
-   * Waits for the indexes to be ready, then starts the worker and live query if the plan enables
+   * Waits for the indexes to be ready, then starts the queue worker and live query if this run uses
    * them.
    */
   async start(): Promise<void> {
@@ -128,8 +131,9 @@ export class Service {
   }
 
   /**
-   * Runs a delete-only transaction after `meanwhile` fills the database. Puts are rejected at that
-   * point, so the transaction records its commit by deleting a token instead of writing a log row.
+   * Runs a delete-only transaction after the `meanwhile` callback has exhausted the storage quota.
+   * A full database rejects puts, so the transaction records its commit by deleting a marker row
+   * instead of inserting a `log` row.
    */
   async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
     const operation = this.#checker.begin([{ type: 'delete', key }])
@@ -143,8 +147,8 @@ export class Service {
   }
 
   /**
-   * Runs a transaction, retrying an unknown outcome if it has an idempotency key. Returns the error
-   * code, or null.
+   * Runs a transaction and returns its error code, or null on success. A transaction with an
+   * idempotency key is retried if its outcome is unknown.
    */
   async call(
     steps: readonly Step[],

@@ -1,6 +1,6 @@
 /**
- * Tests row expiry under clock skew. Sessions expire, have their tokens reused, or are made
- * permanent.
+ * Tests row expiry under clock skew, using a table of login sessions. Processes let sessions
+ * expire, reuse their tokens, or remove their expiry time.
  */
 import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
@@ -18,7 +18,10 @@ const TABLES = {
     expiresAt: 'until',
   }),
 }
-/** Longer than a commit batch waits for a transaction callback. */
+/**
+ * Duration of a slow transaction callback. Long enough that the other transactions in its batch
+ * commit without it.
+ */
 const SLOW_MS = 300
 
 type Member = Process<typeof TABLES>
@@ -32,7 +35,8 @@ export async function expireSessions(parts: Parts): Promise<void> {
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
   await Promise.all(fleet.map((member) => sessions.use(member)))
 
-  // Race the expiry sweep against a renewal from a process whose clock is behind.
+  // Make the deletion of expired rows race with a session renewal by a process whose clock is
+  // behind.
   await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
   for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
   const countRows = async (): Promise<number> =>
@@ -49,7 +53,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
 }
 
 class Sessions {
-  /** Keys of the sessions that were made permanent. */
+  /** Keys of the sessions whose expiry time was removed. */
   readonly kept = new Set<number>()
   latest = 0
   readonly #world: World

@@ -5,7 +5,10 @@ export interface Plan {
   readonly members: number
   /** One-way latency from each process to the cluster. */
   readonly delaysMs: readonly number[]
-  /** Number of sequential clients per process. If 0, the scripted races run instead. */
+  /**
+   * Number of clients per process, each running one transaction at a time. If 0, the scenarios in
+   * races.ts run instead.
+   */
   readonly callers: number
   /** Fraction of requests that are lost, delayed or duplicated. */
   readonly faults: number
