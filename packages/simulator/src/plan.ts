@@ -32,8 +32,8 @@ export interface Plan {
   /** Fraction of nodes that use a newer protocol version. */
   readonly laterVersions: number
   /**
-   * Among nodes not using a newer protocol version, the fraction that use an older version.
-   * Default: 0.
+   * Probability that a node emulates an older protocol version. Applies only to nodes that
+   * `laterVersions` did not select. Default: 0.
    */
   readonly earlierVersions?: number
   /**
@@ -69,8 +69,8 @@ interface FaultRates {
   /** Mean interval between runtime option changes. */
   readonly reconfigureMs: number
   /**
-   * Mean interval between `forgetLeader` calls. Ignored with lease reads, for which the call is
-   * unsafe.
+   * Mean interval between `forgetLeader` calls. Ignored if lease reads are enabled, because the
+   * call would make them unsafe.
    */
   readonly forgetMs: number
   /** Mean interval between spurious leader-down notifications. Default: disabled. */
@@ -85,13 +85,13 @@ interface FaultRates {
    */
   readonly isolationMs: number
   /**
-   * Mean interval between partitions that isolate a leader with uncommitted writes until the
-   * majority compacts its log.
+   * Mean interval between partitions that make logs diverge. The isolated leader keeps appending
+   * entries until the majority has compacted its log.
    */
   readonly divergenceMs: number
   /**
-   * Mean interval between partitions that isolate the leader and one follower serving reads.
-   * Default: disabled.
+   * Mean interval between partitions that separate the leader and one follower from the majority,
+   * to test follower reads. Default: disabled.
    */
   readonly minorityMs?: number
   readonly bitRotMs: number
@@ -117,8 +117,8 @@ export function electionMsOf({ safetyMs }: Pick<Plan, 'safetyMs'>): number {
 }
 
 /**
- * Generates a plan with a random subset of faults at random rates (swarm testing), because some
- * bugs are masked by other faults.
+ * Generates the simulation parameters. Each run enables only a random subset of the faults (swarm
+ * testing), because one fault can hide a bug that another would expose.
  */
 export function drawPlan(random: Random): Plan {
   const plan = draw(random)
@@ -127,13 +127,13 @@ export function drawPlan(random: Random): Plan {
 }
 
 /**
- * The 32-bit and safe integer boundaries. The last value leaves headroom for the term bump during
- * recovery.
+ * Integer boundaries at which indexes and terms could overflow. The last value stays below 2^53,
+ * because recovery from quorum loss increases the term.
  */
 const LIMITS = [2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24]
 
 /**
- * Starts some runs just below an integer boundary, so that they cross it during fault injection.
+ * In some runs, starts the log just below an integer boundary such as 2^32, to expose overflows.
  */
 function drawOrigin(random: Random): Pick<Plan, 'origin'> {
   if (!random.chance(0.25)) return {}
@@ -187,8 +187,8 @@ function draw(random: Random): DrawnPlan {
     applyMs: random.pick([0, 0, 2, 10, electionMs / 4]),
     isUneven: random.chance(0.5),
     clients: random.whole(1, 8),
-    // Scale with the burst size, because concurrent writes to one key make linearizability checking
-    // expensive.
+    // Use more keys when there are more concurrent writes, because concurrent writes to the same
+    // key make the linearizability check slow.
     keys: random.whole(1, 4) * burst,
     thinkMs: random.pick([2, 10, 40]),
     burst,
@@ -209,8 +209,9 @@ function draw(random: Random): DrawnPlan {
 }
 
 /**
- * Uses five voters, or three voters and a learner. Disables other faults, which make concurrent
- * leaders unlikely.
+ * Configures a run whose only fault partitions the leader and one follower from the majority. Other
+ * faults would reduce the chance of having two leaders at once. Uses five voters, or three voters
+ * and a learner.
  */
 function withMinorityOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   const healthy = withoutFaults(plan)
@@ -232,8 +233,8 @@ function withLeases(plan: DrawnPlan, random: Random): DrawnPlan {
 }
 
 /**
- * Disables all faults except leader isolation. Frequent faults leave the cluster leaderless, so
- * concurrent leaders would rarely occur.
+ * Disables all faults except leader isolation. The goal is to have two leaders at once, and
+ * frequent faults would often leave the cluster with none.
  */
 function withIsolationOnly(plan: DrawnPlan, isolationMs: number): DrawnPlan {
   const healthy = withoutFaults(plan)
@@ -247,7 +248,10 @@ function withIsolationOnly(plan: DrawnPlan, isolationMs: number): DrawnPlan {
   }
 }
 
-/** Disables all faults except log divergence and crashes immediately after a snapshot write. */
+/**
+ * Enables only two faults: partitions that make logs diverge, and crashes just after a snapshot is
+ * written.
+ */
 function withDivergenceOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   const healthy = withoutFaults(plan)
   const divergenceMs = random.whole(3, 6) * electionMsOf(plan)
@@ -258,7 +262,7 @@ function withDivergenceOnly(plan: DrawnPlan, random: Random): DrawnPlan {
   }
 }
 
-/** Returns a fault-free plan with at least three nodes. */
+/** Returns parameters for a fault-free run with at least three nodes. */
 function withoutFaults(plan: DrawnPlan): DrawnPlan {
   const none = {
     crashMs: 0,

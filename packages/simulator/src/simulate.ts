@@ -36,8 +36,8 @@ export interface SimulateOptions<Input = unknown, Output = unknown> {
    */
   readonly storage?: (world: StorageWorld) => TestedDisk
   /**
-   * Creates the network, once. Default: a virtual network, which also duplicates and reorders messages,
-   * although the transport contract forbids that.
+   * Creates the network for a run. Default: a simulated network, which also duplicates and reorders
+   * messages even though real transports must not.
    */
   readonly transport?: (world: TransportWorld) => TestedNetwork
   /** The invariants to check. Default: all. */
@@ -84,13 +84,12 @@ export interface Tally {
 }
 
 /**
- * Deterministic simulation: runs a cluster of real nodes on virtual time, disks and links. The seed
- * determines everything: the number of nodes, their options, the injected faults, the requests of the
- * clients, and every delay.
+ * Runs a deterministic simulation of real Raft nodes with a virtual clock, disks and network. The
+ * seed determines the cluster size, node options, faults, client requests and all delays.
  *
- * During fault injection no invariant may be violated. Then a majority becomes healthy while all other
- * nodes stay broken, and the cluster must serve again. Or the quorum is lost permanently, and one survivor
- * is recovered as a new cluster.
+ * The first phase injects faults and checks the invariants. The second phase heals only a majority
+ * of the nodes and checks that the cluster serves requests again. Some runs instead lose the quorum
+ * permanently, and recover a new cluster from one surviving node.
  */
 export async function simulate<Input, Output>(
   options: SimulateOptions<Input, Output>,
@@ -246,7 +245,7 @@ function counting(tally: Tally): Observer {
   }
 }
 
-/** Strips stack traces before fingerprinting, because they can differ between runs. */
+/** Removes stack traces from an event before it is hashed, because they can differ between runs. */
 function comparable(event: RaftEvent): unknown {
   return event.type === 'node-failed' ? { ...event, cause: tellCause(event.cause) } : event
 }

@@ -1,6 +1,6 @@
 /**
- * Full-length simulations of correct custom components. Faulty components fail early and are
- * covered by the quick tests.
+ * Runs full simulations with correct user-supplied components. Buggy components are covered by the
+ * quick tests, because their simulations fail early.
  */
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'

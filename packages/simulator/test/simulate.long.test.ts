@@ -60,7 +60,7 @@ describe('all invariants hold and a healthy majority stays available', () => {
 })
 
 describe('the trace shows the injected faults', () => {
-  /** The trace text expected for each injection of a fault. */
+  /** Maps each fault to the text that must appear in the trace whenever the fault is injected. */
   const LINES = [
     ['fault: crash', ' crashes (power loss)'],
     ['fault: event loop stalled', ' stalls for '],

@@ -87,7 +87,10 @@ export class Clients {
     return asked?.answer ?? null
   }
 
-  /** Randomly selects cross-node session consistency or bounded staleness. */
+  /**
+   * Picks a random consistency level: either a minimum log index that the read must reflect, or a
+   * maximum staleness.
+   */
   #drawConsistency(seen: LogIndex): Consistency {
     const { random, plan } = this.#parts
     if (random.chance(0.5)) return { atLeast: random.chance(0.9) ? seen : seen + 1 }

@@ -136,7 +136,7 @@ export class Cluster implements WorldView {
     this.#hosts.set(id, host)
   }
 
-  /** Starts the initial members at the plan's initial log position. */
+  /** Bootstraps the cluster by starting its initial members at the configured log position. */
   async found(): Promise<void> {
     if (this.#parts.plan.origin !== undefined) {
       const writing = new Set(this.ids)
@@ -212,7 +212,7 @@ export class Cluster implements WorldView {
     for (const other of this.ids) if (other !== id) this.network.reportDown(id, other)
   }
 
-  /** Reports to a node that its leader is down, even if the leader is running. */
+  /** Notifies a node that its leader is down. The notification may be a false positive. */
   reportLeaderDown(id: NodeId): void {
     const leader = this.statusOf(id)?.leader ?? null
     if (leader === null) return
@@ -309,7 +309,9 @@ export class Cluster implements WorldView {
     this.request(id, 'forgetting', (node) => node.forgetLeader())
   }
 
-  /** Sends a request whose result has no log position. The outcome is reported to observers. */
+  /**
+   * Sends a request that does not return a log position, and reports its outcome to the observers.
+   */
   request(id: NodeId, kind: Request['kind'], send: (node: RaftNode) => Promise<unknown>): void {
     this.#finish(this.host(id).request(kind, 0, send, nowhere))
   }
@@ -323,7 +325,8 @@ export class Cluster implements WorldView {
   }
 
   /**
-   * Recovers a node as a single-member cluster, preserving the applied history up to index `kept`.
+   * Recovers from quorum loss by turning a node into a single-member cluster. Commands up to index
+   * `kept` are preserved.
    */
   async recover(id: NodeId, kept: LogIndex): Promise<void> {
     this.#parts.traceLine(`${id} is the only survivor, and has the history up to ${kept}`)
@@ -339,7 +342,10 @@ export class Cluster implements WorldView {
 
   readonly injected = (fault: Fault): void => this.#parts.observer.injected(fault)
 
-  /** Ignores Raft errors, which are already reported to observers. */
+  /**
+   * Runs a request in the background. Raft errors are ignored, because the observers have already
+   * recorded them.
+   */
   #finish(work: Promise<unknown> | null): void {
     work?.catch((error: unknown) => {
       if (!(error instanceof RaftError)) throw error

@@ -39,13 +39,13 @@ export interface HostParts {
   /** The peers that a joining node uses to discover the cluster. */
   readonly contacts: readonly Peer[]
   readonly options: Partial<NodeOptions>
-  /** The log position preceding the bootstrap entry. */
+  /** The index and term that precede the cluster's first log entry. */
   readonly origin: Position
   /** Ratio of actual to nominal tick duration; 1 means no clock drift. */
   readonly drift: number
-  /** Whether the node uses a newer protocol version. */
+  /** Whether the node emulates a newer protocol version. */
   readonly isLaterVersion: boolean
-  /** Whether the node uses an older protocol version. */
+  /** Whether the node emulates an older protocol version. */
   readonly isEarlierVersion: boolean
   /** Mean duration of an event loop iteration. */
   readonly turnMs: number
@@ -90,7 +90,10 @@ export class Host {
   #lives = 0
   #stalledUntil = 0
   #applyMs: number
-  /** Cached from trace events, because calling `status()` on every access is too expensive. */
+  /**
+   * Whether this node is the leader. Tracked from events, because calling `status()` each time
+   * would be too slow.
+   */
   #leads = false
 
   constructor(parts: HostParts) {
@@ -135,8 +138,8 @@ export class Host {
   /** Recovers this node as a single-member cluster. The node must be stopped. */
   async recover(): Promise<Recovery> {
     const { observer } = this.#parts
-    // Roll back the files, because a crash may have left a newer snapshot that the invariant checks
-    // never observed.
+    // Roll the state machine's files back to the last snapshot that the simulator recorded. A crash
+    // may have left a newer snapshot that is unknown to the invariant checks.
     this.#state.backups.get(this.disk.snapshotIndex)?.()
     this.#copying = null
     const life: Life = { id: this.id, number: this.#lives, disk: this.disk }
@@ -234,9 +237,12 @@ export class Host {
   }
 
   /**
-   * Replaces this stopped node's state files with the latest snapshot from `source`. Has no effect
-   * if the snapshot is stale, a disk fails, a source crash removes the files, or this node starts
-   * during the copy.
+   * Replaces this stopped node's state machine files with the latest snapshot from `source`. The
+   * copy is abandoned if:
+   * - the snapshot is too old,
+   * - a disk fails,
+   * - `source` crashes and deletes the files, or
+   * - this node starts during the copy.
    */
   async copyStateFrom(source: Host): Promise<void> {
     const { workload, files } = this.#parts
@@ -254,8 +260,8 @@ export class Host {
       this.#state.headers.set(index, header)
       files.replaceBy(copy)
     } catch (error) {
-      // Errors are expected after the source exits, because its next incarnation may have deleted
-      // the files.
+      // Ignore the error if the source node has stopped, because it may have deleted the files when
+      // it restarted.
       if (sender?.isAlive === false) return
       if (!isDiskError(error) && !source.#parts.files.explains(error)) this.#parts.failed(error)
     }
@@ -314,7 +320,7 @@ export class Host {
       send(life.node as RaftNode).then(
         (answer) => settle({ type: 'done', ...positionOf(answer) }, answer),
         (error: unknown) => {
-          // A server stops when a read finds a corrupted file.
+          // Stop the node if a read finds a corrupted file, as the real server does.
           if (this.#parts.files.explains(error)) this.#stopped(life, error)
           settle({ type: 'failed', code: codeOf(error) }, null)
         },

@@ -11,8 +11,8 @@ interface Founding {
 }
 
 /**
- * Initialises a disk with a snapshot at `origin`, followed by the bootstrap entry. This emulates a
- * long-running cluster, since simulations are too short to reach large indexes and terms.
+ * Initialises a disk so that its log starts after `origin` instead of at index 1. This lets short
+ * simulations test the large indexes and terms of a long-running cluster.
  */
 export async function writeOrigin(
   disk: Disk,

@@ -28,8 +28,8 @@ interface InFlight {
 }
 
 /**
- * Pairs a custom disk with a reference model. Observers see the model, and every load is checked
- * against it.
+ * Wraps a user-supplied disk and tracks its expected contents in a reference model. Data loaded
+ * after a restart must match the model. Invariant checks read from the model.
  */
 export class CheckedDisk implements Disk {
   conditions: DiskConditions
@@ -80,7 +80,10 @@ export class CheckedDisk implements Disk {
     this.#inner.crash()
   }
 
-  /** Determines from the loaded state which interrupted writes were persisted. */
+  /**
+   * After a restart, compares the loaded data with the model to determine which interrupted writes
+   * were persisted.
+   */
   settle(stored: Parameters<StorageModel['whyNot']>[0]): void {
     const before = this.#interrupted.reduce<readonly StorageModel[]>(withInFlight, [this.model])
     this.#interrupted = []
@@ -155,7 +158,10 @@ export class CheckedDisk implements Disk {
   }
 }
 
-/** Returns a model for every combination of persisted and lost in-flight writes. */
+/**
+ * Returns every state that the disk may be in after a crash, given that each in-flight write was
+ * either persisted or lost.
+ */
 function withInFlight(
   models: readonly StorageModel[],
   { batch, snapshot }: InFlight,

@@ -22,8 +22,8 @@ interface DiskUnderTest extends Pick<Disk, 'onDurable'> {
 }
 
 /**
- * Wraps a custom storage for one node incarnation. Mirrors writes to the model and checks reads
- * against it.
+ * Wraps a user-supplied storage until the node stops. Applies each write to a reference model as
+ * well, and checks each read against that model.
  */
 export class CheckedStorage implements Storage {
   readonly #disk: DiskUnderTest
@@ -80,7 +80,7 @@ export class CheckedStorage implements Storage {
   ): Promise<readonly Entry[]> {
     const { model, breach } = this.#disk
     const changes = this.#changes
-    // A read that overlaps a write may return the state before or after it.
+    // A read that is concurrent with a write may return either the old or the new data.
     const before = [model.with(null, null), model.with(this.#batch, null)]
     try {
       const entries = await this.#unlessCrashed(this.#inner.entries(from, to, options))

@@ -143,7 +143,10 @@ export class Content {
     this.#torn = bytes.slice(0, random.whole(1, bytes.length - 1))
   }
 
-  /** Discards a torn write, which must fail validation. */
+  /**
+   * Discards the partial record left by a torn write. Throws if the record unexpectedly has a valid
+   * checksum.
+   */
   dropTorn(): void {
     if (isRecord(this.#torn)) throw new RangeError('a torn write has a valid checksum')
     this.#torn = new Uint8Array(0)

@@ -2,7 +2,7 @@ import type { AppendBatch, Storage } from '@coracle/raft-core'
 import type { DiskView } from '../observers/observer.ts'
 import type { DiskConditions } from './conditions.ts'
 
-/** Disk event callbacks for one node incarnation. */
+/** Callbacks that report disk events until the node stops. */
 export interface DiskHooks {
   /** Called when a write becomes durable. */
   readonly persisted: (batch: AppendBatch) => void

@@ -24,7 +24,7 @@ interface SessionDisk extends Pick<Disk, 'onDurable' | 'snapshotIndex'> {
   readonly conditions: DiskConditions
 }
 
-/** The storage used by one node incarnation. */
+/** An open handle to a simulated disk, valid until the node stops or crashes. */
 export class DiskSession implements Storage {
   readonly #disk: SessionDisk
   readonly #content: Content
@@ -35,7 +35,9 @@ export class DiskSession implements Storage {
   readonly #injected: (fault: Fault) => void
   #isCrashed = false
   #isLoaded = false
-  /** Pending compaction. A crash before the next write may partially undo it. */
+  /**
+   * A log compaction that is not yet durable. A crash before the next write may partially undo it.
+   */
   #compacted: Position | null = null
   #isLogBusy = false
   #isSnapshotBusy = false
@@ -134,7 +136,7 @@ export class DiskSession implements Storage {
     this.#isLogBusy = false
   }
 
-  /** A read that overlaps a write returns the state before or after it. */
+  /** Reads log entries. If a write is in progress, may return either the old or the new entries. */
   async entries(
     from: LogIndex,
     to: LogIndex,
@@ -234,8 +236,9 @@ export class DiskSession implements Storage {
   }
 
   /**
-   * Throws on corruption instead of returning bad data. The node may ignore a failed snapshot read,
-   * because the transfer may already be cancelled.
+   * Runs a read and throws if the data is corrupt. If `isRequired` is set, the node is then
+   * expected to stop. Snapshot reads are exempt, because their transfer may already have been
+   * cancelled.
    */
   #read<Value>(read: () => Value, { isRequired } = REQUIRED): Value {
     try {

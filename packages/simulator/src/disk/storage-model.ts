@@ -19,7 +19,9 @@ import {
 export class StorageModel {
   hardState: HardState = INITIAL_HARD_STATE
   snapshot: SnapshotMeta | null = null
-  /** The start of the log. Changed only by a reset, which permanently discards earlier entries. */
+  /**
+   * The start of the modelled log. It moves only when the whole log is reset, not on compaction.
+   */
   #base: Position = ORIGIN
   #entries: readonly Entry[] = []
   #compacted: Position = ORIGIN
@@ -96,7 +98,10 @@ export class StorageModel {
     )
   }
 
-  /** Adopts the storage's compaction point, which is unspecified after a crash. */
+  /**
+   * Copies the compaction index from the real storage. The model cannot predict this index, because
+   * a crash may undo a compaction.
+   */
   follow({ compacted }: Stored): void {
     this.#compacted = compacted
     this.#listMemberships()

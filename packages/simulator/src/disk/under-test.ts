@@ -5,9 +5,9 @@ export interface StorageWorld {
   /** The node that owns the disk. */
   readonly id: NodeId
   /**
-   * Simulates fsync. Await it before applying a write. Its latency is determined by the seed. It
-   * rejects on a disk failure, in which case the write must fail, and never settles after a power
-   * loss.
+   * Simulates fsync with a seeded random delay. The storage must await this function before
+   * applying a write, and must fail the write if the promise rejects. After a power loss, the
+   * promise never settles.
    */
   readonly sync: () => Promise<void>
 }
@@ -18,8 +18,8 @@ export interface StorageWorld {
  */
 export interface TestedDisk {
   /**
-   * Opens a storage on the persisted data. Called again after the previous storage is disposed or
-   * loses power.
+   * Opens a `Storage` with the data persisted so far. Called again each time the node restarts
+   * after a shutdown or crash.
    */
   open(): Storage
   /** Simulates power loss. Must discard unsynced data. The open storage is not used again. */

@@ -17,8 +17,8 @@ interface Parts {
 const SLOW_READS = 0.1
 
 /**
- * Simulated state files with the weakest guarantees that the contract allows. Files become durable
- * in any order, a failed write may take effect, and a crash may undo deletions.
+ * Simulates a state machine's files with the weakest guarantees that `StateFiles` allows. Files
+ * become durable in any order, a failed write may take effect, and a crash may undo deletions.
  */
 export class VirtualFiles {
   readonly #parts: Parts
@@ -35,7 +35,10 @@ export class VirtualFiles {
     this.#conditions = parts.conditions
   }
 
-  /** Opens the files for one node incarnation. Calls never settle after a crash. */
+  /**
+   * Opens the files for a starting node. Once the node crashes, pending and later calls never
+   * settle.
+   */
   open(): StateFiles {
     const { clock, random } = this.#parts
     const life = this.#life

@@ -1,4 +1,7 @@
-/** Rethrows an unexpected rejection, which indicates a simulator bug, to terminate the process. */
+/**
+ * Terminates the process by rethrowing an unexpected rejection. Such a rejection indicates a bug in
+ * the simulator.
+ */
 export function failSimulation(error: unknown): never {
   throw error
 }

@@ -88,7 +88,10 @@ function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
   return a.time < b.time || (a.time === b.time && a.sequence < b.sequence)
 }
 
-/** Number of events between yields to the real event loop, which let callers report progress. */
+/**
+ * The simulation yields to the real event loop after this many events, so that callers can report
+ * progress.
+ */
 const EVENTS_PER_TURN = 1_000
 
 const system = systemEnvironment()
@@ -104,8 +107,8 @@ interface Ticking {
 }
 
 /**
- * Drains the microtask queue. In Node.js, a `nextTick` callback queued from a promise runs after
- * all microtasks. This avoids an event loop iteration, which costs more than a simulated event.
+ * Waits until the microtask queue is empty. In Node.js, a `nextTick` callback queued from a promise
+ * runs after all microtasks, and is much cheaper than a full event loop iteration.
  */
 function promisesSettled(): Promise<void> {
   const { process } = globalThis as Ticking

@@ -34,7 +34,7 @@ export function virtualEnvironment(process: VirtualProcess): Environment {
       const next = (delayMs: number): void =>
         clock.afterSync(delayMs, () => {
           if (isOver || !isAlive()) return
-          // A timer that expires during a stall fires once, afterwards.
+          // If the event loop is stalled, the timer fires only once, when the stall ends.
           const wait = stalledUntil() - clock.now
           if (wait > 0) return next(wait)
           ticked()

@@ -1,6 +1,7 @@
 /**
- * Produces a log that conflicts with, and extends past, an incoming snapshot. An isolated leader
- * appends entries while the majority commits and compacts a shorter log.
+ * Tests a node that receives a snapshot while it has a longer, conflicting log. To create this
+ * state, an isolated leader keeps appending entries while the majority commits and compacts fewer
+ * entries.
  */
 import { failSimulation } from '../environment/fail-simulation.ts'
 import type { Clients } from '../cluster/clients.ts'

@@ -17,7 +17,7 @@ export interface InjectorParts {
   readonly clients: Clients
 }
 
-/** Injects faults at the rates given by the plan until stopped. */
+/** Injects random faults at the configured rates until `stop()` is called. */
 export function injectFaults(parts: InjectorParts): { stop(): void } {
   const { cluster, plan, random, clients } = parts
   const { faults } = plan
@@ -86,7 +86,10 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   if (plan.options.reads === 'lease') readFromLeaders(isolation)
 
   const watched = new Set<NodeId>()
-  /** Injects crashes between related writes, which is the hardest case for recovery. */
+  /**
+   * Crashes the node just after a disk write, before any follow-up write. This is the hardest case
+   * for crash recovery.
+   */
   const watchDisk = (id: NodeId): void => {
     if (watched.has(id)) return
     watched.add(id)
@@ -101,7 +104,10 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
     }
   }
   const operator = random.derive('operator')
-  /** Sometimes replaces intact state too, because corruption is too rare to cover this path. */
+  /**
+   * Repairs a node by copying a peer's state. Corruption is rare, so intact nodes are sometimes
+   * repaired too, to improve coverage.
+   */
   const repairState = (id: NodeId): void => {
     const host = cluster.host(id)
     if (!operator.chance(host.hasCorruptState ? 0.5 : 0.1)) return
@@ -127,7 +133,10 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   }
 }
 
-/** Creates a random partition: two groups, an isolated node, one-way, or with a bridge node. */
+/**
+ * Creates a random partition: a split into two groups, an isolated node, a one-way link failure, or
+ * two groups connected through a single node.
+ */
 function partitionNetwork(cluster: Cluster, random: Random): void {
   const { ids, network, leaders } = cluster
   // Prefer partitioning the leader. Its uncommitted entries get overwritten, which exposes the most

@@ -1,6 +1,6 @@
 /**
- * Tests the worst case for leader leases. Isolates the leader when a new leader can be elected
- * fastest, while sending reads to every node in the leader role.
+ * Tests the worst case for leader leases: the leader is isolated and a new leader is elected as
+ * early as possible. Both leaders receive reads, and neither may return stale data.
  */
 import type { Cluster } from '../cluster/cluster.ts'
 import { failSimulation } from '../environment/fail-simulation.ts'
@@ -25,7 +25,7 @@ export function isolateLeader(parts: IsolationParts): void {
   const isolate = (): void => {
     cluster.injected('leader cut off')
     cluster.isolate(leader)
-    // Restart the followers to erase their record of recent leader contact.
+    // Restart the followers, so that they lose track of when they last received a heartbeat.
     if (random.chance(0.5))
       for (const id of others)
         if (id !== successor) {
@@ -35,7 +35,8 @@ export function isolateLeader(parts: IsolationParts): void {
     later((1.5 + 2 * random.next()) * electionMs, () => cluster.heal())
   }
   if (random.chance(0.4)) {
-    // Make TimeoutNow the last message that the old leader delivers.
+    // Start a leadership transfer, so that TimeoutNow is the last message delivered before the
+    // partition.
     cluster.transfer(successor)
     later(random.exponential(electionMs / 20), isolate)
   } else {

@@ -67,7 +67,10 @@ export class MembershipChanger {
     if (answer?.ending.type === 'done') this.#retireRemoved(membership, answer.answer)
   }
 
-  /** The replacement joins as a learner, and may remain a learner if the request is interrupted. */
+  /**
+   * Replaces a member. The new node joins as a learner, and may remain a learner if the request is
+   * interrupted.
+   */
   async #replaceBy(asked: NodeId, old: NodeId, newcomers: readonly NodeId[]): Promise<void> {
     const cluster = this.#cluster
     for (const id of newcomers) {

@@ -1,6 +1,7 @@
 /**
- * The worst case for follower reads: the leader is partitioned together with a learner, or with one of
- * five voters. That follower still reaches its leader while the majority commits without them.
+ * Tests the worst case for follower reads: the leader and one follower are partitioned from the
+ * majority. The follower still receives heartbeats, but misses the majority's new writes. It is
+ * either a learner or one of five voters.
  */
 import type { NodeId } from '@coracle/raft-core'
 import type { Clients } from '../cluster/clients.ts'
@@ -19,7 +20,8 @@ export function isolateLeaderWithFollower(parts: IsolationParts, clients: Client
   const followers = membership.peers.map(({ id }) => id).filter((id) => id !== leader)
   const follower = membership.learners[0] ?? random.pick(followers)
   const majority = followers.filter((id) => id !== follower)
-  // With four voters, demote one so that the next attempt can isolate a learner.
+  // Isolating two of four voters would leave no majority. Demote the follower to a learner, so that
+  // the next attempt can proceed.
   if (!isQuorum(membership, majority)) return demote(parts, leader, follower)
   cluster.injected('leader isolated with a follower')
   cluster.trace(`network partition: ${leader} ${follower} and ${majority.join(' ')}`)

@@ -3,7 +3,10 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Random } from '../environment/random.ts'
 import type { Plan } from '../plan.ts'
 
-/** Returns the plan's original timeouts, on which the liveness deadline is based. */
+/**
+ * Returns the timeouts that the run started with. The deadline for recovering from faults assumes
+ * these values.
+ */
 export function plannedTimes({ options }: Plan): Partial<LiveOptions> {
   const { electionTicks = 10, heartbeatTicks = 1, tickMs, requestTimeoutTicks } = options
   return options.reads === 'lease'
@@ -12,8 +15,8 @@ export function plannedTimes({ options }: Plan): Partial<LiveOptions> {
 }
 
 /**
- * Generates random runtime options. Timeouts never exceed the planned values, and lease-related
- * timeouts stay fixed if leases are enabled.
+ * Generates random options for a running node. Timeouts never exceed their initial values. If lease
+ * reads are enabled, the timeouts that leases depend on are not changed.
  */
 export function drawLiveOptions({ options }: Plan, random: Random): Partial<LiveOptions> {
   const { electionTicks = 10, tickMs, requestTimeoutTicks } = options

@@ -15,11 +15,14 @@ type Waiting = { readonly signal: AbortSignal }
 /** A node's state files and snapshot metadata, preserved across restarts. */
 export class StateOnFiles {
   readonly files: VirtualFiles
-  /** Headers by snapshot index, recorded before the snapshot is written. */
+  /**
+   * Maps each snapshot's log index to its header. The header is recorded before the snapshot is
+   * written.
+   */
   readonly headers: Map<LogIndex, Header> = new Map()
   /** Functions that roll the files back to a snapshot, by snapshot index. */
   readonly backups: Map<LogIndex, () => void>
-  /** The index of the empty state. */
+  /** The log index at which the state machine starts, with no data. */
   readonly originIndex: LogIndex
 
   constructor(files: VirtualFiles, originIndex: LogIndex) {
@@ -31,15 +34,15 @@ export class StateOnFiles {
 
 interface Parts {
   readonly inner: DurableStateMachine
-  /** Wraps `inner`. */
+  /** A wrapper around `inner` that records applied commands for the invariant checks. */
   readonly observed: ObservedMachine
   readonly state: StateOnFiles
   readonly disk: Storage
 }
 
 /**
- * Instruments a file-backed state machine. Invariant checks only inspect the node's disk, so an
- * empty marker snapshot is written there after each real snapshot.
+ * Wraps a state machine that stores snapshots in its own files. The invariant checks can only see
+ * the Raft storage, so this class writes an empty placeholder there for each snapshot.
  */
 export class MachineOnFiles implements DurableStateMachine {
   readonly snapshotBase?: () => Uint8Array
@@ -86,8 +89,8 @@ export class MachineOnFiles implements DurableStateMachine {
     const snapshot = await inner.readSnapshot(base)
     if (snapshot === null) return null
     const header = this.#headerAt(snapshot.meta.position.index)
-    // Create the iterator eagerly. Otherwise garbage collection could release unread chunks
-    // nondeterministically.
+    // Create the iterator now. A snapshot without an iterator could be released by the garbage
+    // collector, whose timing is nondeterministic.
     const body = snapshot.chunks[Symbol.asyncIterator]()
     const chunks = observed.withHeader(header, { [Symbol.asyncIterator]: () => body })
     return { ...snapshot, chunks }

@@ -21,7 +21,7 @@ export function numberOf({ data }: Command): number {
 
 export interface MachineHooks {
   readonly applied: (command: Command) => void
-  /** The fingerprint of the whole history up to `index`, results included. */
+  /** Called with a hash of all commands and results up to `index`. */
   readonly reached: (index: LogIndex, fingerprint: string) => void
   readonly digested: (index: LogIndex, digest: string) => void
   readonly restored: (index: LogIndex, fingerprint: string) => void
@@ -29,14 +29,15 @@ export interface MachineHooks {
   readonly work: () => Promise<void> | null
 }
 
-/** Identifies the history contained in a snapshot. */
+/** A snapshot header, which identifies the sequence of commands that produced the snapshot. */
 export interface Header {
   readonly index: LogIndex
   readonly fingerprint: string
 }
 
 /**
- * Wraps the state machine under test to record command order, results and snapshot fingerprints.
+ * Wraps the state machine under test and records its commands, results and snapshots, so that nodes
+ * can be compared.
  */
 export class ObservedMachine implements StateMachine {
   readonly durableIndex = 0
@@ -44,7 +45,7 @@ export class ObservedMachine implements StateMachine {
   readonly #hooks: MachineHooks
   readonly #random: Random
   readonly #originIndex: LogIndex
-  /** Pending while a snapshot is reading the live state. */
+  /** Resolves when the snapshot in progress has finished reading the state. */
   #reading: Promise<unknown> | null = null
   #index: LogIndex = 0
   #fingerprint = ''
@@ -156,11 +157,15 @@ async function* replay(chunks: Promise<readonly Uint8Array[]>): AsyncGenerator<U
   yield* await chunks
 }
 
-/** Digest cost grows with the state size, so digests become less frequent as the history grows. */
+/**
+ * Number of state digests computed each time the log doubles in length. Digests get less frequent
+ * because hashing a larger state takes longer.
+ */
 const DIGESTS_PER_DOUBLING = 256
 
 /**
- * Returns the digest interval. All nodes use the same indexes so that their digests are comparable.
+ * Returns the number of log entries between state digests. All nodes compute digests at the same
+ * indexes, so that they can be compared.
  */
 function strideAt(entries: number): number {
   return 2 ** Math.ceil(Math.log2(Math.max(1, entries / DIGESTS_PER_DOUBLING)))

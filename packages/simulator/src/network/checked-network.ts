@@ -16,7 +16,7 @@ import type { Network, Endpoint } from './network.ts'
 import type { TestedNetwork, TransportWorld } from './under-test.ts'
 import type { NetworkConditions } from './virtual-network.ts'
 
-/** In-flight messages from one node incarnation to a peer, oldest first. */
+/** In-flight messages from a running node to one peer, oldest first. */
 interface Link {
   readonly from: NodeId
   readonly to: NodeId
@@ -93,7 +93,7 @@ export class CheckedNetwork implements Network {
     links?.set(to, link)
   }
 
-  /** Checks a delivery to `receiver`. Messages sent before it on the same link must not arrive later. */
+  /** Checks that a delivered message was not altered, duplicated or reordered. */
   noteArrival(receiver: NodeId, message: Message): void {
     const { type, from, to, term } = message
     const what = `a ${type} of term ${term} from ${from} to ${to}`

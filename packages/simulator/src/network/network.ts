@@ -3,9 +3,9 @@ import type { Message, NodeId, Transport } from '@coracle/raft-core'
 /** The network's view of a node. */
 export interface Endpoint {
   readonly id: NodeId
-  /** Whether the node uses a newer protocol version. */
+  /** Whether the node emulates a newer protocol version. */
   readonly isLaterVersion: boolean
-  /** Whether the node uses an older protocol version. */
+  /** Whether the node emulates an older protocol version. */
   readonly isEarlierVersion?: boolean
   readonly isAlive: () => boolean
   /** Returns the time at which the stalled event loop resumes. */
@@ -18,9 +18,9 @@ export interface Network {
   attach(endpoint: Endpoint): Transport
   /** Disconnects a stopped node and aborts its streams. */
   leave(id: NodeId): void
-  /** Reports to `to` that `peer` is down, even if it is running. */
+  /** Notifies the node `to` that `peer` is down. The notification may be a false positive. */
   reportDown(peer: NodeId, to: NodeId): void
-  /** Drops everything sent from `from` to `to` from now on. */
+  /** Starts dropping all messages that the node `from` sends to the node `to`. */
   cut(from: NodeId, to: NodeId): void
   /** Heals all partitions. */
   heal(): void

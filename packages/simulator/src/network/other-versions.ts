@@ -20,8 +20,8 @@ export function unknownMessage(random: Random): Uint8Array {
 }
 
 /**
- * Emulates an older node by removing priorities and batch retransmission fields. In odd terms, also
- * removes receipts.
+ * Emulates an older node by removing the fields for leader priorities and proposal retransmission.
+ * In odd-numbered terms, also removes the deduplication records (`receipts`).
  */
 export function asEarlierVersion(message: Message): Message {
   if ('priority' in message) {

@@ -28,7 +28,7 @@ export class SnapshotStream {
     this.#break(new Error(`the stream from ${this.from} to ${this.to} broke`))
   }
 
-  /** The result of `work`, or a rejection when the stream breaks. */
+  /** Awaits `work`, but rejects early if the stream is aborted. */
   unlessBroken<Value>(work: Promise<Value>): Promise<Value> {
     return Promise.race([work, this.#broken])
   }
@@ -52,7 +52,7 @@ export class SnapshotStream {
         yield value
       }
     } finally {
-      // Not awaited: the source may wait forever.
+      // Close the source without awaiting it, because it may be blocked indefinitely.
       source.return?.()?.catch(() => {})
     }
   }

@@ -16,7 +16,7 @@ export interface TestedNetwork {
    * crashes.
    */
   transport(id: NodeId): Transport
-  /** Drops everything sent from `from` to `to` from now on. */
+  /** Starts dropping all messages that the node `from` sends to the node `to`. */
   cut(from: NodeId, to: NodeId, options: { readonly oneWay: true }): void
   /** Heals all partitions. */
   heal(): void

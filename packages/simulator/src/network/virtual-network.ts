@@ -23,8 +23,9 @@ export interface NetworkConditions {
   readonly meanDelayMs: number
   readonly loss: number
   /**
-   * Probability of duplication, which Raft must tolerate even though the transport contract forbids
-   * it. Forwarded proposals are exempt because they rely on the contract.
+   * Probability that a message is duplicated. Real transports must not duplicate messages, but Raft
+   * should tolerate it anyway. Forwarded proposals are never duplicated, because they rely on
+   * at-most-once delivery.
    */
   readonly duplication: number
   /** Whether messages can be reordered, in violation of the transport contract. */
@@ -40,7 +41,10 @@ export interface NetworkConditions {
   readonly notice: number
   /** The bandwidth between two nodes, in each direction. Default: unlimited. */
   readonly bytesPerMs?: number
-  /** Entries and proposals have their own connection, as with TCP and gRPC. Default: false. */
+  /**
+   * Whether log entries and proposals use a separate connection, as they do in the TCP and gRPC
+   * transports. Default: false.
+   */
   readonly hasBulkLane?: boolean
 }
 
@@ -99,7 +103,10 @@ export class VirtualNetwork implements Network {
     for (const stream of this.#streams) if (stream.from === id || stream.to === id) stream.break()
   }
 
-  /** The notification arrives after all in-flight messages, like a TCP FIN. */
+  /**
+   * Notifies a node that `peer` is down. Like a TCP FIN, the notification arrives after all
+   * in-flight messages.
+   */
   reportDown(peer: NodeId, to: NodeId): void {
     const receiver = this.#endpoints.get(to)
     const { control, bulk } = this.#link(peer, to).arrivesAt

@@ -34,7 +34,7 @@ export class Fingerprint {
     this.#low = Math.imul(this.#low ^ value, 0x85ebca6b) ^ (this.#high >>> 13)
   }
 
-  /** 16 hexadecimal digits. */
+  /** Returns the hash as 16 hexadecimal digits. */
   toString(): string {
     return [this.#high, this.#low]
       .map((half) => (half >>> 0).toString(16).padStart(8, '0'))

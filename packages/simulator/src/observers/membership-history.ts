@@ -22,7 +22,7 @@ export class MembershipHistory {
   #gone = new Map<string, LogIndex>()
   /** The highest index that any node has applied. */
   #appliedIndex: LogIndex = 0
-  /** Validation progress for each node incarnation. */
+  /** How many membership entries have been checked on each node since it last started. */
   readonly #checked = new WeakMap<Life, { readonly of: readonly Entry[]; readonly count: number }>()
 
   constructor(world: WorldView, violated: Violated) {
@@ -61,8 +61,8 @@ export class MembershipHistory {
   }
 
   /**
-   * Returns the index of the last membership before the node joined, or null if it was an initial
-   * member or never joined.
+   * Returns the log index of the membership that was in effect just before the node joined. Returns
+   * null for an initial member or a node that never joined.
    */
   joinedAfter(id: string): LogIndex | null {
     const joined = this.#history.findIndex(({ membership: { peers } }) =>
@@ -133,11 +133,14 @@ export class MembershipHistory {
       this.#violated(`${id} has a different membership at ${index} than other nodes`)
   }
 
-  /** A node may stop as removed only if every membership from that index on excludes it. */
+  /**
+   * Checks that a node that stopped with `REMOVED` is not in any membership from its removal
+   * onwards.
+   */
   #checkRemovals(): void {
     for (const [id, index] of this.#gone) {
-      // After restarting from a snapshot, a node has the membership but not the exact removal
-      // index.
+      // Look up the membership in effect at this index. A node that restarted from a snapshot
+      // cannot report the exact index of its removal.
       const then = this.#history.findLast((entry) => entry.index <= index)
       const since = this.#history.filter((entry) => entry === then || entry.index > index)
       const isUnknown = index > this.#appliedIndex

@@ -35,7 +35,7 @@ export interface DiskView {
   termAt(index: LogIndex): Term | null
   /** The membership entries of the log. */
   readonly memberships: readonly Entry[]
-  /** The membership of the snapshot. */
+  /** The cluster membership stored in the snapshot. */
   readonly snapshotMembership: Membership | null
 }
 
@@ -65,7 +65,8 @@ export interface Request {
   /** The new nodes added by a membership change. */
   readonly newcomers: readonly NodeId[]
   /**
-   * The expected membership index for a conditional change, or null for an unconditional change.
+   * For a conditional membership change, the log index that the current membership must have. Null
+   * for an unconditional change.
    */
   readonly expectedIndex: LogIndex | null
   /** The requested read consistency. */
@@ -76,7 +77,7 @@ export interface Request {
 export interface Renewal {
   readonly position: Position
   readonly membership: Membership
-  /** The last index of the applied history that the recovered cluster retains. */
+  /** Commands up to this log index survive the recovery. */
   readonly kept: LogIndex
 }
 
@@ -110,7 +111,9 @@ export interface Observer {
   applied?(life: Life, command: Command): void
   /** Called when the state machine restores a snapshot taken at `index`. */
   restored?(life: Life, index: LogIndex, fingerprint: string): void
-  /** Called with the history fingerprint after the command at `index` is applied. */
+  /**
+   * Called after the command at `index` is applied, with a hash of all commands and results so far.
+   */
   reached?(life: Life, index: LogIndex, fingerprint: string): void
   /** Called with the state machine's digest after the command at `index` is applied. */
   digested?(life: Life, index: LogIndex, digest: string): void
@@ -145,7 +148,7 @@ export interface WorldView {
   statusOf(id: NodeId): NodeStatus | null
   /** Returns a node's disk contents, even if the node is down. */
   diskOf(id: NodeId): DiskView
-  /** The state machine under test, and its requests. */
+  /** The state machine under test and the generator for its client requests. */
   readonly workload: AnyWorkload
   now(): number
   /** Returns the ratio of a node's actual to nominal tick duration; 1 means no clock drift. */

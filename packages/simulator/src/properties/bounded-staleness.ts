@@ -5,13 +5,14 @@ import type { Property, Request } from '../observers/observer.ts'
 const NO_TIME_MS = 1e-6
 
 /**
- * A non-linearizable read must reflect the requested index, or all writes acknowledged more than
- * `maxLagMs` ago according to the node's clock. The state machine must have applied these writes.
+ * Checks non-linearizable reads. A read with a minimum index must see all writes up to that index.
+ * A read with `maxLagMs` must see all writes acknowledged more than `maxLagMs` ago, as measured by
+ * the node's clock.
  */
 export const boundedStaleness: Property = {
   name: 'bounded staleness',
   watch(violated, world) {
-    /** Each increase of the acknowledged index, with its timestamp. */
+    /** The highest acknowledged log index over time. */
     let steps: { readonly time: number; readonly index: LogIndex }[] = []
     /** The indexes of all applied commands, in order. */
     let commands: LogIndex[] = []

@@ -2,8 +2,8 @@ import type { LogIndex, Term } from '@coracle/raft-core'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * A committed entry is in the log of every leader of a later term (Fig. 3). Checking the disk is
- * sufficient, because a new leader persisted its own vote after its last entry.
+ * A committed entry is in the log of every leader of a later term (Fig. 3). It is enough to check
+ * the disk, because a candidate's log is durable by the time it has persisted its own vote.
  */
 export const leaderCompleteness: Property = {
   name: 'leader completeness',

@@ -29,7 +29,7 @@ export const linearizableHistory: Property = {
     }
     return {
       recovered() {
-        // Recovery can lose writes, so check only the history up to this point.
+        // Recovery from quorum loss can lose writes, so check only the history before the recovery.
         check()
         isOver = true
       },

@@ -3,9 +3,9 @@ import { crc32 } from '@coracle/raft-core/codec'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * If two logs hold an entry with the same index and term, they are identical up to it (Fig. 3): the
- * content is the same, and so is the term of the entry before. Checked for every entry that is written
- * to a disk or sent to a follower.
+ * If two logs contain an entry with the same index and term, the logs are identical up to that
+ * entry (Fig. 3). This is checked by induction: every copy of an entry, on disk or in a message,
+ * must have the same content and the same preceding term.
  */
 export const logMatching: Property = {
   name: 'log matching',

@@ -3,8 +3,8 @@ import type { Property } from '../observers/observer.ts'
 import { didNotHappen } from '../observers/observer.ts'
 
 /**
- * A successful membership change appears in the history directly after its expected membership. A
- * rejected change never adds members on any node.
+ * A successful membership change takes effect, and a conditional change applies only to the
+ * membership that the caller expected. A rejected change never adds a member on any node.
  */
 export const membershipChangeOutcome: Property = {
   name: 'one outcome per membership change',

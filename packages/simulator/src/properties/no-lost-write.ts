@@ -2,9 +2,9 @@ import type { LogIndex } from '@coracle/raft-core'
 import type { Property } from '../observers/observer.ts'
 
 /**
- * Every healthy node eventually applies every acknowledged write. After permanent quorum loss, this
- * covers only the history retained by the survivor. `stateMachineSafety` checks that writes are not
- * replaced.
+ * Every healthy node eventually applies every acknowledged write. After recovery from quorum loss,
+ * writes that the surviving node did not have are exempt. Overwritten entries are detected
+ * separately, by `stateMachineSafety`.
  */
 export const noLostWrite: Property = {
   name: 'no acknowledged write is lost',

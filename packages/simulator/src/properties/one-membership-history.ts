@@ -3,9 +3,12 @@ import { whyInvalid, MembershipHistory } from '../observers/membership-history.t
 import type { Property } from '../observers/observer.ts'
 
 /**
- * All nodes apply the same sequence of memberships. Consecutive memberships differ by at most one
- * voter, unless either is joint (§6; thesis 4.3). Only removed nodes stop with `REMOVED`. A leader
- * starts a change only after committing the previous change and an entry from its own term.
+ * Invariants for membership changes (§6; thesis 4.3):
+ * - All nodes apply the same sequence of memberships.
+ * - Without joint consensus, a change adds or removes at most one voter.
+ * - Only removed nodes stop with `REMOVED`.
+ * - A leader starts a change only after committing the previous change and an entry from its own
+ *   term.
  */
 export const oneMembershipHistory: Property = {
   name: 'one membership history',

@@ -31,7 +31,7 @@ function voteIn(message: Message): string | null {
 }
 
 function notDurable(disk: DiskView, message: Message): string | null {
-  // A later persisted term supersedes this message.
+  // The node has already persisted a later term, so this message is obsolete and needs no check.
   if (disk.term > message.term) return null
   const candidate = voteIn(message)
   if (candidate !== null && (disk.term < message.term || disk.votedFor !== candidate))

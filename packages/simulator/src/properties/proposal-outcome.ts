@@ -14,8 +14,8 @@ export const proposalOutcome: Property = {
     const answered = new Set<number>()
     return {
       recovered({ kept }) {
-        // Recovery can revive a dropped proposal if the survivor never received the entries that
-        // overwrote it.
+        // After recovery from quorum loss, a proposal reported as dropped may still be applied. Its
+        // entry may have been overwritten on the other nodes but not on the survivor.
         dropped.clear()
         for (const [number, { index }] of applied) if (index > kept) applied.delete(number)
       },

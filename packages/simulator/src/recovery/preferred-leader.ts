@@ -4,11 +4,14 @@ import type { Audience } from '../observers/observer.ts'
 import { electionMsOf, type Plan } from '../plan.ts'
 import { servingMembers } from './recovery.ts'
 
-/** Twice the maximum time that a transfer target must stay healthy, in election timeouts. */
+/**
+ * Time allowed for leadership to reach the preferred node, in election timeouts. This is twice the
+ * longest wait before a priority-based leadership transfer.
+ */
 const SETTLING_TIMEOUTS = 640
 /**
- * How long leadership must remain stable. Several times the minimum delay before a priority
- * transfer.
+ * How long leadership must remain stable, in election timeouts. This is several times the shortest
+ * wait before a priority-based leadership transfer.
  */
 const STAYING_TIMEOUTS = 20
 

@@ -18,7 +18,9 @@ export class AppliedHistory {
     return { applied: (_, { index, term }) => this.#terms.set(index, term) }
   }
 
-  /** Returns the last index of the applied history that is present on the disk. */
+  /**
+   * Returns the highest index up to which this disk contains the commands that the cluster applied.
+   */
   keptBy(disk: DiskView): LogIndex {
     const replaced = Math.max(disk.compactedIndex, disk.snapshotIndex)
     let kept = 0
@@ -49,7 +51,10 @@ export function chooseSurvivors(
   return survivors.sort((a, b) => compareLogs(cluster.diskOf(b), cluster.diskOf(a)))
 }
 
-/** Whether the node appears in its own persisted membership, which recovery requires. */
+/**
+ * Whether the membership on a node's disk includes the node itself. Otherwise the node cannot be
+ * used to recover the cluster.
+ */
 function isMemberByOwnDisk(cluster: Cluster, id: NodeId): boolean {
   const { memberships, snapshotMembership } = cluster.diskOf(id)
   const last = memberships.at(-1)

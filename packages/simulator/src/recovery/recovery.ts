@@ -51,7 +51,7 @@ function healMajority(
   for (const id of ids) {
     const host = cluster.host(id)
     if (host.hasOpenRequest('change') || host.hasOpenRequest('replacement')) cluster.crash(id)
-    // Restore the original timeouts, on which the liveness deadline is based.
+    // Restore the original timeouts, because the recovery deadline assumes those values.
     else if (plan.faults.reconfigureMs > 0) reconfigure(cluster, id, plannedTimes(plan))
   }
   const core = chooseCore(cluster, random, membershipHistory)
@@ -77,8 +77,8 @@ function healMajority(
 }
 
 /**
- * Selects nodes that form a quorum in every possible membership, including uncommitted memberships
- * that may still commit.
+ * Selects the nodes to heal. They must form a quorum in the current membership and in every
+ * uncommitted membership that could still be committed.
  */
 function chooseCore(
   cluster: Cluster,
@@ -131,8 +131,8 @@ function settledMembership(cluster: Cluster, core: readonly NodeId[]): Membershi
 }
 
 /**
- * Returns the nodes in `core` that are members, or all of them if the final membership is not yet
- * known.
+ * Filters the healthy nodes (`core`) to those in the final membership. Returns all healthy nodes if
+ * that membership is not yet known.
  */
 export function servingMembers(cluster: Cluster, core: readonly NodeId[]): readonly NodeId[] {
   const settled = settledMembership(cluster, core)
@@ -152,8 +152,9 @@ function preventsDisruption({ options }: Plan): boolean {
 }
 
 /**
- * Returns the permanent faults that the cluster must tolerate. Partial connectivity requires
- * pre-vote and check-quorum; otherwise a node that can send but not receive disrupts the cluster.
+ * Returns the permanent faults that this configuration must tolerate. Partial partitions are
+ * included only if pre-vote and check-quorum are enabled. Without them, a node that can send but
+ * not receive would keep forcing elections.
  */
 function permanentFaultsOf(plan: Plan, reachable: NodeId | null): readonly PermanentFault[] {
   const clean: readonly PermanentFault[] = ['off', 'isolated', 'stalled']
@@ -167,8 +168,8 @@ function permanentFaultsOf(plan: Plan, reachable: NodeId | null): readonly Perma
 }
 
 /**
- * Picks the only healthy node that a faulty node can reach. The pair must not form a quorum, or it
- * could elect a leader that the other healthy nodes cannot reach.
+ * Picks one healthy node that stays reachable from a faulty node. These two nodes must not form a
+ * quorum, or they could elect a leader that the other healthy nodes cannot reach.
  */
 function pickReachable(
   core: readonly NodeId[],

@@ -190,7 +190,10 @@ export class ScenarioCluster {
     this.#held.push(filter)
   }
 
-  /** Removes one or all hold filters, without releasing the messages already held. */
+  /**
+   * Stops withholding new messages for one filter or for all filters. Messages that were already
+   * withheld are not released.
+   */
   unhold(filter: MessageFilter): void {
     const { from, to, type } = filter
     const isOther = (held: MessageFilter): boolean =>
@@ -198,7 +201,10 @@ export class ScenarioCluster {
     this.#held = filter === ALL ? [] : this.#held.filter(isOther)
   }
 
-  /** Removes a hold filter and queues its held messages for delivery in their original order. */
+  /**
+   * Stops withholding messages that match the filter, and queues the withheld messages for delivery
+   * in their original order.
+   */
   release(filter: MessageFilter): void {
     this.unhold(filter)
     this.#inFlight.push(...this.#heldBack.filter(({ message }) => matches(filter, message)))

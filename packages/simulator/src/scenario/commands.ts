@@ -90,7 +90,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     run.quietly(() => commandNamed(name)(run, words))
   },
 
-  // Requests to a node.
+  // Commands that send requests to a node.
 
   elect(run, [id = '']) {
     const { raft } = run.cluster.node(id)
@@ -131,7 +131,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     if (!run.cluster.node(id).raft.forgetLeader()) run.refuse(`${id} has no leader to forget`)
   },
 
-  // Time and messages.
+  // Commands that control time and message delivery.
 
   tick(run, [id = '', count = '1']) {
     for (let tick = 0; tick < number(count); tick += 1) run.cluster.tick(id)
@@ -169,7 +169,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     for (const id of ids) run.cluster.node(id).raft.peerDown(peer)
   },
 
-  // Disks and crashes.
+  // Commands that simulate disk faults and crashes.
 
   stall: (run, [id = '', part]) => run.cluster.node(id).stalled.add(parsePart(part)),
   resume: (run, [id = '', part]) => run.cluster.node(id).stalled.delete(parsePart(part)),
@@ -201,7 +201,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
 
   compact: (run, [id = '', keep = '0']) => run.cluster.node(id).compact(number(keep)),
 
-  // Output.
+  // Commands that print the cluster state.
 
   mail(run) {
     const { mail } = run.cluster
@@ -285,7 +285,10 @@ function parseChanges(words: readonly string[]): {
   return { expected: null, changes }
 }
 
-/** `a b heartbeat`: messages of this type from a to b. A missing word or `*` matches all. */
+/**
+ * Parses a message filter. For example, `a b heartbeat` matches heartbeats from node a to node b.
+ * An omitted field or `*` matches anything.
+ */
 function parseWhich([from, to, type]: readonly string[]): MessageFilter {
   if (from === undefined) return ALL
   const given = (word: string | undefined): string | null =>
@@ -308,7 +311,10 @@ function parseOption(word: string): [string, OptionValue] {
   return [name, /^\d/.test(value) ? Number(value) : value]
 }
 
-/** `preVote=false` applies to all nodes, `c.preVote=false` to c alone. */
+/**
+ * Parses node options. For example, `preVote=false` applies to all nodes, and `c.preVote=false`
+ * applies only to node c.
+ */
 function optionsOf(
   id: string,
   options: readonly (readonly [string, OptionValue])[],

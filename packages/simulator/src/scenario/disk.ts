@@ -14,7 +14,7 @@ import {
   type TermRun,
 } from '@coracle/raft-core'
 
-/** A snapshot and its state: the commands applied so far. */
+/** A stored snapshot. Its state is the list of commands applied so far. */
 export interface StoredState {
   readonly meta: SnapshotMeta
   readonly state: readonly string[]
@@ -63,8 +63,8 @@ export class ScenarioDisk {
   }
 
   /**
-   * Replaces the log with the bootstrap entry, followed by a command for each remaining element of
-   * `terms`.
+   * Replaces the log with one entry per element of `terms`. The first entry holds the initial
+   * membership, and the others are commands.
    */
   forge(term: Term, terms: readonly Term[]): void {
     const [founding] = this.#entries

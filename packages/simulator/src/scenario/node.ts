@@ -52,7 +52,10 @@ export class ScenarioNode {
   readonly #unfinishedReads: FetchWork[] = []
   /** The index of a restored snapshot that is not yet reported as applied. */
   #restored: LogIndex | null = null
-  /** Forwarded proposals and their responses, which are sent outside the protocol core. */
+  /**
+   * Outgoing forwarded proposals and their responses. The `Raft` class does not send these messages
+   * itself.
+   */
   readonly #outbox: Envelope[] = []
   #forwarded = 0
 
@@ -190,7 +193,7 @@ export class ScenarioNode {
     this.disk.writeSnapshot(state)
     if (!this.raft.installSnapshot(message)) return
     this.#state = [...state.state]
-    // The next write replaces the log; the state counts as applied only after it.
+    // Do not report the snapshot as applied until the next disk write has reset the log.
     this.#restored = message.meta.position.index
   }
 

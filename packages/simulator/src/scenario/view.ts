@@ -12,7 +12,7 @@ export interface NodeView {
   readonly role: Role | 'down' | 'removed'
   readonly term: Term
   readonly votedFor: NodeId | null
-  /** The voters that granted the node's latest vote or pre-vote. */
+  /** The nodes that voted for this node in its latest election or pre-vote. */
   readonly votes: readonly NodeId[]
   /** The ticks since the election timer was reset. */
   readonly electionElapsed: number

@@ -33,7 +33,7 @@ export interface Workload<Input, Output> {
     files: StateFiles,
     environment: Environment,
   ): TestedMachine<Input, Output> & DurableStateMachine<Output>
-  /** Generates the next client request. `number` is unique. */
+  /** Generates the next client request. `number` is a unique sequence number for the request. */
   draw(random: Random, load: Load, number: number): Input
   /**
    * Whether the input is a read to be served by `query`. By default, all inputs are proposed as
