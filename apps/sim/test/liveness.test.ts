@@ -9,12 +9,13 @@ async function expectLive(plan: Partial<Plan>): Promise<void> {
   expect(Math.min(tally.acknowledged, tally.reads)).toBeGreaterThan(0)
 }
 
-test.each(Object.keys(SCENARIOS))('a majority serves sustained load: %s', (scenario) =>
-  expectLive({ scenario, product: 'node', voters: 3 }),
+test.each(Object.keys(SCENARIOS))(
+  'a healthy majority keeps serving requests in the scenario "%s"',
+  (scenario) => expectLive({ scenario, product: 'node', voters: 3 }),
 )
 
 test.each(['node', 'cluster'] as const)(
-  '%s stays available on saturated, high-latency links',
+  'the %s API stays available on saturated, high-latency links',
   (product) =>
     expectLive({
       scenario: 'no fault',

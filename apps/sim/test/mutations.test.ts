@@ -13,13 +13,13 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const all = await mutations()
 
 describe('mutations', () => {
-  test('cover every kind of bug', () => {
+  test('include at least one patch for every bug category', () => {
     const groups = new Set(all.map(({ name }) => name.split('.')[0]))
     for (let group = 1; group <= 12; group += 1) expect(groups).toContain(`T${group}`)
     expect(all.length).toBeGreaterThanOrEqual(25)
   })
 
-  test.each(all)('$name: the patch applies', async ({ name }) => {
+  test.each(all)('the patch for mutation $name applies cleanly', async ({ name }) => {
     await run('git', ['apply', '--check', join(PATCHES, `${name}.patch`)], { cwd: root })
   })
 
@@ -31,14 +31,14 @@ describe('mutations', () => {
     )
   })
 
-  test('a table row contains the violation but not the seed', () => {
+  test('the results table shows the violated invariant but not the failing seed', () => {
     const mutation = all[0]!
     const found = { seed: 7, rule: 'liveness' }
     const page = withRows('', [{ mutation, found, seeds: 7, seconds: 1 }], [mutation.name])
     expect(page).toContain(` | ${mutation.origin} | liveness |\n`)
   })
 
-  test('a mutant is killed', async () => {
+  test('the simulation detects a deliberately introduced bug', async () => {
     const mutation = all.find(({ name }) => name.startsWith('T4.4'))
     if (mutation === undefined) throw new Error('mutation T4.4 is missing')
     await using mutant = await buildMutant(mutation)

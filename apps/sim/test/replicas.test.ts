@@ -7,7 +7,7 @@ import { ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
-test('the final check waits for the replacement of a removed member', async () => {
+test('the convergence check waits for a removed member to be replaced', async () => {
   const world = new World(2, 0)
   const ledger = new Ledger(world)
   const fleet = new Fleet(world, ledger)
@@ -40,7 +40,7 @@ test('is deterministic for a given seed', async () => {
   expect(await run()).toEqual(await run())
 })
 
-test('the suggested recovery steps work when all replicas reject the fixed code', async () => {
+test('the steps in the error message recover a cluster in which no replica starts after a bug fix', async () => {
   let wasTaken = false
   for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
     const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })

@@ -25,14 +25,14 @@ test('replicas recover from every kind of application bug', async () => {
   }
 })
 
-test('cluster invariants hold during operator scenarios', async () => {
+test('cluster invariants hold during rollouts, outages and operator errors', async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await simulateOperator({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
   }
 })
 
-test('a healthy majority serves sustained load', async () => {
+test('a healthy majority keeps serving requests under sustained load', async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const { violation } = await simulateLiveness({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine liveness --seed ${seed}`).toBeNull()
