@@ -66,10 +66,13 @@ async function fingerprintsHere(): Promise<readonly string[]> {
   return reports.map(({ fingerprint }) => fingerprint)
 }
 
-test('a simulation in a context without Node has the same fingerprint', async () => {
+test('a simulation produces the same events without Node.js globals', async () => {
   expect(await runInBareContext()).toEqual(await fingerprintsHere())
 })
 
-test.runIf(hasChromium)('a simulation in Chromium has the same fingerprint', async () => {
-  expect(await runInBrowser()).toEqual(await fingerprintsHere())
-})
+test.runIf(hasChromium)(
+  'a simulation produces the same events in Chromium as in Node.js',
+  async () => {
+    expect(await runInBrowser()).toEqual(await fingerprintsHere())
+  },
+)

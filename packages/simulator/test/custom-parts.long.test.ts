@@ -11,11 +11,11 @@ import { Counter, firstViolation, workloadOf } from './counter.ts'
 type Parts = Required<SimulateOptions>
 
 describe('a custom state machine', () => {
-  test('passes if it is correct', async () => {
+  test('passes the simulation if it is implemented correctly', async () => {
     expect(await firstViolation(workloadOf(() => new Counter()))).toBeNull()
   })
 
-  test('passes if its snapshot generator reads live state', async () => {
+  test('passes the simulation if it streams snapshots without copying its state', async () => {
     class Live extends Counter {
       override async *snapshot(): AsyncGenerator<Uint8Array> {
         yield new TextEncoder().encode(`${this.count}`)
@@ -28,7 +28,7 @@ describe('a custom state machine', () => {
 describe('a custom storage', () => {
   const storage: Parts['storage'] = ({ sync }) => memoryDisk({ sync })
 
-  test('passes the contract checks with storage-memory', async () => {
+  test('passes the simulation when backed by storage-memory', async () => {
     for (const seed of [1, 2])
       expect((await simulate({ seed, storage, traceLines: 0 })).violation).toBeNull()
   })
@@ -43,7 +43,7 @@ describe('a custom storage', () => {
 describe('a custom transport', () => {
   const transport: Parts['transport'] = (world) => memoryNetwork(world)
 
-  test('passes the contract checks with transport-memory', async () => {
+  test('passes the simulation when backed by transport-memory', async () => {
     for (const seed of [1, 2])
       expect((await simulate({ seed, transport, traceLines: 0 })).violation).toBeNull()
   })

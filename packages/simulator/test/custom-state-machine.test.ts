@@ -4,7 +4,7 @@ import { simulate } from '../src/index.ts'
 import { Counter, firstViolation, workloadOf } from './counter.ts'
 
 describe('a custom state machine', () => {
-  test('fails if it restores a different state than it saved', async () => {
+  test('fails the simulation if restoring a snapshot changes its state', async () => {
     class Forgetful extends Counter {
       override restored(count: number): number {
         return count > 0 ? count - 1 : 0
@@ -15,7 +15,7 @@ describe('a custom state machine', () => {
     })
   })
 
-  test('fails if its results are not deterministic', async () => {
+  test('fails the simulation if its results are not deterministic', async () => {
     let calls = 0
     class Random extends Counter {
       override apply(commands: readonly Command[]): readonly number[] {
@@ -25,7 +25,7 @@ describe('a custom state machine', () => {
     expect(await firstViolation(workloadOf(() => new Random()))).not.toBeNull()
   })
 
-  test('fails the digest check if its state diverges', async () => {
+  test('fails the simulation if its state digest differs between nodes', async () => {
     class Drifting extends Counter {
       calls = 0
 

@@ -38,7 +38,7 @@ function altered(
 }
 
 describe('a custom storage', () => {
-  test('fails if it loses a vote in a crash', async () => {
+  test('fails the simulation if it loses a vote in a crash', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({
         async load() {
@@ -53,7 +53,7 @@ describe('a custom storage', () => {
     })
   })
 
-  test('fails if it acknowledges a write before it is durable', async () => {
+  test('fails the simulation if it acknowledges a write before the write is durable', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({
         async append(batch) {
@@ -64,7 +64,7 @@ describe('a custom storage', () => {
     expect(found?.property).toBe('storage contract')
   })
 
-  test('fails if it returns corrupted entries', async () => {
+  test('fails the simulation if it returns corrupted entries', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({
         async entries(from, to, options) {
@@ -76,7 +76,7 @@ describe('a custom storage', () => {
     expect(found?.property).toBe('storage contract')
   })
 
-  test('fails if it sometimes loses all data', async () => {
+  test('fails the simulation if it occasionally loses all data', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage, life) => ({
         async load() {

@@ -54,7 +54,7 @@ function seldom(
 const BREACH = { property: 'transport contract' }
 
 describe('a custom transport', () => {
-  test('fails if it delivers to the wrong node', async () => {
+  test('fails the simulation if it delivers a message to the wrong node', async () => {
     const found = await firstViolation((world) =>
       altered(
         world,
@@ -67,7 +67,7 @@ describe('a custom transport', () => {
     })
   })
 
-  test('fails if it duplicates messages', async () => {
+  test('fails the simulation if it duplicates messages', async () => {
     const found = await firstViolation((world) =>
       altered(
         world,
@@ -77,7 +77,7 @@ describe('a custom transport', () => {
     expect(found).toMatchObject(BREACH)
   })
 
-  test('fails if it reorders messages', async () => {
+  test('fails the simulation if it reorders messages', async () => {
     const held: Message[] = []
     const found = await firstViolation((world) =>
       altered(world, (message) => {
@@ -89,7 +89,7 @@ describe('a custom transport', () => {
     expect(found).toMatchObject(BREACH)
   })
 
-  test('fails if it alters messages', async () => {
+  test('fails the simulation if it alters messages', async () => {
     const found = await firstViolation((world) =>
       altered(
         world,

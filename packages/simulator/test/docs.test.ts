@@ -34,7 +34,7 @@ describe('simulation.md', () => {
 describe('the README', () => {
   const readme = read('../README.md')
 
-  test('fits on a page', () => {
+  test('stays within the length limit', () => {
     expect(readme.split('\n').length).toBeLessThanOrEqual(61)
   })
 

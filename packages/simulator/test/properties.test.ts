@@ -72,11 +72,14 @@ const VIOLATIONS: Record<string, [why: string, story: (tell: Required<Observer>)
   ],
 }
 
-test.each(Object.entries(VIOLATIONS))('a violation of "%s" is reported', (name, [why, story]) => {
-  const property = PROPERTIES.find((each) => each.name === name)!
-  const reported: string[] = []
-  const audience = new Audience()
-  audience.add(property.watch((reason) => reported.push(reason), {} as WorldView))
-  story(audience.observer)
-  expect(reported).toEqual([why])
-})
+test.each(Object.entries(VIOLATIONS))(
+  'reports a violation of the invariant "%s"',
+  (name, [why, story]) => {
+    const property = PROPERTIES.find((each) => each.name === name)!
+    const reported: string[] = []
+    const audience = new Audience()
+    audience.add(property.watch((reason) => reported.push(reason), {} as WorldView))
+    story(audience.observer)
+    expect(reported).toEqual([why])
+  },
+)

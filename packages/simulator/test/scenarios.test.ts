@@ -22,7 +22,7 @@ describe('an invalid scenario is rejected with a line number', () => {
     ['nodes a b c\n\nstall b', 'line 3: '],
     ['nodes a\ntick a soon', 'line 2: "soon" is not a number'],
     ['nodes a b\ncampaign a\n\nstatus a', 'line 3: unexpected output "a starts a pre-vote'],
-  ])('%j', (text, message) => {
+  ])('rejects the scenario %j', (text, message) => {
     if (message === 'line 3: ') return expect(runScenario(text)).toBe(text)
     expect(() => runScenario(text)).toThrow(ScenarioError)
     expect(() => runScenario(text)).toThrow(message)

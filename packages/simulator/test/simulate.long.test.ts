@@ -33,23 +33,26 @@ describe('a simulation is deterministic', () => {
 describe('all invariants hold and a healthy majority stays available', () => {
   // This is a small sample. Use `pnpm sim --seeds 500` for more coverage.
   test.each([100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 111])(
-    'seed %i',
+    'passes with seed %i',
     async (seed) => {
       expect(await violationOf(seed)).toBeNull()
     },
   )
 
-  test.each([2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24])('the log crosses index %i', async (limit) => {
-    for (let seed = 1; ; seed++) {
-      const { origin } = drawPlan(createRandom(`coracle ${seed}`).derive('plan'))
-      if (origin === undefined || Math.abs(limit - origin.index) > 100) continue
-      const { violation, tally, trace } = await reportOf(seed)
-      expect(violation).toBeNull()
-      if (origin.index + tally.acknowledged <= limit) continue
-      expect(trace.join(' ')).toContain(String(Math.floor(limit / 1000)))
-      break
-    }
-  })
+  test.each([2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24])(
+    'invariants hold when the log grows past index %i',
+    async (limit) => {
+      for (let seed = 1; ; seed++) {
+        const { origin } = drawPlan(createRandom(`coracle ${seed}`).derive('plan'))
+        if (origin === undefined || Math.abs(limit - origin.index) > 100) continue
+        const { violation, tally, trace } = await reportOf(seed)
+        expect(violation).toBeNull()
+        if (origin.index + tally.acknowledged <= limit) continue
+        expect(trace.join(' ')).toContain(String(Math.floor(limit / 1000)))
+        break
+      }
+    },
+  )
 
   test('nodes of different versions work together', async () => {
     const { violation, coverage } = await reportOf(3)
@@ -70,7 +73,7 @@ describe('the trace shows the injected faults', () => {
     ['fault: bit rot', ': bit rot'],
   ] as const
 
-  test.each(LINES)('%s', async (fault, text) => {
+  test.each(LINES)('logs every occurrence of "%s"', async (fault, text) => {
     for (let seed = 1; ; seed++) {
       const { coverage, trace } = await reportOf(seed)
       const times = coverage[fault] ?? 0
