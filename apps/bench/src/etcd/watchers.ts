@@ -17,9 +17,9 @@ export interface Watchers extends Disposable {
 }
 
 /**
- * Opens `count` watchers, spread over 100 streams, and resolves when all are created. Each stream
- * watches a different key. Events are counted without being decoded, so that the client is not the
- * bottleneck.
+ * Opens `count` watchers, spread over 100 streams, and resolves when all are created. `keyOf`
+ * selects each watcher's key. Events are counted without being decoded, so that the client is not
+ * the bottleneck.
  */
 export async function openWatchers(
   address: string,
