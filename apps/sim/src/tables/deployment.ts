@@ -57,7 +57,7 @@ export class Deployment implements Parts {
     this.#hasCallers = false
   }
 
-  /** Returns the database's revision history, excluding revisions that a restore discarded. */
+  /** Returns the revisions written since the database was last cleared. */
   async readHistory(): Promise<readonly Revision[]> {
     return (await this.cluster.readHistory()).slice(this.#emptiedAt)
   }

@@ -158,8 +158,8 @@ async function* replay(chunks: Promise<readonly Uint8Array[]>): AsyncGenerator<U
 }
 
 /**
- * Number of state digests computed each time the log doubles in length. Digests get less frequent
- * because hashing a larger state takes longer.
+ * Upper bound on the number of state digests computed while the log doubles in length. Digests
+ * become less frequent because hashing a larger state takes longer.
  */
 const DIGESTS_PER_DOUBLING = 256
 
