@@ -127,5 +127,5 @@ async function readUser(
 }
 
 function printAttempt({ method, error }: ClientEvent): void {
-  process.stderr.write(`coracle: ${method} is repeated: ${error.message}\n`)
+  process.stderr.write(`coracle: retrying ${method}: ${error.message}\n`)
 }

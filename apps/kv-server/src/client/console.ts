@@ -47,7 +47,7 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     const stopped = once(stopSignal(), 'abort')
     await print([
       `The console is at http://127.0.0.1:${(server.address() as AddressInfo).port}${base}`,
-      'Whoever on this machine knows that address has your rights in the cluster. Ctrl-C stops it.',
+      'Any local user who knows this URL has your cluster permissions. Ctrl-C stops it.',
     ])
     await stopped
     server.close().closeAllConnections()
@@ -62,10 +62,10 @@ function guarded(base: string, routes: Routes): RequestListener {
   return (request, response) => {
     const { url = '', headers } = request
     if (!/^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? ''))
-      return refuse(response, 421, 'the console answers only as 127.0.0.1 or localhost')
+      return refuse(response, 421, 'the console only accepts requests for 127.0.0.1 or localhost')
     const given = Buffer.from(url).subarray(0, base.length)
     if (given.length < base.length || !timingSafeEqual(given, Buffer.from(base)))
-      return refuse(response, 403, 'open the whole address that `coracle console` has printed')
+      return refuse(response, 403, 'open the full URL printed by `coracle console`')
     routes(url.slice(base.length), request, response)
   }
 }

@@ -28,7 +28,7 @@ export const du: ClientCommand<{ readonly limit: number; readonly readValues?: b
       limit,
     ).catch(nullIfUnsupported)
     if (found === null) {
-      warn('this server tells no sizes. --read-values counts them by reading every value.')
+      warn('this server does not report sizes. --read-values computes them by reading every value.')
       return 1
     }
     await print(writeOut === 'json' ? [JSON.stringify(found)] : formatUsage(found))

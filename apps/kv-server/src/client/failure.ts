@@ -29,7 +29,7 @@ function adviceFor({
   compactRevision,
 }: ClientError): string | null {
   if (outcome === 'unknown')
-    return 'The request may have been applied, or may still be: repeat it only if it does no harm twice.'
+    return 'The request may have been applied, or may still be: retry it only if it is idempotent.'
   if (compactRevision !== undefined)
     return `The oldest revision that is left is ${compactRevision}.`
   if (message === userEmpty.message) return 'The cluster requires --user.'

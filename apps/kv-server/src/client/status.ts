@@ -57,7 +57,7 @@ function* formatSurvey(
 
 function formatBackup({ to, revision, ageMs, runners }: BackupFacts): string {
   const age = ageMs === 0 ? 'up to date' : `${formatDuration(ageMs)} old`
-  return `Backup: ${age}, revision ${revision}, in ${to}; runners: ${runners}`
+  return `Backup: ${age}, revision ${revision}, in ${to}; agents: ${runners}`
 }
 
 function formatCells(member: SurveyedMember): readonly string[] {

@@ -47,7 +47,7 @@ function parseTarget(target: string, operand: Buffer): Init<Compare> {
   if (['m', 'mod'].includes(target)) return { target: MOD, mod_revision: parseInt64(operand) }
   if (['val', 'value'].includes(target)) return { target: VALUE, value: operand }
   if (target === 'lease') return { target: LEASE, lease: parseId('lease', operand.toString()) }
-  throw new UsageError('one can compare value, version, create, mod or lease')
+  throw new UsageError('the comparison target must be value, version, create, mod or lease')
 }
 
 function parseInt64(operand: Buffer): Int64 {

@@ -176,7 +176,7 @@ function toMemberFacts(
       return { ...member, endpoint, status: answer.status }
   const failures = clientUrls.map((url) => {
     const answer = answers.get(url)
-    return answer instanceof ClientError ? answer.message : `another member answers at ${url}`
+    return answer instanceof ClientError ? answer.message : `another member responds at ${url}`
   })
   return { ...member, status: null, failure: failures.join('; ') }
 }

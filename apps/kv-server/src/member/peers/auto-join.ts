@@ -91,7 +91,7 @@ async function register(
   }
   const request = { peerURLs: config.member.peerUrls, isLearner: true }
   const added = await callLeader('coracle.Cluster/MemberAddWithPromotion', request, cluster, tls)
-  if (!added.member) throw new Error('the response of the leader names no new member')
+  if (!added.member) throw new Error("the leader's response does not include the new member")
   const id = nodeIdOf(toUnsigned(added.member.ID))
   log.info({ 'member-id': id, 'cluster-id': view.clusterId }, 'joined the cluster as a learner')
   return toJoinedConfig(config, cluster, id)

@@ -111,7 +111,7 @@ export async function forwardCall(
 function parseForwardedAnswer({ status, body }: Answer, base: string): ForwardedAnswer {
   if (status === 200) return { response: body }
   const refusal = status === 422 ? parseRefusal(new TextDecoder().decode(body)) : null
-  if (refusal === null) throw new Error(`${base} answered with status ${status}`)
+  if (refusal === null) throw new Error(`${base} responded with status ${status}`)
   return refusal
 }
 
@@ -146,7 +146,7 @@ export async function askState(
   const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
   if (response.statusCode === 200) return receiveState(response, base)
   const why = new TextDecoder().decode(await readAnswerBody(response, base)).trim()
-  throw new Error(`${base} answered with status ${response.statusCode}: ${why.slice(0, 200)}`)
+  throw new Error(`${base} responded with status ${response.statusCode}: ${why.slice(0, 200)}`)
 }
 
 async function ask(question: PeerRequest): Promise<Answer> {

@@ -73,6 +73,6 @@ function* advise(error: unknown): Iterable<string> {
   if (code === 'AMBIGUOUS') yield 'Name it with --timeline. `coracle backup list` describes them.'
   if (code === 'WRONG_KEY') yield 'Check --encryption-key-file.'
   if (lastWhole === null) return
-  yield `Nothing was restored. The last whole state before is that of ${formatMoment(lastWhole)}:`
+  yield `Nothing was restored. The last intact state before that point is ${formatMoment(lastWhole)}:`
   yield `  --timeline ${lastWhole.timeline} --revision ${lastWhole.revision}`
 }

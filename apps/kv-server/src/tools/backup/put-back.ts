@@ -45,7 +45,7 @@ export const putBack: BackupCommand<Flags> = {
   async run(flags, bar) {
     if ((flags.at ?? flags.revision) === undefined)
       throw new UsageError(
-        'put-back needs --at or --revision: the latest state has the accident too',
+        'put-back needs --at or --revision: the latest state includes the unwanted changes',
       )
     const options = toMomentOptions(flags, bar)
     await using etcd = openClient(await readClientOptions(flags))
@@ -65,7 +65,7 @@ export const putBack: BackupCommand<Flags> = {
     if (plan.changes.length === 0) return
     for (const database of plan.databases)
       printError(
-        `the database ${database} is put back whole: what is written to it until then is undone too, and its calls wait meanwhile`,
+        `the entire database ${database} is restored: writes made since this preview are also reverted, and requests block until it completes`,
       )
     if (!isBackedUp)
       printError(
@@ -73,11 +73,11 @@ export const putBack: BackupCommand<Flags> = {
       )
     if (!(flags.yes ?? (await confirm())))
       return printError('nothing was changed; --yes makes these changes')
-    printError(`if this is interrupted, repeat it; the cluster was at revision ${plan.revision}`)
+    printError(`if interrupted, rerun this command; the cluster was at revision ${plan.revision}`)
     const count = bar.begin('putting back', plan.changes.length)
     const { revisionBefore } = await plan.apply({ count, signal: stopSignal() })
     bar[Symbol.dispose]()
-    printError('the keys are put back')
+    printError('the keys were restored')
     printError(await describeUndo(etcd, toSourceOptions(flags, bar), revisionBefore))
   },
 }
@@ -90,7 +90,7 @@ function* formatPlan({ changes, leased }: PutBack, limit: number): Iterable<stri
     if (keys.length > limit) yield `${type} ${formatCount(keys.length - limit)} more`
     counts.push(`${formatCount(keys.length)} to ${type}`)
   }
-  if (leased > 0) counts.push(`${formatCount(leased)} left alone, since they have leases`)
+  if (leased > 0) counts.push(`${formatCount(leased)} skipped because they have leases`)
   yield `keys: ${counts.join(', ')}`
 }
 

@@ -63,7 +63,9 @@ export const restore: BackupCommand<Flags> = {
     const restored = await restoreEmbeddedAt({ ...options, ...bump, location: embeddedDir })
     bar[Symbol.dispose]()
     reportMoment(restored)
-    printError(`restored ${embeddedDir}. Start this member, and the others empty: they join it`)
+    printError(
+      `restored ${embeddedDir}. Start this member, and the others with empty directories so that they join it`,
+    )
   },
 }
 
@@ -76,7 +78,7 @@ async function toMember(options: MomentOptions, flags: Flags, bar: ProgressBar):
     return await restoreInto(state.toFirstContents(flags), member)
   })
   bar[Symbol.dispose]()
-  printError(`restored: data-dir ${member.dataDir}, ${text}; it goes on at revision ${revision}`)
+  printError(`restored: data-dir ${member.dataDir}, ${text}; it resumes at revision ${revision}`)
 }
 
 async function toSnapshot(
@@ -99,7 +101,7 @@ async function toSnapshot(
   await syncDirectory(directory)
   bar[Symbol.dispose]()
   printError(
-    `wrote ${path}; a cluster from it goes on at revision ${state.toFirstContents(flags).revision}`,
+    `wrote ${path}; a cluster restored from it resumes at revision ${state.toFirstContents(flags).revision}`,
   )
 }
 

@@ -20,10 +20,10 @@ export const HOW_TO_FINISH =
  */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
-  if (state.phase === 'none') return say('The cluster has no move to finish.')
+  if (state.phase === 'none') return say('The cluster has no migration to finish.')
   if (state.phase === 'copied' || state.phase === 'following')
     throw new MigrationError(
-      'nothing was changed: the move has not switched yet. Use --switch first',
+      'nothing was changed: the migration has not switched yet. Use --switch first',
     )
   if (state.phase === 'switched') {
     if (from !== null) await checkStopped(from, state)
@@ -61,7 +61,7 @@ export async function abort(clusters: Clusters): Promise<void> {
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
-  say('The old cluster accepts writes. Without --abort, the command continues the move.')
+  say('The old cluster accepts writes. Without --abort, the command resumes the migration.')
 }
 
 async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {

@@ -63,7 +63,7 @@ ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
 
 function adviceOnLeases({ isSourceCoracle }: MigrationStatus): string {
   return isSourceCoracle
-    ? 'The old cluster renews no leases any more: their holders must move within the TTL.'
+    ? 'The old cluster no longer renews leases: their holders must move within the TTL.'
     : 'Stop the old cluster now: it still renews leases whose copies expire, so a lock can get two holders.'
 }
 
@@ -134,7 +134,7 @@ class LiveMigration {
     const reconcileForever = this.#withRetries((ended) => follower.reconcileForever(ended))
     if (isResumed)
       this.#progress.say(
-        'The old cluster rejects writes since an earlier switch; --abort ends that.',
+        'The old cluster rejects writes because of an earlier switch; --abort re-enables them.',
       )
     if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
@@ -170,7 +170,7 @@ class LiveMigration {
     for await (const line of lines) if (line.trim() === 'switch') return lines.close()
     signal.throwIfAborted()
     throw new MigrationError(
-      'the input has ended; --switch moves clients without a question, and --follow only follows',
+      'the input has ended; --switch switches over without prompting, and --follow only replicates',
     )
   }
 

@@ -57,7 +57,7 @@ export async function fetchMigrationStatus(clusters: Clusters): Promise<Migratio
   )
   if (freezes.length < alarms.length)
     throw refusal(
-      'the old cluster has a CORRUPT alarm that is not of this move. If its data is sound and its clients have not moved, `etcdctl alarm disarm` clears it',
+      'the old cluster has a CORRUPT alarm that this migration did not raise. If its data is intact and its clients have not moved, `etcdctl alarm disarm` clears it',
     )
   const phase = await determinePhase(clusters, state, freezes.length > 0)
   return { phase, state, freezes, isSourceCoracle }
@@ -97,7 +97,7 @@ export async function fetchFollowingState(target: Target): Promise<TargetState> 
   const state = await target.state()
   if (state.phase === 'following' || !target.hasPhases) return state
   throw new MigrationError(
-    'another command has switched to the new cluster. Repeat this one to see where the move stands',
+    'another command has switched to the new cluster. Rerun this command to see the migration status',
   )
 }
 
