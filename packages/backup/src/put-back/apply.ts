@@ -183,7 +183,7 @@ export class Writer {
     if (this.#commits > 0 || this.#closed !== null) {
       const closed = this.#closed && toText(this.#closed)
       const urgency = closed === null ? '' : `. Calls of the database ${closed} may wait until then`
-      const message = `only some keys may have been put back (${describe(cause)}): repeat it, with the same moment${urgency}`
+      const message = `only some keys may have been put back (${describe(cause)}): retry with the same restore point${urgency}`
       return new BackupError('UNFINISHED', message, { cause })
     }
     if (!(cause instanceof Conflict)) return cause

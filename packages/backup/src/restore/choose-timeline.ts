@@ -35,7 +35,8 @@ export async function chooseTimeline(
     if (first.revision <= target.revision) reached.push(timeline)
   }
   const candidates = reached.filter(({ last }) => target.revision <= last.revision)
-  if (candidates.length > 1) throw ambiguous('several timelines have this moment', candidates)
+  if (candidates.length > 1)
+    throw ambiguous('several timelines contain this restore point', candidates)
   // Fall back to the nearest timeline, which yields the most useful error.
   return candidates[0] ?? reached.at(-1) ?? oldest
 }

@@ -72,7 +72,7 @@ export async function begin(
   if (origin !== null && lineage !== origin.lineage)
     throw new BackupError(
       'OTHER_CLUSTER',
-      `${archive.address} has the backups of another cluster, and is unchanged: restore from it, or back up to another place`,
+      `${archive.address} has the backups of another cluster, and is unchanged: restore from it, or back up to another location`,
     )
   if (isOwn && (header === null || verdict === 'compacted')) times.gapTime = now()
   if (header && verdict && (await isSameCluster(runner, timeline, verdict, signal))) {
