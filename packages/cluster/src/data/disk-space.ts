@@ -10,7 +10,7 @@ import type { Log } from '@coracle/raft-core/log'
 export function loggedDiskSpace(log: Log): DiskSpace {
   return diskSpace({
     began(warning, error) {
-      const message = `${warning}; this member continues by itself when that has passed`
+      const message = `${warning}; this member resumes automatically once the condition clears`
       log({ level: 'error', type: 'shortage', message, fields: { error: String(error) } })
     },
     ended: (message) => log({ level: 'info', type: 'shortage-ended', message }),

@@ -116,7 +116,7 @@ export class Bootstrap {
     const confirmed = foundingMembership(self, founders, await this.#ask({ type: 'found' }))
     if (confirmed === null || !isSameList(confirmed.voters, membership.voters)) return null
     if (this.#listAwaited().length > 0) return null
-    log({ level: 'info', type: 'founded', message: `founded a cluster of ${founders.length}` })
+    log({ level: 'info', type: 'founded', message: `bootstrapped a cluster of ${founders.length}` })
     return { membership }
   }
 

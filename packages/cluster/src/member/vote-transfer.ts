@@ -14,7 +14,7 @@ const PATIENT_TIMEOUTS = 4
  */
 const MAX_TIMEOUTS = 60
 
-const LEADER = 'a leader to answer'
+const LEADER = 'a leader to respond'
 
 /** Transfers a closing member's vote to a learner if possible. Logs a warning on timeout. */
 export async function handVoteOver(

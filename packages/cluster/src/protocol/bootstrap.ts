@@ -95,7 +95,7 @@ export function awaitedByEmpty(self: Peer, founders: readonly string[], replies:
   if (obstacles.length > 0) return `all founders${listReasons(obstacles)}`
   return founders[0] === self.address
     ? 'any existing cluster to make contact before it bootstraps a new one'
-    : `${founders[0]} to found the cluster`
+    : `${founders[0]} to bootstrap the cluster`
 }
 
 export function isSameList(a: readonly string[], b: readonly string[]): boolean {
