@@ -36,7 +36,7 @@ export async function locateLog(location: string): Promise<string> {
   if (await isFileStorage(location))
     throw refuse(
       'has the log of another member',
-      `if that is of startServer({ cluster }), move its files into ${log}`,
+      `if it was created by startServer({ cluster }), move its files into ${log}`,
     )
   if (hasKeys(location) && !(await isFileStorage(log)))
     throw refuse(

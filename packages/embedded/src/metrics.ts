@@ -49,7 +49,7 @@ export class MetricsPage {
       checkString('its result', text)
       return text
     } catch (error) {
-      const message = `a source of addMetrics is left out: ${String(error)}`
+      const message = `skipped an addMetrics source: ${String(error)}`
       this.#log({ level: 'warn', type: 'metrics-failed', message })
       return ''
     }
