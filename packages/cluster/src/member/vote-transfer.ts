@@ -17,7 +17,7 @@ const PATIENT_TIMEOUTS = 4
  */
 const MAX_TIMEOUTS = 60
 
-const LEADER = 'a leader to answer'
+const LEADER = 'a leader to respond'
 
 /**
  * Waits for a learner to replace this closing member as a voter, if possible. Logs a warning on
