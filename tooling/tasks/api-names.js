@@ -1,6 +1,9 @@
 import ts from 'typescript'
 
-/** Matches workspace declarations, to exclude external members such as `Error.stack`. */
+/**
+ * Matches declaration files in this workspace. Used to skip members inherited from external types,
+ * such as `Error.stack`.
+ */
 const OURS = /\/packages\/[^/]+\/dist\//
 
 /**
@@ -20,7 +23,8 @@ export function namesOf(program, file) {
       .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
       .filter(({ declarations = [] }) => declarations.some((each) => isOurs(each)))
       .filter((member) => !isInternal(member) && !member.name.startsWith('#'))
-      // The compiler's name for `[Symbol.dispose]` ends with a number that differs between runs.
+      // Strip the numeric suffix that TypeScript adds to symbol keys such as `[Symbol.dispose]`,
+      // because the suffix varies between runs.
       .map(({ name }) => name.replace(/^__@(\w+)@\d+$/, '[Symbol.$1]'))
     if (symbol.members?.has(ts.InternalSymbolName.Constructor)) members.push('constructor')
     return [exported.name, ...members.map((member) => `${exported.name}.${member}`)]

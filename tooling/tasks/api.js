@@ -93,7 +93,10 @@ function isUpToDate({ config }, compilerState) {
   return isUpdate || !apiReportChanged
 }
 
-/** Returns released names that are no longer exported. With `--release`, also records new names. */
+/**
+ * Returns the API names that were in a previous release but are no longer exported. With
+ * `--release`, also adds the current names to api/released.txt.
+ */
 function missingNames(folder, entries, program) {
   const file = join(folder, 'api/released.txt')
   const released = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []

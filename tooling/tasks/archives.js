@@ -1,6 +1,7 @@
 /**
- * `pnpm archives [--arch x64] [folder]`: packs the server together with Node, as
- * `coracle-<version>-linux-<arch>.tar.gz` and its checksum. Reproducible: a commit always gives the same bytes.
+ * `pnpm archives [--arch x64] [folder]` packages the server and a Node runtime as
+ * `coracle-<version>-linux-<arch>.tar.gz`, and writes a checksum file. Builds of the same commit
+ * are byte-for-byte identical.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -17,7 +18,10 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 
-/** An LTS version. The `node-linux-*` npm packages contain the official binaries. */
+/**
+ * The Node LTS version to bundle. The official binaries are downloaded from the `node-linux-*` npm
+ * packages.
+ */
 const NODE_VERSION = '24.24.0'
 const SERVER = 'apps/kv-server'
 
@@ -45,12 +49,15 @@ for (const arch of values.arch) {
   }
 }
 
-/** Populates the archive directory. The `bin/coracle` script runs `lib/server` with `lib/node`. */
+/**
+ * Copies the files to be archived into `root`: the server, the Node runtime and the `bin/coracle`
+ * launcher script.
+ */
 function layOut(root, { arch, scratch }) {
   const server = join(root, 'lib/server')
   const target = ['--os=linux', `--cpu=${arch}`, '--libc=glibc']
-  // Dependency versions come from the lockfile. The files are copied from pnpm's store: if they were
-  // hard links, tar would fail when another installation changes a link count while tar reads the file.
+  // Install the locked dependencies as copies rather than hard links. A concurrent pnpm install
+  // could change a hard-linked file's link count, which would make tar fail.
   const how = [
     '--config.node-linker=hoisted',
     '--config.package-import-method=copy',

@@ -1,6 +1,6 @@
 /**
- * Checks each package for import cycles and layering violations, including type-only and dynamic
- * imports.
+ * Checks each package for import cycles and layering violations. Type-only and dynamic imports are
+ * checked too.
  */
 import { posix } from 'node:path'
 import { cruise } from 'dependency-cruiser'
@@ -14,7 +14,10 @@ const LAYERS = {
   'packages/etcd-api/src': [['protocol'], ['database'], ['services'], ['server'], ['embedded']],
 }
 
-/** Packages with a documented dependency order for all directories, lowest first. */
+/**
+ * The dependency order of each package's source directories. A directory may import only from
+ * directories listed before it.
+ */
 const ORDERS = {
   'packages/kv-state-machine/src': [
     'bytes',
@@ -97,9 +100,11 @@ function toOrderRules([root, folders]) {
 }
 
 /**
- * Builds a dependency graph between sibling paths. For example, `a/b/x.ts` importing `a/c/d/y.ts`
- * adds an edge from `a/b` to `a/c`. dependency-cruiser's built-in folder rule misses cycles that
- * pass through a subdirectory.
+ * Builds the dependency graph used for cycle detection. Each import becomes an edge between two
+ * entries of the same directory. For example, if `a/b/x.ts` imports `a/c/d/y.ts`, the edge is from
+ * `a/b` to `a/c`.
+ *
+ * dependency-cruiser's own check is not enough, because it misses cycles through subdirectories.
  *
  * @returns {Map<string, Map<string, string>>} An example import for each edge.
  */

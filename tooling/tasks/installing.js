@@ -1,7 +1,6 @@
 /**
- * Before the first script of a fresh clone, pnpm installs the dependencies without printing anything.
- * This message explains the wait. It is written to the terminal device, because pnpm hides the
- * output of this script.
+ * Prints a progress message while pnpm silently installs dependencies in a fresh clone. Writes
+ * directly to the terminal device, because pnpm hides this script's stdout.
  */
 import { writeFileSync } from 'node:fs'
 
@@ -13,5 +12,5 @@ try {
     'Installing what Coracle is built with: a minute or two the first time ...\n',
   )
 } catch {
-  // There is no terminal.
+  // Skip the message if no terminal is attached.
 }

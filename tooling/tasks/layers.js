@@ -29,7 +29,10 @@ const LAYERS = [
  */
 const CLIENT_SIDE = /^@coracle\/(etcd-protocol|etcd-client|coordination|tables)$/
 
-/** pnpm-workspace.yaml hoists these, so no package declares them. */
+/**
+ * These packages are hoisted to the workspace root, so they can be imported without being declared
+ * as dependencies.
+ */
 const HOISTED = /^@coracle\/tooling-(tsup|vitest)$/
 
 /** @returns {string[]} A description of each violation in the workspace at `root`. */

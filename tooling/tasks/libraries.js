@@ -10,7 +10,7 @@ export function libraries(root = '.') {
     .filter(({ manifest }) => manifest.private !== true)
 }
 
-/** The server and the libraries, by name. */
+/** Returns all published packages (the server and the libraries), keyed by package name. */
 export function publicPackages(root = '.') {
   const packages = [readPackage(root, 'apps/kv-server'), ...libraries(root)]
   return new Map(packages.map((each) => [each.manifest.name, each]))

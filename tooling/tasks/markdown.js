@@ -28,7 +28,8 @@ export function anchorsOf(page) {
 }
 
 /**
- * Returns each `npm install … vendor` command, with its Coracle and third-party package names.
+ * Finds the `npm install` commands on a page that use the `vendor` script. Returns each command and
+ * the packages it installs.
  * @param {string} page
  */
 export function findInstallLines(page) {
@@ -43,7 +44,7 @@ export function findInstallLines(page) {
 }
 
 /**
- * Returns the contents of fenced code blocks, without list indentation.
+ * Returns the contents of a page's fenced code blocks. Indented blocks are dedented.
  * @param {string} page
  * @param {readonly string[]} [languages] Defaults to all languages.
  */

@@ -1,9 +1,10 @@
 /**
  * `pnpm packaging [--all] [WORD...]` packs and lints every public package, checks the API reports
- * and runs installation tests ("trials"). Each trial follows the manual in an empty home directory.
+ * and runs installation tests. The installation tests run the documented commands in a temporary
+ * home directory.
  *
- * Slow trials are marked `isRare` and run with `--all`. Arguments filter checks by name, e.g.
- * `pnpm packaging Yarn Jest`.
+ * Slow tests (`isRare`) are skipped by default. Pass `--all` to include them, or select checks by
+ * name, e.g. `pnpm packaging Yarn Jest`.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * `pnpm promise` records a release's backward compatibility baseline: all exported names and a
- * fixture for each data format.
+ * `pnpm promise` records the current release's exported names and sample data files. Later versions
+ * are tested against this baseline for backward compatibility.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

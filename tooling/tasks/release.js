@@ -1,6 +1,6 @@
 /**
- * `pnpm release` writes a registry tarball to archives/ and an installable git branch for each
- * public package. It does not publish or push.
+ * `pnpm release` creates two artifacts for each public package: an npm tarball in archives/, and a
+ * git branch containing the built package. Nothing is published or pushed.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

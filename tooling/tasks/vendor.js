@@ -32,7 +32,8 @@ const specifiers = await withPacker(packages, (packer) =>
   Promise.all(
     names.map(async (name) => {
       const file = await addToVendor(await packer.standalone(name), vendor)
-      // Yarn 4 requires the package name prefix. It is optional for other package managers.
+      // Yarn 4 requires the `name@` prefix before `file:`. Other package managers accept both
+      // forms.
       return `${name}@file:./vendor/${file}`
     }),
   ),

@@ -12,7 +12,7 @@ const executablePath =
     )
     .find((path) => existsSync(path))
 
-/** Tests that need a browser pass this to `test.runIf`. */
+/** Whether Chromium is installed. Browser tests use this flag with `test.runIf`. */
 export const hasChromium: boolean = executablePath !== undefined
 
 export function launchChromium(): Promise<Browser> {

@@ -1,4 +1,4 @@
-/** Self-signed certificates for tests, so that no test needs a key from disk. */
+/** Generates self-signed certificates, so that tests do not need key files. */
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import {
@@ -27,7 +27,10 @@ export interface Certified {
 const COMMON_NAME = '2.5.4.3'
 const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' })
 
-/** A new P-256 key, and a certificate for one or more common names and one IP address. */
+/**
+ * Generates a P-256 private key and a self-signed certificate for the given common names and IP
+ * address.
+ */
 export function certify(name: string | readonly string[], ip: string): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const subject = new Name(

@@ -4,8 +4,8 @@ import { GCProfiler, getHeapStatistics } from 'node:v8'
 const fill = (piece: string, length: number): string => piece.repeat(length / piece.length)
 
 /**
- * Generators for pathological JSON of about `length` characters, which is expensive to process and
- * invalid for most fields.
+ * Functions that generate JSON input designed to be expensive to process. `length` is the
+ * approximate size in characters.
  */
 export const COSTLY_JSON: Readonly<Record<string, (length: number) => string>> = {
   'an object with a length': () => '{"length":30000000}',
@@ -20,8 +20,9 @@ export const COSTLY_JSON: Readonly<Record<string, (length: number) => string>> =
 }
 
 /**
- * Counts bytes allocated during `run`, including collected garbage. Unlike timing, this is
- * independent of machine speed.
+ * Returns the total bytes allocated during `run`, including memory that was later garbage
+ * collected. Unlike elapsed time, allocation is a cost measure that does not depend on machine
+ * speed.
  */
 export async function countAllocatedBytes(run: () => Promise<unknown>): Promise<number> {
   const profiler = new GCProfiler()

@@ -1,14 +1,15 @@
 /**
- * Allocates ports for members that need a known address before startup or across restarts.
+ * Allocates ports for cluster members that need a fixed address.
  *
- * Ports are below the ephemeral range, so the OS cannot reassign them while a member is down. Each
- * process reserves a block by listening on its first port until exit. Libraries such as get-port
- * only prevent collisions within one process, which is not enough for parallel test workers.
+ * The ports are below the ephemeral range, so the OS does not reuse them while a member is
+ * restarting. To avoid collisions between parallel test workers, each process reserves a block of
+ * ports. It locks the block by listening on the block's first port. Libraries such as get-port only
+ * prevent collisions within one process.
  */
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
-/** This range avoids the default ports of `coracle cluster`. */
+/** Chosen to avoid conflicts with the default ports of the `coracle cluster` command. */
 const FIRST_PORT = 23_000
 const BLOCKS = 360
 const PORTS_PER_BLOCK = 25
@@ -22,14 +23,15 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** {@link freePorts} as `host:port`. */
+/** Like {@link freePorts}, but returns `host:port` addresses. */
 export async function freeAddresses(count: number): Promise<string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
 }
 
 async function* reservedPorts(): AsyncGenerator<number, never> {
   for (let tried = 0; tried < BLOCKS; tried++) {
-    // Offset by PID to avoid ports still used by a previous process's children.
+    // Choose the starting block by PID. If all processes started at the same block, they could
+    // collide with child processes left over from an earlier test.
     const first = FIRST_PORT + ((process.pid + tried) % BLOCKS) * PORTS_PER_BLOCK
     const reservation = await listen(first)
     if (reservation === null) continue
@@ -44,7 +46,7 @@ async function* reservedPorts(): AsyncGenerator<number, never> {
   throw new Error(`all ${BLOCKS} blocks of ports from ${FIRST_PORT} on are reserved`)
 }
 
-/** Null if the port is in use. */
+/** Listens on a loopback port. Returns null if the port is in use. */
 async function listen(port: number): Promise<Server | null> {
   const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1')
   try {

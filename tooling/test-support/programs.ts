@@ -1,4 +1,7 @@
-/** Conditions for `test.runIf`. Skipped tests are listed in the output and fail in CI. */
+/**
+ * Detects external programs, so that tests can be skipped with `test.runIf` when a program is
+ * missing. CI treats skipped tests as failures.
+ */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -9,12 +12,15 @@ export function isInstalled(program: string): boolean {
     .some((folder) => existsSync(join(folder, program)))
 }
 
-/** Whether util-linux `script` is available to allocate a pseudo-terminal. */
+/**
+ * Returns true if the util-linux `script` command is installed. Tests use it to create
+ * pseudo-terminals.
+ */
 export function hasTerminals(): boolean {
   return isInstalled('script') && spawnSync('script', ['--version']).stdout.includes('util-linux')
 }
 
-/** Whether the `etcd` or `etcdctl` on the PATH has at least this version, such as `3.6`. */
+/** Returns true if the installed `program` is the given version or newer. */
 export function isEtcdAtLeast(program: 'etcd' | 'etcdctl', version: `3.${number}`): boolean {
   const env = { ...process.env, ETCDCTL_API: '3' }
   const { stdout } = spawnSync(program, [program === 'etcd' ? '--version' : 'version'], { env })

@@ -7,11 +7,16 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 
-/** The version that `pnpm promise` records; undefined in any other run. */
+/**
+ * The release version for which compatibility fixtures are being recorded. Set only by the
+ * `pnpm promise` script.
+ */
 export const PROMISED_VERSION: string | undefined = process.env['CORACLE_PROMISE']
 
 interface Archive {
-  /** The expected contents, as read by the release that wrote the data. */
+  /**
+   * The values that a test should read back from `files`, recorded when the fixture was created.
+   */
   readonly inventory: unknown
   /** Base64-encoded file contents by path. */
   readonly files: Readonly<Record<string, string>>
@@ -29,7 +34,10 @@ export class ReleasedData {
     this.#folder = folder
   }
 
-  /** Lists recorded releases. Throws if there are none, so that tests are not silently skipped. */
+  /**
+   * Lists the release versions that have a fixture. Throws if no fixture exists, so that tests are
+   * not silently skipped.
+   */
   releases(): string[] {
     const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
     const archives = names.filter((name) => name.endsWith(EXTENSION))
@@ -39,8 +47,8 @@ export class ReleasedData {
   }
 
   /**
-   * During `pnpm promise`, saves a directory as a fixture, along with a JSON inventory of its
-   * contents.
+   * Saves `directory` as the fixture for the current release. `inventory` holds the values that
+   * tests should read back from it. Does nothing unless run by the `pnpm promise` script.
    */
   async maybeRecord(directory: string, inventory: unknown): Promise<void> {
     if (PROMISED_VERSION === undefined) return
@@ -49,7 +57,9 @@ export class ReleasedData {
     await writeFile(this.#fileOf(PROMISED_VERSION), gzipSync(JSON.stringify(archive), { level: 9 }))
   }
 
-  /** Extracts a release's fixture and returns its inventory. */
+  /**
+   * Extracts a release's fixture files and returns the values that they are expected to contain.
+   */
   async unpack(release: string, { into }: { readonly into: string }): Promise<unknown> {
     const json = gunzipSync(await readFile(this.#fileOf(release))).toString()
     const { inventory, files } = JSON.parse(json) as Archive

@@ -1,7 +1,10 @@
 import { appendFileSync, readFileSync } from 'node:fs'
 import { PROMISED_VERSION } from './released-data.ts'
 
-/** A file that lists released names, one per line. Lines starting with `#` are comments. */
+/**
+ * A file listing the public identifiers that past releases exposed, one per line. Lines starting
+ * with `#` are comments.
+ */
 export class ReleasedNames {
   readonly #file: URL
 
@@ -13,7 +16,10 @@ export class ReleasedNames {
     return readFileSync(this.#file, 'utf8').match(/^[^#\n].*/gm) ?? []
   }
 
-  /** During `pnpm promise`, appends any new names to the file. */
+  /**
+   * Appends any new names to the file. Does nothing unless run by the `pnpm promise` release
+   * script.
+   */
   maybeRecord(present: readonly string[]): void {
     if (PROMISED_VERSION === undefined) return
     const known = this.list()
@@ -22,8 +28,8 @@ export class ReleasedNames {
   }
 
   /**
-   * Returns released names missing from `present`. Throws if the file is empty, so that tests
-   * cannot pass vacuously.
+   * Returns the names that are listed in the file but missing from `present`. Throws if the file is
+   * empty, because the check would then always pass.
    */
   findLost(present: readonly string[]): string[] {
     const known = this.list()

@@ -6,21 +6,27 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 const QUANTUM_BYTES = 4_096
 /** Queue size at which backpressure is applied to the sender. */
 const MAX_QUEUED_BYTES = 256 << 10
-/** Maximum burst allowed to compensate for a late timer. */
+/**
+ * Limits the burst size after a delayed timer. Unused bandwidth accumulates for at most this many
+ * milliseconds.
+ */
 const MAX_BURST_MS = 20
 
 interface Flow {
   readonly source: Socket
   readonly target: Socket
-  /** Null marks the end of the connection. */
+  /** Chunks waiting to be sent. A null entry means that the source socket closed. */
   readonly queue: (Buffer | null)[]
   queuedBytes: number
 }
 
-/** One direction of a link. Its connections share the bandwidth by fair queuing, without packet loss. */
+/**
+ * Simulates one direction of a slow, lossless network link. Connections share the bandwidth
+ * equally.
+ */
 export class SlowLink {
   delayMs = 0
-  /** 0 blocks the link. */
+  /** The bandwidth limit. Set to 0 to block all traffic. */
   bytesPerMs: number = Infinity
   readonly #waiting = new Set<Flow>()
   readonly #inTransit: { readonly dueAt: number; readonly deliver: () => void }[] = []
@@ -63,7 +69,10 @@ export class SlowLink {
     }, 1).unref()
   }
 
-  /** Takes the next packet of a flow, and returns the function that delivers it. */
+  /**
+   * Dequeues a connection's next packet. Returns a callback that writes the packet to the target
+   * socket.
+   */
   #transmit(flow: Flow): () => void {
     const { source, target, queue } = flow
     const chunk = queue.shift()
@@ -85,11 +94,17 @@ interface Route {
 export interface SlowProxy extends Disposable {
   /** The proxy address, as `host:port`. */
   readonly address: string
-  /** The links for each accepted connection, oldest first. */
+  /**
+   * The pair of simulated links (one per direction) for each accepted connection, in connection
+   * order.
+   */
   readonly connections: readonly Route[]
 }
 
-/** Forwards connections to a loopback address. By default each connection has its own links. */
+/**
+ * Starts a TCP proxy that forwards to the loopback `address`. By default, latency and bandwidth are
+ * simulated separately for each connection.
+ */
 export async function startSlowProxy(
   address: string,
   route: (client: Socket) => Route | null = () => ({
@@ -110,7 +125,8 @@ export async function startSlowProxy(
     const upstream = connect(port, '127.0.0.1')
     for (const socket of [client, upstream]) {
       sockets.add(socket.setNoDelay())
-      // Errors close the socket, and the link propagates the close to the other side.
+      // Errors can be ignored: a failed socket emits `close`, and `SlowLink` then closes the other
+      // socket.
       socket.on('error', () => {}).on('close', () => sockets.delete(socket))
     }
     links.toServer.carry(client, upstream)

@@ -35,8 +35,8 @@ type OpenStorage = (options: { readonly location: string; readonly fsync?: boole
 const BATCH = [0, 1, 2]
 
 /**
- * Runs in the child process. Appends indefinitely and prints the last index of each acknowledged
- * batch.
+ * The main loop of the child process. Appends batches of log entries indefinitely, and prints the
+ * last log index after each successful append.
  */
 export async function appendForEver(open: OpenStorage): Promise<void> {
   const [location = '', fsync, dataBytes] = process.argv.slice(2)
@@ -61,7 +61,10 @@ export async function appendForEver(open: OpenStorage): Promise<void> {
   }
 }
 
-/** Registers the tests. `writer` is a program that calls {@link appendForEver} with the same `open`. */
+/**
+ * Registers the crash and disk-full tests. `writer` is the child process script, which must call
+ * {@link appendForEver} with the storage implementation under test.
+ */
 export function storageProcessTests({
   test,
   open,
@@ -115,8 +118,8 @@ export function storageProcessTests({
 }
 
 /**
- * Gives each batch a distinct hard state, to verify that entries and hard state are written
- * atomically.
+ * Returns a different Raft hard state (term and vote) for each batch, so that tests can verify that
+ * it is written atomically with the batch's entries.
  */
 function hardStateAt(term: number): { term: number; votedFor: string; commitIndex: number } {
   return { term, votedFor: `node ${term}`, commitIndex: 0 }
@@ -128,7 +131,10 @@ interface Writer extends AsyncDisposable {
   readonly lines: AsyncIterable<string>
 }
 
-/** Starts the writer in a new directory. It cannot write files larger than `maxFileBytes`. */
+/**
+ * Starts the writer process with a new data directory. `maxFileBytes` sets a file size limit to
+ * simulate a full disk.
+ */
 async function startWriter(
   program: URL,
   options: { readonly fsync: boolean; readonly dataBytes: number; readonly maxFileBytes?: number },

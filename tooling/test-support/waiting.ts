@@ -1,6 +1,9 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** Shorter than the test timeout, so that the error identifies the unmet condition. */
+/**
+ * Must be shorter than the test timeout, so that a stuck test reports which condition it was
+ * waiting for.
+ */
 const TIMEOUT_MS = 50_000
 const MAX_INTERVAL_MS = 20
 
@@ -8,8 +11,8 @@ type Ask<Value> = () => Value | null | false | Promise<Value | null | false>
 
 export interface Waiting {
   /**
-   * Polls until the result is neither null nor false. An optional first argument describes the
-   * condition.
+   * Polls a callback until it returns a value other than null or false. The optional `what`
+   * argument describes the condition in the timeout error.
    */
   readonly until: <Value>(
     ...args: [ask: Ask<Value>] | [what: string, ask: Ask<Value>]

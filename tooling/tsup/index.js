@@ -31,8 +31,8 @@ function bundle(entry, options) {
 }
 
 /**
- * Emits declarations without type checking or the package's tsconfig. This is safe because
- * `pnpm check` checks types and enforces `isolatedDeclarations`.
+ * Emits declaration files. Skips type checking and ignores the package's tsconfig, because
+ * `pnpm check` already checks types and enforces `isolatedDeclarations`.
  */
 function declare(files) {
   const what = '--declaration --declarationMap --emitDeclarationOnly --rootDir src --outDir dist'

@@ -6,7 +6,7 @@ vi.restoreAllMocks()
 vi.useRealTimers()
 vi.unstubAllEnvs()
 vi.unstubAllGlobals()
-// Work around nodejs/node#51142: Node 20 stops resolving symlinks in imports after a stat call on a
-// socket, causing duplicate or missing modules. Deleting a data directory triggers this, because
-// its lock is a socket. Calling stat on a regular file resets the state.
+// Work around nodejs/node#51142: after a stat call on a socket, Node 20 stops resolving symlinks in
+// imports. Tests hit this bug when they delete a data directory, because the directory's lock file
+// is a Unix socket. Calling stat on a regular file restores symlink resolution.
 statSync(import.meta.filename)

@@ -1,6 +1,6 @@
 /**
- * Builds the programs that the selected tests can start, before every run and every rerun in watch
- * mode, so that no test passes against a stale build.
+ * Builds the executables that the selected tests need, so that tests never use a stale build. In
+ * watch mode, the build is repeated before each rerun.
  */
 import { join, sep } from 'node:path'
 import { isLong } from './projects.js'
@@ -10,7 +10,8 @@ export const SERVER = 'apps/kv-server'
 
 /** @param {import('vitest/node').TestProject} root */
 export function setup(root) {
-  // Throwing here would exit watch mode, so require-build.js fails the tests instead.
+  // Do not throw if the build fails, because Vitest would exit watch mode. Instead,
+  // require-build.js checks `isBuilt` and fails the tests.
   const prepare = (files) => {
     const folders = requiredBuilds(files)
     root.provide('isBuilt', folders.length === 0 || build(folders))
@@ -20,14 +21,16 @@ export function setup(root) {
 }
 
 /**
- * Returns the directories of the packages whose build output the test files may run. Among the quick
- * tests, only the server's own tests may run a build, which keeps turbo's cache keys accurate.
+ * Returns the directories of the packages that must be built before the given test files run. Only
+ * `*.long.test.ts` files and the server's own tests may use build output. For other tests, turbo's
+ * cache key would not cover that output.
  */
 export function requiredBuilds(files) {
   const folders = workspacePackages().flatMap(({ folder, manifest }) => {
     const own = files.filter((file) => join(file).startsWith(join(ROOT, folder, sep)))
     if (!own.some(isLong)) return folder === SERVER && own.length > 0 ? [SERVER] : []
-    // These tests run the examples and commands in the manual.
+    // The tests in tooling/tasks run the documentation examples, so they need the server and every
+    // library.
     if (folder === 'tooling/tasks') return ['packages/*', SERVER]
     return [
       ...(canStartServer(manifest) ? [SERVER] : []),

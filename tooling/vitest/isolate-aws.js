@@ -1,6 +1,6 @@
 /**
- * Runs before each test file. Without an access key, the AWS SDK would use the developer's profiles or query
- * the metadata service of the machine or container. Child processes inherit these settings.
+ * Prevents the AWS SDK from loading real credentials from the developer's profiles or from a
+ * metadata service. Runs before each test file. Child processes inherit these settings.
  */
 import { join } from 'node:path'
 

@@ -1,9 +1,9 @@
 /**
- * Defines one Vitest project per package with a `test` directory, named after the package
+ * Defines a Vitest project for each package that has tests. Each project is named after its package
  * directory.
  *
- * A package's test files share a process, because module loading takes longer than most tests.
- * Files that call `vi.mock` run in isolation so that their mocks do not leak.
+ * A package's test files share a process to avoid reloading modules for every file. Files that call
+ * `vi.mock` run in isolation so that their mocks do not leak.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
@@ -12,7 +12,10 @@ import { ROOT, workspacePackages } from './workspace.js'
 /** Resolve packages to their sources so that stack traces point to the original code. */
 const conditions = ['@coracle/source']
 
-/** @param {string} mode `quick` or `long` selects that tier. Any other value selects both. */
+/**
+ * @param {string} mode `long` selects only `*.long.test.ts` files, and `quick` excludes them. Any
+ * other value selects all tests.
+ */
 export function testProjects(mode) {
   return selectedPackages().map(({ dir, name, files }) => {
     const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
@@ -26,7 +29,10 @@ export function testProjects(mode) {
   })
 }
 
-/** Returns the package that contains the working directory, or all packages if there is none. */
+/**
+ * Returns the packages to test: the current package when run inside a package directory, or
+ * otherwise all packages.
+ */
 function selectedPackages() {
   const all = workspacePackages().map(({ folder }) => {
     const dir = join(ROOT, folder)
@@ -62,17 +68,17 @@ function project(test) {
       setupFiles: ['require-build.js', 'seed.js', 'between-files.js', 'isolate-aws.js'].map(
         (file) => join(import.meta.dirname, file),
       ),
-      // Cache transformed modules between runs by content hash. This is disabled for the root
-      // project, where a lockfile change makes Vitest delete the cache while global setup is
-      // writing to it.
+      // Cache transformed modules between runs. Do not enable this option for the root project:
+      // after a lockfile change, Vitest would delete the cache while global setup is still writing
+      // to it.
       experimental: { fsModuleCache: true },
       // These timeouts only catch hangs. They are generous because test duration depends on the
       // machine.
       testTimeout: 180_000,
       hookTimeout: 180_000,
       expect: { poll: { timeout: 50_000 } },
-      // Avoid parsing extra CA certificates in hundreds of child processes. Only package downloads
-      // need them.
+      // Clear NODE_EXTRA_CA_CERTS, because parsing the certificates slows down every child process.
+      // Tests that download packages restore the value from REGISTRY_CA_CERTS.
       env: { NODE_EXTRA_CA_CERTS: '', REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' },
       ...test,
     },
@@ -80,8 +86,8 @@ function project(test) {
 }
 
 /**
- * Adds a companion project that `--project NAME` also selects. Needed because Vitest configures
- * isolation per project.
+ * Returns a plugin that runs the `other` project whenever the current project is selected. Isolated
+ * test files need a separate project, because Vitest configures isolation per project.
  */
 function alongWith(other) {
   return {

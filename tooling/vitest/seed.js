@@ -1,6 +1,6 @@
 /**
- * Fixes the seed so that property tests are deterministic. Override it with
- * `CORACLE_SEED=2 pnpm test`, as .ci/nightly does.
+ * Sets a fixed random seed so that property tests are deterministic. To use another seed, run e.g.
+ * `CORACLE_SEED=2 pnpm test`.
  */
 import { configureGlobal } from 'fast-check'
 

@@ -24,7 +24,8 @@ export default class SummaryReporter {
 }
 
 function countModule(module, counts) {
-  // CI installs every program that the tests need, so a skipped test is a failure there.
+  // Tests are skipped when a required program is missing. CI installs all required programs, so it
+  // treats a skipped test as a failure.
   const maySkip = !process.env.CORACLE_ALL_TESTS
   const before = counts.failed
   counts.failed += module.errors().length

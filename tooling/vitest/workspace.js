@@ -18,8 +18,9 @@ export function readPackage(root, folder) {
 }
 
 /**
- * Builds the given packages and their dependencies, or all packages if `folders` is empty. Prints
- * turbo's output only on failure, because callers own standard output. Returns true on success.
+ * Builds the given packages and their dependencies, or all packages if `folders` is empty. Returns
+ * true on success. If the build fails, turbo's output is written to stderr, so that it does not mix
+ * with the caller's stdout.
  */
 export function build(folders) {
   const turbo = join(ROOT, 'node_modules/turbo/bin/turbo')

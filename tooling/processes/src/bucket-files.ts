@@ -1,10 +1,12 @@
-/** Direct access to a bucket's objects through the SeaweedFS filer, unaffected by injected faults. */
+/**
+ * Accesses a bucket's objects through the SeaweedFS file API, bypassing the fault-injecting proxy.
+ */
 export interface BucketFiles {
   /** The sorted paths of the entries in a directory. Paths are relative to the bucket. */
   list(directory: string): Promise<readonly string[]>
   /** Removes an object, or a directory with its contents. */
   remove(path: string): Promise<void>
-  /** Replaces an object with its first half. */
+  /** Truncates an object to half its size. */
   truncate(path: string): Promise<void>
 }
 

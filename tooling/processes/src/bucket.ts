@@ -11,11 +11,15 @@ import { type BucketFiles, bucketFiles } from './bucket-files.ts'
 import { Child } from './child.ts'
 
 /**
+ * A fault that the proxy can inject into an S3 request:
+ *
  * - `fail`: responds with 503.
  * - `hang`: never responds.
  * - `lose`: applies the request but drops the response.
- * - `cut`, `stall`: closes the connection or hangs halfway through the response.
- * - `slow`, `very-slow`: delays the request by 200 ms or 3 s.
+ * - `cut`: closes the connection halfway through the response.
+ * - `stall`: hangs halfway through the response.
+ * - `slow`: delays the request by 200 ms.
+ * - `very-slow`: delays the request by 3 s.
  */
 export type BucketFault = 'fail' | 'hang' | 'lose' | 'cut' | 'stall' | 'slow' | 'very-slow'
 
@@ -94,7 +98,7 @@ export async function startBucket(): Promise<Bucket> {
     fetch(`http://${HOST}:${portOf(service)}${path}`, { method }).catch(() => null)
   const serves = async (): Promise<void> => {
     await once(proxy.listen(proxyPort, HOST), 'listening')
-    // Create the bucket by creating its directory in the filer.
+    // SeaweedFS treats each directory under /buckets as a bucket.
     await until(async () => (await ask('filer', `/buckets/${NAME}/`, 'POST'))?.ok ?? false)
     await until(() => ask('s3', '/status', 'GET'))
   }

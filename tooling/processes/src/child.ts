@@ -14,7 +14,7 @@ export interface LogLine {
 export interface Exit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** The first fatal message, or null. */
+  /** The first fatal error message from the process, or null if there was no fatal error. */
   readonly why: string | null
 }
 
@@ -22,8 +22,10 @@ export interface ChildOptions {
   /** Environment variables. Default: `process.env`. */
   readonly env?: NodeJS.ProcessEnv
   /**
-   * Runs the child in its own session, isolated from Ctrl-C, with an IPC channel. Coracle shuts
-   * down when the channel closes, even if the parent is killed. Default: false.
+   * Runs the child in its own session, so that it does not receive Ctrl-C. Default: false.
+   *
+   * A detached child has an IPC channel to its parent. A Coracle server shuts down when that
+   * channel closes, so killing the parent does not leave an orphan process.
    */
   readonly isDetached?: boolean
   readonly onLine?: (line: LogLine) => void
@@ -35,7 +37,10 @@ export class StartError extends Error {
 }
 
 const KEPT_CHARACTERS = 4_000
-/** Shorter than the test timeout, so that failures include the process output. */
+/**
+ * Must be shorter than the test timeout. Unlike a test timeout, a startup timeout error includes
+ * the process output.
+ */
 const START_TIMEOUT_MS = 50_000
 
 const running = new Set<ChildProcess>()
@@ -75,8 +80,8 @@ export class Child implements AsyncDisposable {
     })
     this.exited = new Promise((resolve) => {
       child.once('error', ({ message }) => resolve({ code: null, signal: null, why: message }))
-      // Wait for stderr to close, because Node does not emit the child's `close` event after
-      // `disconnect()`.
+      // Node does not emit the child's `close` event after `disconnect()`. Instead, wait for the
+      // child to exit and for its stderr to close.
       child.once('exit', (code, signal) => {
         if (stderr.closed) resolve({ code, signal, why })
         else stderr.once('close', () => resolve({ code, signal, why }))
@@ -84,12 +89,15 @@ export class Child implements AsyncDisposable {
     })
   }
 
-  /** Waits for `serves`. Rejects with a {@link StartError} if the process exits or 50 s pass first. */
+  /**
+   * Waits for the readiness promise `serves` to resolve. Rejects with a {@link StartError} if the
+   * process exits early or is not ready within 50 seconds.
+   */
   async started(serves: Promise<unknown>): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const failure = await new Promise<string | null>((resolve, reject) => {
-      // Register this handler first, so that a process that became ready and then exited counts as
-      // started.
+      // If both promises are already resolved, the first handler wins. Check readiness first, so
+      // that an exit after a successful startup is not reported as a startup failure.
       serves.then(() => resolve(null), reject)
       this.exited.then((exit) => resolve(describeExit(exit)), reject)
       timer = setTimeout(
@@ -102,7 +110,7 @@ export class Child implements AsyncDisposable {
       throw new StartError(failure, { cause: new Error(`the end of its output:\n${this.output}`) })
   }
 
-  /** Does nothing once the process has exited. */
+  /** Sends a signal to the process. Does nothing if the process has already exited. */
   kill(signal: NodeJS.Signals): void {
     this.#process.kill(signal)
   }
@@ -129,7 +137,8 @@ export function describeExit({ code, signal, why }: Exit): string {
 }
 
 function killAtExit(child: ChildProcess): void {
-  // Kill children before other exit listeners delete their data directories.
+  // Prepend the listener, so that child processes are killed before other exit listeners delete the
+  // data directories.
   if (!process.listeners('exit').includes(killAll)) process.prependListener('exit', killAll)
   if (child.pid !== undefined) running.add(child.once('exit', () => running.delete(child)))
 }
@@ -143,7 +152,8 @@ function parseLine(text: string): LogLine {
     const fields = JSON.parse(text) as Record<string, unknown>
     return { level: String(fields['level']), msg: String(fields['msg']), text, fields }
   } catch {
-    // Usage errors and uncaught exceptions bypass the JSON logger.
+    // Usage errors and uncaught exceptions are printed as plain text, so detect them by their
+    // prefix.
     const level = /^coracle: |^\w*Error\b/.test(text) ? 'fatal' : 'info'
     return { level, msg: text.replace(/^coracle: /, ''), text, fields: {} }
   }

@@ -6,7 +6,7 @@ import { Member } from './member.ts'
 import { type ClusterPlan, type MemberPlan, planCluster, type PlanOptions } from './plan.ts'
 import type { Product } from './products.ts'
 
-/** Disposal kills the members and removes the directory. */
+/** A local cluster. Disposing it kills all members and deletes their data. */
 export interface Cluster<Each extends Member = Member> extends AsyncDisposable {
   /** A temporary directory that holds the data directories of the members. */
   readonly directory: string
@@ -36,7 +36,10 @@ export async function startCluster(
   return cluster
 }
 
-/** Creates a cluster using the `create` member factory, without waiting for readiness. */
+/**
+ * Creates a cluster by calling `create` once per member. Does not wait for the members to become
+ * ready.
+ */
 export async function createCluster<Each extends Member>(
   create: (cluster: ClusterPlan, plan: MemberPlan, place: number) => Each,
   { prefix = 'coracle-test-', ...options }: ClusterOptions = {},
@@ -60,7 +63,8 @@ export async function createCluster<Each extends Member>(
 }
 
 /**
- * Starts a single-member cluster and waits until it is ready. The caller owns the data directory.
+ * Starts a single-member cluster and waits until it is ready. The caller must clean up the data
+ * directory.
  */
 export async function startSingleMember(product: Product, plan: MemberPlan): Promise<Member> {
   const member = new Member(product, { members: [plan] }, plan).start()

@@ -1,8 +1,8 @@
 /**
  * Runs Coracle, etcd and other programs as child processes for tests, benchmarks and demos.
  *
- * Servers are treated as black boxes, controlled through flags and observed through logs. The same
- * helpers therefore work for both products and in any package's tests.
+ * These helpers rely only on a server's command-line flags and log output, so they work with both
+ * Coracle and etcd.
  */
 export { type Bucket, type BucketFault, startBucket } from './bucket.ts'
 export { Child, describeExit, type Exit, type LogLine, StartError } from './child.ts'

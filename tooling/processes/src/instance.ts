@@ -6,13 +6,14 @@ import { Child, describeExit, type Exit } from './child.ts'
 export interface InstanceOptions {
   /** The service entry point. It reads the `PORT` and `VERSION` environment variables. */
   readonly program: URL
-  /** A path that returns JSON once the instance is ready. */
+  /** The URL path of the readiness endpoint, which must return JSON. */
   readonly healthPath: string
   readonly env: NodeJS.ProcessEnv
 }
 
 /**
- * A service process whose stderr is forwarded to the demo. A non-zero exit code crashes the demo.
+ * Runs a demo service as a child process and forwards its stderr. If the child exits with a
+ * non-zero code, the parent process crashes too.
  */
 export class Instance {
   readonly url: string

@@ -1,10 +1,13 @@
-/** TCP proxies between members, which inject network partitions and latency, per direction. */
+/**
+ * TCP proxies that inject network partitions and latency between cluster members. Each direction is
+ * controlled separately.
+ */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
 
-/** The traffic from one member to another. */
+/** The faults currently injected into traffic from one member to another. */
 interface Flow {
   delayMs: number
   /** Resolves when the current partition heals. Null if there is no partition. */
@@ -12,9 +15,12 @@ interface Flow {
 }
 
 export interface Links extends AsyncDisposable {
-  /** Forwards connections at `port` to the member called `to`, which listens at `target`. */
+  /**
+   * Starts a proxy for the member named `to`. The proxy listens on `port` and forwards connections
+   * to the `target` port.
+   */
   forward(to: string, port: number, target: number): Promise<void>
-  /** Registers the id that this member sends when it connects. */
+  /** Registers a member's ID, so that the proxies can recognize connections from that member. */
   identify(name: string, id: string): void
   /** Blocks traffic from one member to another. Returns a function that heals the partition. */
   cut(from: string, to: string): () => void
@@ -37,7 +43,10 @@ export function newLinks(): Links {
     return flow
   }
 
-  /** The first bytes of a connection contain the ids of both members. */
+  /**
+   * Identifies the connecting member by searching the handshake for a member ID other than the
+   * recipient's.
+   */
   const senderIn = (handshake: Buffer, to: string): string => {
     const text = handshake.toString('latin1')
     for (const [id, name] of names) if (name !== to && text.includes(id)) return name
@@ -59,14 +68,15 @@ export function newLinks(): Links {
     let handshake = Buffer.alloc(0)
     let from: string | null = null
     const senderOf = (chunk: Buffer = Buffer.alloc(0)): string => {
-      // Early connections are opened before the ids are registered.
+      // A member may connect before its ID is registered. Keep the handshake bytes so that the
+      // lookup can be retried later.
       if (handshake.length < 512) handshake = Buffer.concat([handshake, chunk])
       if (from === null || from === 'unknown') from = senderIn(handshake, to)
       return from
     }
     const there = pass(caller, listener, (chunk) => flowOf(senderOf(chunk), to))
-    // etcd stream clients send nothing after the request, so also resolve the sender on the return
-    // path.
+    // Retry identifying the connecting member on each response chunk too, because an etcd peer
+    // sends no more data after its initial stream request.
     const back = pass(listener, caller, () => flowOf(to, senderOf()))
     await Promise.allSettled([there, back])
   }

@@ -6,7 +6,7 @@ import type { Product } from './products.ts'
 
 /** Options that apply to a single `start` call. */
 export interface StartOptions {
-  /** Extra flags, appended to the plan's flags. */
+  /** Extra command-line flags, appended to the member's configured flags. */
   readonly flags?: readonly string[]
   /** A wrapper command, such as `env` or `nice`. */
   readonly through?: readonly string[]
@@ -20,7 +20,8 @@ interface Run {
 }
 
 /**
- * Coracle and etcd log this at `info` level once the member's own entry is committed and applied.
+ * The readiness message. Both Coracle and etcd log it at `info` level after the member has
+ * successfully written to the Raft log.
  */
 const READY = 'ready to serve client requests'
 const KEPT_LINES = 5_000
@@ -34,12 +35,18 @@ export class Member implements AsyncDisposable {
   readonly url: string
   readonly peerUrl: string
   readonly flags: readonly string[]
-  /** Log output across restarts. At least the last 5,000 lines are kept. */
+  /** The combined log output of all runs of this member. At least the last 5,000 lines are kept. */
   readonly log: LogLine[] = []
-  /** The server to run on the next start. Reassign to upgrade the member. */
+  /**
+   * The server executable that `start` runs. Change this field before a restart to upgrade the
+   * member.
+   */
   product: Product
   #latest: Run | null = null
-  /** Tracks every process, because tests may run two concurrently on one data directory. */
+  /**
+   * All processes started for this member. Some tests run two processes on the same data directory,
+   * and both must be killed during cleanup.
+   */
   readonly #processes: Child[] = []
   #isDisposed = false
 
@@ -53,14 +60,18 @@ export class Member implements AsyncDisposable {
     this.flags = flagsOf(cluster, plan)
   }
 
-  /** The latest process, which may have exited. */
+  /** The most recently started process. It may have already exited. */
   get process(): Child {
     return this.#run().process
   }
 
-  /** Starts a process without waiting for readiness, which requires a quorum. */
+  /**
+   * Starts the server process and returns immediately. The member cannot become ready until a
+   * quorum of members is running.
+   */
   start({ flags = [], through = [], onLine }: StartOptions = {}): this {
-    // A timed-out test keeps running, and any process it starts after disposal would leak.
+    // A test keeps running after it times out, so it may call `start` after cleanup. Throw to avoid
+    // leaking a process.
     if (this.#isDisposed) throw new Error(`${this.plan.name} is disposed`)
     const { command, isDetached = false } = this.product
     let onReady = (): void => {}
@@ -111,7 +122,9 @@ export class Member implements AsyncDisposable {
     this.process.kill('SIGCONT')
   }
 
-  /** Waits for a matching log line, including lines already logged. */
+  /**
+   * Returns the first log line that matches `isWanted`, waiting for it to be logged if necessary.
+   */
   logged(isWanted: (line: LogLine) => boolean): Promise<LogLine> {
     const what = `${this.plan.name} logs a line for which ${String(isWanted)}`
     return until(what, () => this.log.find(isWanted) ?? null).catch((cause: unknown) => {

@@ -1,4 +1,6 @@
-/** The names, ports, data directories and flags of a cluster on this machine. */
+/**
+ * Generates the configuration for a local cluster: member names, ports, data directories and flags.
+ */
 import { join } from 'node:path'
 import { freePorts } from '@coracle/tooling-test-support'
 
@@ -13,7 +15,7 @@ export interface ClusterPlan {
   readonly members: readonly MemberPlan[]
   /** Extra flags for every member. Default: none. */
   readonly flags?: readonly string[]
-  /** Enables HTTPS for client or peer URLs. Default: neither. */
+  /** Whether client URLs and peer URLs use HTTPS. Both use HTTP by default. */
   readonly secure?: { readonly clients?: boolean; readonly peers?: boolean }
 }
 
@@ -31,7 +33,10 @@ export async function planMember(
   return { name, clientPort, peerPort, dataDir: join(directory, name) }
 }
 
-/** Members are called infra1, infra2 and so on, as in etcd's tutorials. */
+/**
+ * Generates a cluster configuration. Members are named infra1, infra2 and so on, as in etcd's
+ * tutorials.
+ */
 export async function planCluster(
   directory: string,
   { size = 3, flags = [], secure = {} }: PlanOptions = {},

@@ -1,4 +1,4 @@
-/** Server implementations that accept etcd's flags. */
+/** Defines the commands that launch Coracle and etcd. Both servers accept the same flags. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
@@ -10,12 +10,14 @@ export interface Product {
   readonly isDetached?: boolean
 }
 
-/** Runs this workspace's server build, or the given `main.js`. */
+/**
+ * Returns the launch configuration for Coracle. Uses the server built in this workspace by default.
+ */
 export function coracle(program: string = builtProgram('main')): Product {
   return { name: 'Coracle', command: [process.execPath, program], isDetached: true }
 }
 
-/** Runs etcd from the PATH, or the given executable. */
+/** Returns the launch configuration for etcd. Uses the `etcd` on the PATH by default. */
 export function etcd(program = 'etcd'): Product {
   return { name: 'etcd', command: [program] }
 }
@@ -24,7 +26,8 @@ export function etcd(program = 'etcd'): Product {
 export function builtProgram(name: 'main' | 'local-cluster'): string {
   if (process.env['TEST_MAY_START_SERVER'] === 'false')
     throw new Error('the server is not rebuilt for this test; move it to a *.long.test.ts file')
-  // Applications bundle this file, so its depth in the workspace varies.
+  // Search upwards for the workspace root. A fixed relative path would break when this file is
+  // bundled into an application.
   let root = import.meta.dirname
   while (!existsSync(join(root, 'pnpm-workspace.yaml')) && root !== dirname(root))
     root = dirname(root)

@@ -17,7 +17,7 @@ export interface Ended {
 export interface Program {
   readonly child: ChildProcessWithoutNullStreams
   readonly ended: Promise<Ended>
-  /** Resolves with the output so far, once it contains the text. */
+  /** Waits until stdout contains `text`, then returns all stdout received so far. */
   printed(text: string): Promise<string>
 }
 
@@ -26,7 +26,8 @@ export function startProgram(
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): Program {
-  // These variables keep the AWS SDK away from real credentials and metadata services (see isolate-aws.js).
+  // Pass on the variables set by isolate-aws.js, which prevent the AWS SDK from using real
+  // credentials or the instance metadata service.
   const aws = Object.entries(process.env).filter(([name]) => name.startsWith('AWS_'))
   const child = spawn(file, args, {
     env: { PATH: process.env['PATH'], ...Object.fromEntries(aws), ...env },

@@ -10,7 +10,7 @@ import {
   startCluster,
 } from '../src/index.ts'
 
-/** A server that runs this script, and ignores its flags. */
+/** Creates a fake server that runs `script` and ignores command-line flags. */
 function scripted(script: string): Product {
   return { name: 'script', command: [process.execPath, '-e', script, '--'] }
 }

@@ -1,6 +1,7 @@
 /**
- * `pnpm new storage redis` creates packages/storage-redis from a template, with a conformance test that
- * fails until the contract is implemented. Existing files are never overwritten.
+ * Scaffolds a package from a template. For example, `pnpm new storage redis` creates
+ * packages/storage-redis with a stub implementation and a conformance test. Existing files are
+ * never overwritten.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -20,7 +20,10 @@ export function listFiles(folder) {
     .sort()
 }
 
-/** Returns a tarball name such as `coracle-tables-0.3.0.tgz`. Suffixes follow the version. */
+/**
+ * Returns a tarball name such as `coracle-tables-0.3.0.tgz`. Any `suffixes` are inserted after the
+ * version number.
+ */
 export function archiveName(content, ...suffixes) {
   const { name, version } = readManifest(content)
   return `${[name.slice(1).replace('/', '-'), version, ...suffixes].join('-')}.tgz`
@@ -34,7 +37,10 @@ export async function compress(folder, archive) {
   await promisify(execFile)('pnpm', ['--dir', folder, 'pack', '--out', resolve(archive)])
 }
 
-/** Extracts a tarball in its parent directory and returns the package path. */
+/**
+ * Extracts a tarball into the directory that contains it. Returns the path of the extracted
+ * package.
+ */
 export async function extract(archive) {
   await promisify(execFile)('tar', ['-xzf', archive, '-C', dirname(archive)])
   return join(dirname(archive), 'package')

@@ -13,14 +13,18 @@ import { listFiles, readManifest, writeManifest } from './archive.js'
 import { formatLicenses } from './licenses.js'
 
 /**
- * Polyfills the disposal symbols with Node's values. Node 20 defines them only in the main context,
- * while Jest 29 runs tests in a VM context. 'use strict' is repeated because it must come first.
+ * Polyfills `Symbol.dispose` and `Symbol.asyncDispose`, which are missing in Jest 29's VM context
+ * on Node 20. This code is prepended to each file, so it must start with 'use strict' to preserve
+ * strict mode.
  */
 const PRELUDE = `'use strict';
 Symbol.dispose ??= Symbol.for('nodejs.dispose');
 Symbol.asyncDispose ??= Symbol.for('nodejs.asyncDispose');`
 
-/** `content` is the packed library's directory, and `folder` is its workspace directory. */
+/**
+ * Adds a CommonJS build to the extracted package in the `content` directory. `folder` is the
+ * package's source directory in the workspace.
+ */
 export async function addCommonJs(content, folder) {
   const cjs = join(content, 'cjs')
   const files = listFiles(join(content, 'dist'))
@@ -46,9 +50,11 @@ async function convertModules(modules, { folder, outdir }) {
     platform: 'node',
     target: 'node20',
     banner: { js: PRELUDE },
-    // Jest supports `import()` only with an experimental Node flag.
+    // Convert `import()` to `require`, because Jest supports `import()` only with an experimental
+    // Node flag.
     supported: { 'dynamic-import': false },
-    // `import.meta.url` is only passed to `createRequire`, which also accepts a path.
+    // CommonJS has no `import.meta.url`. The libraries use it only as the argument to
+    // `createRequire`, where `__filename` works too.
     define: { 'import.meta.url': '__filename' },
     logOverride: { 'empty-import-meta': 'error' },
     plugins: [bundleOnlyEsmDependencies(folder)],
@@ -97,7 +103,7 @@ function withBothFormats(manifest) {
     ...manifest,
     files: [...manifest.files, 'cjs'],
     exports: { ...Object.fromEntries(exports), './package.json': './package.json' },
-    // TypeScript's `moduleResolution: node10` does not read `exports`.
+    // Fallback fields for TypeScript's `moduleResolution: node10`, which ignores `exports`.
     main: inCjs(manifest.exports['.'].default),
     types: inCjs(manifest.exports['.'].types),
     ...(subpaths.length > 0 && { typesVersions: { '*': Object.fromEntries(subpaths) } }),

@@ -6,7 +6,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { listFiles, readManifest } from './archive.js'
 
-/** Resolves with one line for each problem. */
+/** Runs all package linters and returns their error messages. */
 export async function lintPackage(content) {
   return [
     ...(await lintManifest(content)),
@@ -15,15 +15,15 @@ export async function lintPackage(content) {
   ]
 }
 
-/** publint checks that the manifest matches the files, and that each file is in its declared format. */
+/** Runs publint, which checks the file paths and module formats declared in package.json. */
 async function lintManifest(content) {
   const { messages, pkg } = await publint({ pkgDir: content, pack: false, level: 'warning' })
   return messages.map((message) => formatMessage(message, pkg))
 }
 
 /**
- * Runs Are The Types Wrong, which checks each entry point in every TypeScript module resolution
- * mode.
+ * Checks that type declarations resolve in every TypeScript module resolution mode, using the "Are
+ * The Types Wrong" tool.
  */
 async function lintTypes(content) {
   const { name, version, bin } = readManifest(content)
@@ -41,7 +41,7 @@ function lintChangelog(content) {
   const { version } = readManifest(content)
   const file = join(content, 'CHANGELOG.md')
   const changelog = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  // A package has the version 0.0.0 until its first release.
+  // Unreleased packages (version 0.0.0) do not need a changelog entry.
   if (version === '0.0.0' || changelog.includes(`\n## ${version}\n`)) return []
   return [`it has no CHANGELOG.md with a section for ${version}`]
 }

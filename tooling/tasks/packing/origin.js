@@ -1,7 +1,10 @@
 /** Derives a package's repository links from the `origin` git remote. */
 import { execFileSync } from 'node:child_process'
 
-/** The URL of the remote `origin`, or null. It may contain a password or a token. */
+/**
+ * Returns the URL of the `origin` remote, or null if it is not configured. The URL may contain
+ * credentials.
+ */
 export function readOrigin() {
   try {
     return execFileSync('git', ['remote', 'get-url', 'origin'], {
@@ -27,8 +30,8 @@ export function linksToSource(origin, folder) {
 }
 
 /**
- * Converts a git remote to a web URL. Strips credentials, because tarballs are committed and
- * published.
+ * Converts a git remote URL to a web URL. Strips credentials, because the result is published in
+ * package.json.
  */
 function toWebAddress(origin) {
   const url = origin.replace(/^git@([^/:]+):\/?/, 'ssh://$1/')

@@ -13,8 +13,9 @@ import { linksToSource, readOrigin } from './origin.js'
 import { ownDependencies, writeStandalone } from './standalone.js'
 
 /**
- * Calls `use` with a packer whose `published(name)` and `standalone(name)` methods return temporary
- * package directories. The directories are deleted when `use` settles.
+ * Creates a packer and passes it to the `use` callback. The packer's methods write a package to a
+ * temporary directory and return its path. These directories are deleted when the callback
+ * finishes.
  */
 export async function withPacker(packages, use) {
   const scratch = mkdtempSync(join(tmpdir(), 'coracle-pack-'))
@@ -65,8 +66,8 @@ async function pack({ folder, manifest }, { into, origin }) {
 }
 
 /**
- * Removes `#private;` from declarations, because it makes classes nominally typed. Classes such as
- * `Writer` must be assignable between multiple installed copies of a library.
+ * Removes `#private;` from declaration files, so that TypeScript compares classes structurally.
+ * Otherwise, the same class from two installed copies of a library would have incompatible types.
  */
 function makeClassesStructural(dist) {
   for (const file of listFiles(dist).filter((each) => each.endsWith('.d.ts'))) {

@@ -10,7 +10,7 @@ import { dirname, join, posix } from 'node:path'
 import { listFiles, readManifest, writeManifest } from './archive.js'
 
 const SCOPE = '@coracle/'
-/** Captures the package name and subpath of `@coracle/` imports outside comments. */
+/** Matches `@coracle/` imports, except in comments. Captures the package name and the subpath. */
 const IMPORT =
   /(?<=\b(?:from |import |import\(|require\()['"])(?<!^\s*(?:\*|\/[*/]).*)(@coracle\/[\w-]+)([^'"]*)/gm
 
@@ -20,8 +20,8 @@ export function ownDependencies({ dependencies = {} }) {
 }
 
 /**
- * Writes the standalone form of the packed library `content` to `target`. `needed` lists its direct
- * and transitive Coracle dependencies.
+ * Copies a library from the `content` directory to `target` and bundles its Coracle dependencies.
+ * `needed` lists the directories of those dependencies, including transitive ones.
  */
 export function writeStandalone(content, { needed, target }) {
   cpSync(content, target, { recursive: true })
@@ -54,7 +54,7 @@ function isBuiltCode(file) {
   return /^(bundled\/[^/]+\/)?(dist|cjs)\/.*\.(js|d\.ts)$/.test(file)
 }
 
-/** Sources and source maps are left out: they are most of a package's size. */
+/** Copies a library's build output. Omits sources and source maps to reduce the package size. */
 function copyBuiltFiles(library, target) {
   for (const file of listFiles(library)) {
     if (!/^(dist|cjs)\//.test(file) || file.endsWith('.map')) continue
@@ -64,11 +64,14 @@ function copyBuiltFiles(library, target) {
   }
 }
 
-/** Returns the relative path from `file` to a library entry point in the same module format. */
+/**
+ * Returns the relative import path from `file` to a library entry point. Selects the ESM or
+ * CommonJS build to match the format of `file`.
+ */
 function relativeImport(file, { place, manifest }, subpath) {
   const entry = manifest.exports[subpath]
   const condition = /^(bundled\/[^/]+\/)?cjs\//.test(file) ? 'require' : 'default'
-  // TypeScript resolves `index.js` to `index.d.ts`.
+  // Import declaration files with a `.js` extension, which TypeScript resolves to `.d.ts`.
   const path = file.endsWith('.d.ts')
     ? entry.types[condition].replace(/\.d\.ts$/, '.js')
     : entry[condition]

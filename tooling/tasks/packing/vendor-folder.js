@@ -1,20 +1,27 @@
 /**
- * Manages the tarballs in a user project's `vendor` directory, which are committed and referenced
- * by its lockfile.
+ * Writes package tarballs to the `vendor` directory of a user's project. Users commit these
+ * tarballs along with their lockfile.
  */
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { archiveName, compress } from './archive.js'
 
-/** `bun init` and GitHub's template for Node ignore `*.tgz`, so `git add vendor` would add nothing. */
+/**
+ * Makes git track the vendored tarballs. Common .gitignore templates, such as Bun's and GitHub's,
+ * exclude `*.tgz`.
+ */
 const GITIGNORE = '# package.json refers to these archives.\n!coracle-*.tgz\n'
 
-/** Packs the library in `content` into `vendor` and returns the tarball's file name. */
+/**
+ * Creates a tarball of the `content` directory in the `vendor` directory. Returns the tarball's
+ * file name.
+ */
 export async function addToVendor(content, vendor) {
   const archive = `${content}.tgz`
   await compress(content, archive)
-  // Include a content hash in the name, because lockfiles pin each tarball's checksum.
+  // Include a content hash in the file name. Reusing a name for different content would fail the
+  // lockfile's integrity check.
   const hash = createHash('sha256').update(readFileSync(archive)).digest('hex')
   const file = archiveName(content, hash.slice(0, 8))
   mkdirSync(vendor, { recursive: true })

@@ -1,4 +1,7 @@
-/** Checks that neither turbo's cache nor `--affected` can hide a failure. */
+/**
+ * Checks that turbo reruns every task affected by a file change, even with caching and `--affected`
+ * enabled.
+ */
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

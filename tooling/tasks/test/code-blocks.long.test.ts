@@ -8,7 +8,10 @@ import { AMBIENT_MODULES, CONTEXTS } from './example-contexts.ts'
 import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
 
 const MAX_COLUMNS = 80
-/** A leading comment can name an example's file, so that other examples can import it. */
+/**
+ * Matches a file name comment on the first line of an example. Other examples can import the
+ * example by that name.
+ */
 const FILE_NAME = /^\/\/ (\S+\.m?ts)\b/
 const compilerOptions = {
   strict: true,
@@ -60,7 +63,8 @@ function* sourceFiles(page: string): Generator<[string, string]> {
     }
     const declared = topLevelNames(code)
     const missing = provided.filter((name) => !declared.includes(name))
-    // Appending the import preserves line numbers in compiler errors.
+    // Put the import at the end of the file, so that line numbers in compiler errors match the
+    // original example.
     yield [
       `${page}/example-${index + 1}.mts`,
       `${code}import { ${missing.join()} } from './context.mts'`,

@@ -98,7 +98,8 @@ test('messages quoted in the troubleshooting guide exist in the source', () => {
   const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split('## High latency')
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']
-  // Some log messages are derived from hyphenated event types.
+  // Let each space also match a hyphen, because some log messages appear in the source only as
+  // hyphenated event names.
   const patterns = texts.flatMap((text) => ['-e', text.replaceAll(' ', '[ -]')])
   const found = execFileSync('git', ['grep', '-ho', ...patterns, '--', ...sources], { cwd: root })
   for (const text of texts) expect(String(found).replaceAll('-', ' ')).toContain(text)

@@ -1,4 +1,7 @@
-/** Declarations for names that documentation fragments use without defining. */
+/**
+ * Declares the variables and imports that documentation snippets omit, so that the snippets can be
+ * type-checked.
+ */
 import { findBlocks } from '../markdown.js'
 import { readPage } from './example-projects.ts'
 
@@ -100,7 +103,10 @@ const READMES = {
   tables: HELP_DESK,
 }
 
-/** Maps a page path to a module whose top-level names are in scope for that page's examples. */
+/**
+ * Setup code for each documentation page, keyed by page path. The page's examples can use any
+ * top-level name from the setup code.
+ */
 export const CONTEXTS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(GUIDES),
   ...Object.entries(READMES).map(([name, code]) => [`packages/${name}/README.md`, code] as const),

@@ -14,16 +14,24 @@ interface Example {
   readonly page: string
   readonly code: string
   readonly installed: readonly string[]
-  /** Code blocks on the same page that the example can import. */
+  /**
+   * The source of other code blocks on the page. The example can import these blocks as modules.
+   */
   readonly modules: readonly string[]
 }
 
 const run = promisify(execFile)
 const TIMEOUT_MS = 60_000
-/** A leading file name comment marks a block as an importable module or a Vitest test. */
+/**
+ * Matches a code block that starts with a file name comment. Other examples can import such a block
+ * as a module.
+ */
 const MODULE = /^\/\/ ([\w-]+)\.mts\n/
 const VITEST = /^\/\/ \S+\.test\.mts: npx vitest run\n/
-/** Complete programs have imports, and print output or define tests. Other blocks are fragments. */
+/**
+ * Matches runnable examples: code blocks that have an import and either print output or define
+ * tests.
+ */
 const PROGRAM = /^import .*(console\.log|'node:test'|'vitest')/ms
 
 /** Runs an example in an empty project and returns its stdout. */
@@ -98,7 +106,7 @@ test('the root README example compiles and restarts on existing data', async () 
 })
 
 const REPLICAS = 'apps/docs/start/replica.md'
-/** Covered by service-pages.long.test.ts. */
+/** This page is skipped here because service-pages.long.test.ts tests it. */
 const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))

@@ -1,4 +1,7 @@
-/** End-to-end tests for the embedded server tutorial and production guide. */
+/**
+ * End-to-end tests for the code in two pages about the embedded server: the tutorial and the
+ * production guide.
+ */
 import { type ChildProcess, exec, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rename, writeFile } from 'node:fs/promises'
@@ -13,7 +16,10 @@ import { installedBy, projectWith, readPage, root } from './example-projects.ts'
 const POLLING = { timeout: 60_000, interval: 200 }
 const LONG = { timeout: 240_000 }
 const MEMBERS = [0, 1, 2]
-/** `/slow` starts a transaction after SIGTERM. `/arrived` succeeds once `/slow` is in flight. */
+/**
+ * Extra routes for testing graceful shutdown. `/slow` waits for SIGTERM and then runs a
+ * transaction. The test polls `/arrived` to confirm that the server received the `/slow` request.
+ */
 const SLOW_ROUTES = `let arrived
 const routes = {
   'GET /arrived': () => arrived.toString(),
@@ -24,7 +30,10 @@ const routes = {
     return await db.transaction(placeOrder)
   },`
 
-/** Writes the page's programs to a new project, adding test routes and shorter timers. */
+/**
+ * Writes a documentation page's code examples to a temporary project. Patches the examples to add
+ * test routes and shorten their timer intervals.
+ */
 async function prepare(page: string, files: readonly string[]): Promise<string> {
   const cwd = await projectWith(installedBy(page))
   const programs: string[] = findBlocks(page, ['ts', 'js']).map(stripTypes)
@@ -52,7 +61,7 @@ function start(args: string[], options: { cwd: string; env?: NodeJS.ProcessEnv }
   return child
 }
 
-/** Resolves with the exit code. */
+/** Sends a signal to the child, waits for it to exit and returns its exit code. */
 async function stop(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
   if (child.kill(signal)) await once(child, 'exit')
   return child.exitCode

@@ -10,7 +10,10 @@ import { installedBy, projectWith, readPage } from './example-projects.ts'
 
 const run = promisify(execFile)
 
-/** The path of a Node executable with `node:sqlite`. On Node 20, npx fetches Node 24. */
+/**
+ * Returns the path of a Node executable that supports `node:sqlite`. Downloads Node 24 if the
+ * current version lacks that module.
+ */
 async function nodeWithSqlite(cwd: string): Promise<string> {
   if (isBuiltin('node:sqlite')) return process.execPath
   const name = `node-${process.platform}-${process.arch}@24`

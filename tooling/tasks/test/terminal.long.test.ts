@@ -9,7 +9,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 const root = new URL('../../..', import.meta.url).pathname
 const CTRL_C = '\u0003'
 
-// Unset this inherited variable, which disables pnpm's automatic install before scripts.
+// The test needs pnpm to install dependencies automatically, so remove the inherited variable that
+// disables this feature.
 const { pnpm_config_verify_deps_before_run: _, ...env } = process.env
 
 let workspace: string
@@ -39,7 +40,8 @@ beforeEach(async () => {
 afterEach(() => rm(workspace, { recursive: true, force: true }))
 
 /**
- * Runs a command in a pseudo-terminal, sends Ctrl-C once `awaited` appears, and returns the output.
+ * Runs a command in a pseudo-terminal and returns its output. Sends Ctrl-C as soon as the output
+ * contains the `awaited` string.
  */
 function interrupted(command: string, awaited: string): Promise<string> {
   return new Promise((resolve, reject) => {

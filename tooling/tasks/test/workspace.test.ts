@@ -21,7 +21,7 @@ const read = (...path: string[]): unknown => JSON.parse(textOf(...path))
 const libraries: { folder: string; manifest: Manifest }[] = findLibraries(root)
 const published = ['apps/kv-server', ...libraries.map(({ folder }) => folder)]
 
-// pnpm and turbo silently skip a package that lacks the requested script.
+// A missing script would otherwise go unnoticed, because pnpm and turbo silently skip the package.
 test('every TypeScript package has the standard scripts', () => {
   const missing = workspacePackages().flatMap(({ folder, manifest }) => {
     if (!existsSync(join(root, folder, 'tsconfig.json'))) return []

@@ -14,7 +14,10 @@ export const MAIN_EXAMPLES = [
   { ...readExample('coordination'), prints: /^paid with token \d+$/m },
 ]
 
-/** Returns a README's install command and first example, converted to JavaScript. */
+/**
+ * Reads the install command and the first example from a package's README. Converts the example to
+ * JavaScript.
+ */
 function readExample(name) {
   const page = readFileSync(`packages/${name}/README.md`, 'utf8')
   return {
@@ -24,14 +27,17 @@ function readExample(name) {
   }
 }
 
-/** `runtime` is the command that runs a file, such as `node`. */
+/** Runs an example and checks its output. `runtime` is the command to use, for example `node`. */
 export async function runExample(project, { name, code, prints }, runtime) {
   project.write(`${name}.mjs`, code)
   removeData(project)
   match(await project.run(`${runtime} ${name}.mjs`), prints)
 }
 
-/** Resets the `replica` example, whose counter persists between runs. */
+/**
+ * Deletes the data directory, so that the counter in the `replica` example starts from zero on each
+ * run.
+ */
 export function removeData(project) {
   rmSync(join(project.folder, 'data'), { recursive: true, force: true })
 }

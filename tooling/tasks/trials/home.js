@@ -1,5 +1,6 @@
 /**
- * Simulates a new user's environment: a fresh home directory containing a clone and test projects.
+ * Simulates a new user's environment with a temporary home directory. The directory holds the test
+ * projects and a symlink to this repository.
  */
 import { exec } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -25,14 +26,18 @@ export async function withHome(use) {
   }
 }
 
-/** Inherits the user's registry settings, but excludes user caches and workspace binaries. */
+/**
+ * Returns the environment variables for installation tests. Keeps the user's npm registry settings,
+ * but uses empty caches and removes workspace binaries from the PATH.
+ */
 function environmentIn(home) {
   const { INIT_CWD: _cwd, NODE_PATH: _modules, ...inherited } = process.env
   const PATH = inherited.PATH.split(delimiter)
     .filter((folder) => !folder.startsWith(join(process.cwd(), 'node_modules')))
     .join(delimiter)
   const env = { ...inherited, PATH, HOME: home, npm_config_update_notifier: 'false' }
-  // The cache starts empty, so its entries need no revalidation.
+  // Skip npm's cache revalidation. Every cache entry was downloaded during this run, so it is still
+  // fresh.
   env.npm_config_prefer_offline = 'true'
   env.npm_config_userconfig ??= join(homedir(), '.npmrc')
   for (const name of ['cache', 'prefix', 'local_prefix', 'global_prefix', 'user_agent'])
@@ -45,7 +50,7 @@ function environmentIn(home) {
   }
 }
 
-/** Creates an empty project with the clone available at `../coracle`. */
+/** Creates an empty project. The project can access this repository at `../coracle`. */
 export function newProject({ folder: home, env }) {
   const folder = mkdtempSync(join(home, 'project-'))
   const project = {

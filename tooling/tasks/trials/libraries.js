@@ -68,8 +68,8 @@ async function tryExamples({ add, node = 'node' }, { home }) {
 }
 
 /**
- * Tests a project created by `pnpm init`, where npx does not run and unapproved install scripts are
- * errors.
+ * Tests installation in a project created by `pnpm init`. Such a project cannot use npx, and
+ * installation fails if a dependency has an unapproved install script.
  */
 async function tryAfterPnpmInit({ home }) {
   const page = readFileSync('apps/docs/start/installing.md', 'utf8')
@@ -82,7 +82,10 @@ async function tryAfterPnpmInit({ home }) {
   await loadEveryEntryPoint(project, ['@coracle/storage-level', '@coracle/transport-grpc'])
 }
 
-/** Installs from a branch in a temporary repository, to avoid modifying the clone. */
+/**
+ * Tests installation from a git URL. Creates the release branch in a temporary repository, so that
+ * the developer's repository is not modified.
+ */
 async function tryGitUrl({ add }, { home, packer }) {
   const project = newProject(home)
   const repository = `${project.folder}.git`

@@ -9,7 +9,10 @@ import { promisify } from 'node:util'
 
 const START_TIMEOUT_MS = 60_000
 
-/** Installation methods. `install` runs in an empty directory and returns the server command. */
+/**
+ * The installation methods to test. Each `install` function runs in an empty directory and returns
+ * the command that starts the server.
+ */
 const WAYS = [
   {
     name: 'npm install --global ARCHIVE',
@@ -23,7 +26,8 @@ const WAYS = [
     name: 'npx ARCHIVE',
     isRare: true,
     async install({ folder, archive }) {
-      // Given an absolute path, npx would try to execute the archive.
+      // Copy the archive so that it can be passed by relative path. npx treats an absolute path as
+      // an executable.
       await copyFile(archive, join(folder, 'server.tgz'))
       return ['npx', '-y', './server.tgz']
     },
@@ -124,7 +128,10 @@ async function tryServer(way, { folder: home, env }, packed) {
   }
 }
 
-/** Exercises each separately bundled component: the member, the bcrypt worker and the console. */
+/**
+ * Smoke-tests the server, the bcrypt worker and the web console, because each of them is a separate
+ * bundle.
+ */
 async function useCluster([first, second, third], ended) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   const isOver = ended.then(() => {
@@ -170,7 +177,10 @@ async function call(port, method, request) {
   return response.json()
 }
 
-/** Holds all ports open at once to guarantee that they are distinct. */
+/**
+ * Finds free ports. Keeps every listener open until all ports are allocated, so that no port is
+ * returned twice.
+ */
 async function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))

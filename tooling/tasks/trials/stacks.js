@@ -26,7 +26,10 @@ export const STACK_TRIALS = [
   { name: 'Next.js', isRare: true, run: tryNextJs },
 ]
 
-/** Most trials share one project per home directory, because installation is slow. */
+/**
+ * Caches the test project for each home directory. Most tests reuse this project, because
+ * installation is slow.
+ */
 const shared = new WeakMap()
 
 function inShared(trial) {
@@ -60,8 +63,8 @@ function tryDeno(project) {
 }
 
 /**
- * Tests duplicate client copies: those bundled in `etcd-api` and `tables`, and the project's ESM
- * and CommonJS builds.
+ * Checks that multiple copies of a library (bundled, ESM and CommonJS) work together in one
+ * process.
  */
 async function tryCopies(project) {
   project.write(
@@ -91,7 +94,7 @@ async function tryCopies(project) {
 }
 
 async function tryTestRunners(project) {
-  // The first line of a recipe names its file and the command that runs it.
+  // Each test example starts with a comment of the form `// <file name>: <command to run>`.
   const recipes = findBlocks(readFileSync('packages/etcd-api/README.md', 'utf8'), ['ts', 'js'])
     .map((code) => /^\/\/ (\S+\.test\.(?:mts|js)): (.+)\n[^]*/.exec(code))
     .filter((recipe) => recipe !== null)
@@ -108,7 +111,7 @@ async function tryTestRunners(project) {
   await runJest(project, 'examples/')
 }
 
-/** Tests the default NestJS test setup. */
+/** Tests Jest 29 with ts-jest, which is the default setup in NestJS projects. */
 async function tryTsJest({ home }) {
   const project = await installExamples(
     home,
@@ -133,7 +136,10 @@ function runJest(project, args) {
   return project.run(`npx jest --runInBand --forceExit ${args}`)
 }
 
-/** Checks type compatibility between copies of a package bundled in different libraries. */
+/**
+ * A test program that compiles only if two bundled copies of the same package have compatible
+ * types.
+ */
 const TYPED_PROGRAM = `
   import { coordination } from '@coracle/coordination'
   import { startServer } from '@coracle/etcd-api'
@@ -174,8 +180,9 @@ async function tryTypeScript(project) {
 }
 
 /**
- * Checks that a bundle runs without node_modules. Logging in exercises bcrypt, which normally uses
- * a worker thread.
+ * Checks that an esbuild bundle runs without node_modules. The test program authenticates with a
+ * password, to verify that bcrypt (which normally runs in a worker thread) still works after
+ * bundling.
  */
 async function tryEsbuild(project, home) {
   project.write(
@@ -215,7 +222,7 @@ async function tryNextJs({ home }) {
     '@types/node@20',
   )
   await project.run(REPLICA_EXAMPLE.install)
-  // The first line of each block names its file.
+  // Each code block starts with a comment that contains its file name.
   for (const code of findBlocks(PAGE, ['ts', 'tsx', 'js', 'jsx']))
     project.write(code.match(/\S+\.m?[jt]sx?/)[0], code)
   project.write(

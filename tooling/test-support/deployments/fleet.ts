@@ -11,13 +11,13 @@ const FOUNDERS = 3
 const WRITE_INTERVAL_MS = 50
 
 /**
- * A set of simulated machines, each with an address and data directory. Records the outcome of
- * client writes.
+ * A test cluster of simulated machines, each with its own address and data directory. Tracks which
+ * writes were acknowledged or rejected, so that tests can check for data loss.
  */
 export class Fleet implements AsyncDisposable {
   readonly addresses: string[]
   readonly founders: string[]
-  /** `last` is the machine that a test targets, and `others` lists the remaining machines. */
+  /** The address of the last machine in `addresses`. */
   readonly last: string
   readonly others: string[]
   readonly running: Map<string, Service> = new Map()
@@ -65,7 +65,9 @@ export class Fleet implements AsyncDisposable {
     await Promise.all(starts)
   }
 
-  /** Closes all given members in the same tick, and aborts any pending startups. */
+  /**
+   * Stops the given members concurrently. If a member is still starting, its startup is aborted.
+   */
   async stop(addresses: string[]): Promise<void> {
     const stops = addresses.map(async (address) => {
       if (!this.running.has(address)) {
@@ -83,7 +85,7 @@ export class Fleet implements AsyncDisposable {
     for (const address of addresses) await rm(this.locate(address).location, { recursive: true })
   }
 
-  /** Attempts a write and records its outcome. */
+  /** Attempts a write and records whether it was acknowledged or rejected. */
   async attempt(service: Service): Promise<void> {
     const word = `word-${this.#writes++}`
     try {
@@ -94,7 +96,10 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  /** Writes continuously to all running members until disposed. */
+  /**
+   * Sends writes to all running members in the background. Dispose the returned object to stop
+   * writing.
+   */
   load(): AsyncDisposable {
     const ended = new AbortController()
     const writing = (async () => {
@@ -107,8 +112,11 @@ export class Fleet implements AsyncDisposable {
   }
 
   /**
-   * Checks that every member accepts writes, applied each acknowledged write exactly once, and
-   * applied no rejected write.
+   * Asserts that on every running member:
+   *
+   * - New writes succeed.
+   * - Each acknowledged write was applied exactly once.
+   * - No rejected write was applied.
    */
   async check(): Promise<void> {
     for (const service of this.running.values())
@@ -128,7 +136,7 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  /** Returns the term passed to the leader's `lead` callback. */
+  /** Waits for a leader and returns its Raft term. */
   fetchTerm(): Promise<number> {
     return new Promise((resolve, reject) => {
       for (const { member } of this.running.values())

@@ -5,7 +5,10 @@ import { expect, test } from 'vitest'
 import { Fleet } from './fleet.ts'
 import type { Product } from './product.ts'
 
-/** Registers the deployment tests. Every member is checked before and after each scenario. */
+/**
+ * Registers the deployment tests. Each test verifies the data on every member before and after
+ * running its scenario.
+ */
 export function testDeployments<Network>(product: Product<Network>): void {
   const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void =>
     test.concurrent.for(sizes)(`${name} (cluster size %i)`, async (size) => {
@@ -55,7 +58,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
   deploy('restores a backup with a higher term', [1, 3, 5], async (fleet) => {
     const { addresses } = fleet
     const backup = await buffer(fleet.at(fleet.last).member.backup())
-    // Advance the original cluster's term and data beyond the backup.
+    // Restart the cluster and write to it, so that its Raft term and data are newer than those in
+    // the backup.
     await fleet.stop(addresses)
     await fleet.start(addresses)
     await eventually(() => fleet.at('machine-0').write('late'))
@@ -77,7 +81,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await fleet.stop(fleet.addresses)
       await fleet.wipe(others)
       await product.restore(backup, fleet.locate('machine-0'))
-      // The stale member is either rejected or blocks until it is stopped.
+      // The member that still has its old data must not start. Its startup either fails, or hangs
+      // until the test aborts it.
       const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
       const restored = fleet.start(others)
       await until(`${forgotten} is named`, () =>
@@ -89,8 +94,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
     },
   )
 
-  // With five machines, the survivor is a learner rather than an initial member, so it must start
-  // first.
+  // In the five-machine case, the surviving member is not one of the initial members. It must
+  // therefore be started before the wiped machines.
   deploy('recovers from a single surviving member', [1, 3, 5], async (fleet) => {
     const { last: survivor, others: lost } = fleet
     const term = await fleet.fetchTerm()

@@ -1,6 +1,6 @@
 /**
- * Adapter for the package under test. Importing these types from `cluster` would create a
- * dependency cycle.
+ * The interface through which the deployment tests control the package under test. The types are
+ * declared here because importing them from `@coracle/cluster` would create a dependency cycle.
  */
 export interface Product<Network> {
   network(): Network
@@ -20,7 +20,7 @@ type Options = Contacts & {
   readonly log: (event: { readonly message: string }) => void
 }
 
-/** A running member that keeps a list of words. */
+/** A running instance of the test service, whose replicated state is a list of strings. */
 export interface Service {
   write(word: string): Promise<unknown>
   readAll(): Promise<readonly string[]>
