@@ -95,7 +95,7 @@ export function storageProcessTests({
       await assertEntries(storage, { lastIndex, acknowledged })
     })
 
-  test('a full disk fails the append, and acknowledged entries are kept', async () => {
+  test('append fails when the disk is full, without losing acknowledged entries', async () => {
     await using child = await startWriter(writer, {
       fsync: true,
       dataBytes: 20_000,

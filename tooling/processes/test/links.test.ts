@@ -5,7 +5,7 @@ import { freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { newLinks } from '../src/links.ts'
 
-test('a one-way partition blocks one direction, and blocked data arrives when it heals', async () => {
+test('a one-way partition blocks traffic in one direction until the partition heals', async () => {
   await using links = newLinks()
   const received: string[] = []
   const server = createServer((socket) => {

@@ -18,7 +18,7 @@ function scripted(script: string): Product {
 const STAY = 'setInterval(() => {}, 1_000)'
 const SERVE = `console.error('ready to serve client requests'); ${STAY}`
 
-test('disposal kills running and paused members and deletes their data', async () => {
+test('disposing a cluster kills all members, even paused ones, and deletes their data', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 2 })
   cluster.members[0]!.pause()
   await cluster[Symbol.asyncDispose]()
@@ -27,7 +27,7 @@ test('disposal kills running and paused members and deletes their data', async (
   expect(existsSync(cluster.directory)).toBe(false)
 })
 
-test('disposal kills every process of a member that was started twice', async () => {
+test('disposing a cluster kills both processes if a member was started twice', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 1 })
   const [member] = cluster.members as [Member]
   await using first = member.process
@@ -53,7 +53,7 @@ test('a startup failure stops the cluster and reports the cause', async () => {
   expect(existsSync(cluster.directory)).toBe(false)
 })
 
-test('the error for a missing executable includes its name', async () => {
+test('the startup error names the executable that was not found', async () => {
   await expect(startCluster(etcd('no-such-etcd'))).rejects.toThrow('spawn no-such-etcd ENOENT')
 })
 
@@ -66,7 +66,7 @@ test("restart ignores the previous process's readiness message", async () => {
   await expect(member.restart()).rejects.toThrow('it ended with exit code 3')
 })
 
-test('disposal cancels a pending restart', async () => {
+test('disposing a cluster cancels a pending member restart', async () => {
   const cluster = await startCluster(scripted(SERVE), { size: 1 })
   const refused = expect(cluster.members[0]!.restart()).rejects.toThrow('infra1 is disposed')
   await cluster[Symbol.asyncDispose]()
@@ -80,6 +80,6 @@ test("writes to a child's stdin and captures its complete stderr", async () => {
   expect(child.output).toBe('got this')
 })
 
-test('a quick test cannot start a possibly stale server build', () => {
+test('builtProgram throws if the server was not rebuilt for the current test', () => {
   expect(() => builtProgram('main')).toThrow('not rebuilt for this test')
 })

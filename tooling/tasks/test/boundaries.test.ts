@@ -52,7 +52,7 @@ describe('package dependency rules', () => {
     ['on a higher layer', 'simulator'],
     ['on an app', 'server'],
     ['on a tooling package', 'tooling-processes'],
-  ])('rejects a dependency %s', async (_, other) => {
+  ])('rejects a library that depends %s', async (_, other) => {
     expect(await check('transport-x', { dependencies: [other] })).toBe(
       `@coracle/transport-x depends on @coracle/${other}: that is not in a layer below it`,
     )
@@ -74,13 +74,13 @@ describe('package dependency rules', () => {
     )
   })
 
-  test('rejects workspace dev dependencies in raft-core', async () => {
+  test('rejects a dev dependency from raft-core on another workspace package', async () => {
     expect(await check('raft-core', { devDependencies: ['storage-memory'] })).toContain(
       'it uses no other package',
     )
   })
 
-  test('rejects a tooling package that depends on a product', async () => {
+  test('rejects a tooling package that depends on a non-tooling package', async () => {
     await check('storage-x', {})
     const devDependencies = { '@coracle/storage-x': 'workspace:*' }
     await write('tooling/x/package.json', { name: '@coracle/tooling-x', devDependencies })
@@ -95,14 +95,17 @@ describe('package dependency rules', () => {
     expect(await check('x', {})).toContain('@coracle/x has no layer')
   })
 
-  test.each(['src', 'test'])('rejects an undeclared dependency in %s', async (part) => {
-    expect(await check('transport-x', { [part]: `import '@coracle/raft-core'` })).toContain(
-      'that is not among its dependencies',
-    )
-  })
+  test.each(['src', 'test'])(
+    'rejects an import of an undeclared dependency in the %s directory',
+    async (part) => {
+      expect(await check('transport-x', { [part]: `import '@coracle/raft-core'` })).toContain(
+        'that is not among its dependencies',
+      )
+    },
+  )
 
   test.each(['src', 'test'])(
-    'rejects a relative import from %s into another package',
+    'rejects a cross-package relative import in the %s directory',
     async (part) => {
       const library = { [part]: `import '../../raft-core/src/index.ts'` }
       expect(await check('transport-x', library)).toContain('that leaves the package')
@@ -143,7 +146,7 @@ describe('import rules within a package', () => {
     )
   })
 
-  test('enforces the configured directory order', async () => {
+  test('rejects imports that violate the configured dependency order of directories', async () => {
     const files = {
       'kv/a.ts': `import '../watch/b.ts'`,
       'watch/b.ts': '',

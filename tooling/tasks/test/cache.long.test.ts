@@ -69,7 +69,7 @@ test.each([
   ['apps/console/src/main.tsx', ['server#build', 'server#test']],
   ['apps/docs/reference/options.md', ['raft-core#test', 'tooling-tasks#test']],
   ['.oxlintrc.json', ['raft-core#lint']],
-])('a change to %s reruns %j', (file, tasks) => {
+])('changing the file %s reruns the tasks %j', (file, tasks) => {
   appendFileSync(join(copy, file), '\n')
   const affected = cacheKeys('--affected')
   expect(
@@ -77,7 +77,7 @@ test.each([
   ).toEqual(tasks)
 })
 
-test('a change to a test does not rerun dependent packages or builds', () => {
+test("changing a test file does not trigger builds or other packages' tests", () => {
   appendFileSync(join(copy, 'packages/storage-memory/test/conformance.test.ts'), '\n')
   const keys = cacheKeys()
   const tasks = ['storage-memory#test', 'storage-memory#build', 'cluster#test', 'server#build']

@@ -52,7 +52,7 @@ test('the architecture page lists the handler file for every message type', () =
   expect(missing).toEqual([])
 })
 
-test('the architecture page links to every server and etcd-api directory', () => {
+test('the architecture page links to every source directory in kv-server and etcd-api', () => {
   const targets = linksOf(read('apps/docs/internals/architecture.md')).map((link) =>
     join('apps/docs/internals', link),
   )
@@ -65,7 +65,7 @@ test('the architecture page links to every server and etcd-api directory', () =>
   expect(folders.filter((each) => !parts.includes(each) && !targets.includes(each))).toEqual([])
 })
 
-test('file link labels on the architecture page match their targets', () => {
+test('each source link on the architecture page uses the target path as its text', () => {
   const page = read('apps/docs/internals/architecture.md')
   const links = [...page.matchAll(/\[`([a-z\d/.-]+)`\]\(([^)]+)\)/g)]
   expect(links.length).toBeGreaterThan(40)
@@ -84,7 +84,7 @@ test('no documented command installs Coracle packages from a registry', () => {
   expect(manual.filter((page) => fromRegistry.test(read(page)))).toEqual([])
 })
 
-test('install commands cover exactly the public packages', () => {
+test('the documented install commands include every public Coracle package and no private ones', () => {
   const named = pages.flatMap((page) => findInstallLines(read(page))).flatMap(({ ours }) => ours)
   expect(new Set(named)).toEqual(new Set(publicPackages(root).keys()))
 })

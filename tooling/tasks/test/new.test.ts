@@ -17,7 +17,7 @@ const places = [
   ['app', 'demo-locks', 'apps/demo-locks', 'run('],
 ] as const
 
-test.each(places)('pnpm new %s %s creates %s', (kind, name, folder, factory) => {
+test.each(places)('"pnpm new %s %s" creates the directory %s', (kind, name, folder, factory) => {
   expect(createPackage(root, kind, name)).toBe(folder)
   const files = readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((file) => file.isFile())
@@ -36,6 +36,9 @@ test('an existing package is not overwritten', () => {
   expect(() => createPackage(root, 'storage', 'redis')).toThrow('exists already')
 })
 
-test.each(['', 'Redis', '../redis', 'redis-', '9p'])('the name %j is rejected', (name) => {
-  expect(() => createPackage(root, 'storage', name)).toThrow('lower-case words')
-})
+test.each(['', 'Redis', '../redis', 'redis-', '9p'])(
+  'rejects the invalid package name %j',
+  (name) => {
+    expect(() => createPackage(root, 'storage', name)).toThrow('lower-case words')
+  },
+)

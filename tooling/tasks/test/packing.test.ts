@@ -62,7 +62,7 @@ describe.runIf(isInstalled('pnpm'))('a vendored tarball', () => {
     expect(inProject('ls-files', '*.tgz')).toBe(`vendor/${file}`)
   })
 
-  test('does not overwrite an existing .gitignore', async () => {
+  test('is added without overwriting an existing .gitignore', async () => {
     writeFileSync(join(project, '.gitignore'), '*\n')
     await addToVendor(packedLibrary(), project)
     expect(readFileSync(join(project, '.gitignore'), 'utf8')).toBe('*\n')

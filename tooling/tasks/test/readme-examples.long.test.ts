@@ -76,7 +76,7 @@ function examplesOf(page: string): Example[] {
 }
 
 test.each([...folders])(
-  'the first %s README example runs to completion in an empty project',
+  'the first example in the README of %s runs in an empty project',
   { timeout: 2 * TIMEOUT_MS },
   async (name, folder) => {
     const page = await readFile(join(folder, 'README.md'), 'utf8')
@@ -86,7 +86,7 @@ test.each([...folders])(
   },
 )
 
-test('the root README example compiles and restarts on existing data', async () => {
+test('the root README example compiles and can run twice on the same data directory', async () => {
   const page = readPage('README.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
   const ports = await freePorts(3)
@@ -113,7 +113,7 @@ const guides = ['apps/docs/start', 'apps/docs/build']
   .filter((page) => page !== REPLICAS && page !== SERVICE)
 
 test.each(guides.flatMap(examplesOf))(
-  'example %$ in $page produces the documented output',
+  'code example number %$ (from $page) prints the documented output',
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
     const { code } = example
@@ -124,7 +124,7 @@ test.each(guides.flatMap(examplesOf))(
 )
 
 test(
-  'the replica tutorial converges on three processes and exits on SIGINT',
+  'the three replicas in the tutorial reach the same state and exit on SIGINT',
   { timeout: 2 * TIMEOUT_MS },
   async () => {
     const { code, installed } = examplesOf(REPLICAS)[0]!

@@ -129,7 +129,7 @@ test('the tutorial service recovers from a crash and an accidental deletion', LO
 })
 
 test(
-  'the production service keeps its data across a restart, a restore and quorum recovery',
+  "the production guide's example keeps its data after a restart, a backup restore and recovery from quorum loss",
   LONG,
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]

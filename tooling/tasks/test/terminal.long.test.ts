@@ -64,7 +64,7 @@ function interrupted(command: string, awaited: string): Promise<string> {
 const canTry = hasTerminals() && isInstalled('pnpm')
 
 test.runIf(canTry)(
-  'pnpm prints an install notice and waits for the script to exit on Ctrl-C',
+  'pnpm reports that it is installing dependencies, and lets a script shut down gracefully after Ctrl-C',
   async () => {
     const shown = await interrupted('pnpm slow', 'is running')
     expect(shown).toMatch(/^Installing .*\r\nis running\r\n\^C.*has stopped\r\n/s)

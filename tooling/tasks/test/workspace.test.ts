@@ -42,7 +42,7 @@ test('every TypeScript package has the standard scripts', () => {
   expect(missing).toEqual([])
 })
 
-test('every library entry point resolves to source files within the workspace', () => {
+test('every library entry point declares the source, types and default export conditions', () => {
   const wrong = libraries.flatMap(({ folder, manifest }) =>
     Object.entries(manifest.exports ?? {})
       .filter(([, target]) => Object.keys(target).join() !== '@coracle/source,types,default')
@@ -67,7 +67,7 @@ test('every library declares its licence, Node version and publishing metadata',
   }
 })
 
-test('deprecated exports are in deprecated.ts, except for members and overloads', () => {
+test('deprecated APIs are declared in deprecated.ts, unless they are properties, methods or overloads', () => {
   const member = /^(readonly )?\w+\??[:(<]/
   const isOverload = (line: string, file: string): boolean => {
     const [head] = /^export function \w+/.exec(line) ?? []
@@ -94,7 +94,7 @@ test('copies.ts is identical in etcd-protocol and raft-core', () => {
   expect(textOf('packages/etcd-protocol', file)).toBe(textOf('packages/raft-core', file))
 })
 
-test('the root dependencies used for npm git installs match the pnpm catalog', () => {
+test('dependency versions in the root package.json match the pnpm catalog', () => {
   const { catalog } = parse(readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')) as {
     catalog: Readonly<Record<string, string>>
   }

@@ -9,7 +9,7 @@ test.each([
   ['apps/kv-server', ['apps/kv-server'], ['apps/kv-server']],
   ['apps/playground', [], ['apps/playground']],
   ['tooling/tasks', [], ['packages/*', 'apps/kv-server']],
-])('builds the programs that the tests of %s can start', (folder, quick, long) => {
+])('selects the packages to build before testing %s', (folder, quick, long) => {
   expect(requiredBuilds([join(ROOT, folder, 'test/any.test.ts')])).toEqual(quick)
   expect(requiredBuilds([join(ROOT, folder, 'test/any.long.test.ts')])).toEqual(long)
 })

@@ -14,7 +14,7 @@ function runFixture(file: string, env = { CORACLE_ALL_TESTS: '' }): unknown[] {
   return [status, stdout.trimEnd().split('\n').at(-1)]
 }
 
-test('a successful run ends with its test count', () => {
+test('a successful run prints the test counts on its last line', () => {
   expect(runFixture('passes')).toEqual([0, '2 passed, 0 failed'])
 })
 
@@ -26,7 +26,7 @@ test.each([
   ['a timeout', 'endless', /^0 passed, 1 failed$/],
   ['a crashed worker', 'dies', /^0 passed, [12] failed$/],
   ['a filter that matches no file', 'no-such-file', /^0 passed, 1 failed$/],
-])('the summary and the exit code report %s', (_, file, summary) => {
+])('reports a failure in the summary and exit code for %s', (_, file, summary) => {
   expect(runFixture(file)).toEqual([1, expect.stringMatching(summary)])
 })
 
