@@ -14,16 +14,24 @@ interface Example {
   readonly page: string
   readonly code: string
   readonly installed: readonly string[]
-  /** Code blocks on the same page that the example can import. */
+  /**
+   * The source of other code blocks on the page. The example can import these blocks as modules.
+   */
   readonly modules: readonly string[]
 }
 
 const run = promisify(execFile)
 const TIMEOUT_MS = 60_000
-/** A leading file name comment marks a block as an importable module or a Vitest test. */
+/**
+ * Matches a code block that starts with a file name comment. Other examples can import such a block
+ * as a module.
+ */
 const MODULE = /^\/\/ ([\w-]+)\.mts\n/
 const VITEST = /^\/\/ \S+\.test\.mts: npx vitest run\n/
-/** Complete programs have imports, and print output or define tests. Other blocks are fragments. */
+/**
+ * Matches runnable examples: code blocks that have an import and either print output or define
+ * tests.
+ */
 const PROGRAM = /^import .*(console\.log|'node:test'|'vitest')/ms
 
 /** Runs an example in an empty project and returns its stdout. */
@@ -68,7 +76,7 @@ function examplesOf(page: string): Example[] {
 }
 
 test.each([...folders])(
-  'the first %s README example runs to completion in an empty project',
+  'the first example in the README of %s runs in an empty project',
   { timeout: 2 * TIMEOUT_MS },
   async (name, folder) => {
     const page = await readFile(join(folder, 'README.md'), 'utf8')
@@ -78,7 +86,7 @@ test.each([...folders])(
   },
 )
 
-test('the root README example compiles and restarts on existing data', async () => {
+test('the root README example compiles and can run twice on the same data directory', async () => {
   const page = readPage('README.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
   const ports = await freePorts(3)
@@ -98,14 +106,14 @@ test('the root README example compiles and restarts on existing data', async () 
 })
 
 const REPLICAS = 'apps/docs/start/replica.md'
-/** Covered by service-pages.long.test.ts. */
+/** This page is skipped here because service-pages.long.test.ts tests it. */
 const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => page !== REPLICAS && page !== SERVICE)
 
 test.each(guides.flatMap(examplesOf))(
-  'example %$ in $page produces the documented output',
+  'code example number %$ (from $page) prints the documented output',
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
     const { code } = example
@@ -116,7 +124,7 @@ test.each(guides.flatMap(examplesOf))(
 )
 
 test(
-  'the replica tutorial converges on three processes and exits on SIGINT',
+  'the three replicas in the tutorial reach the same state and exit on SIGINT',
   { timeout: 2 * TIMEOUT_MS },
   async () => {
     const { code, installed } = examplesOf(REPLICAS)[0]!

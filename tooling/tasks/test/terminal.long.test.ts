@@ -9,7 +9,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 const root = new URL('../../..', import.meta.url).pathname
 const CTRL_C = '\u0003'
 
-// Unset this inherited variable, which disables pnpm's automatic install before scripts.
+// The test needs pnpm to install dependencies automatically, so remove the inherited variable that
+// disables this feature.
 const { pnpm_config_verify_deps_before_run: _, ...env } = process.env
 
 let workspace: string
@@ -39,7 +40,8 @@ beforeEach(async () => {
 afterEach(() => rm(workspace, { recursive: true, force: true }))
 
 /**
- * Runs a command in a pseudo-terminal, sends Ctrl-C once `awaited` appears, and returns the output.
+ * Runs a command in a pseudo-terminal and returns its output. Sends Ctrl-C as soon as the output
+ * contains the `awaited` string.
  */
 function interrupted(command: string, awaited: string): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -62,7 +64,7 @@ function interrupted(command: string, awaited: string): Promise<string> {
 const canTry = hasTerminals() && isInstalled('pnpm')
 
 test.runIf(canTry)(
-  'pnpm prints an install notice and waits for the script to exit on Ctrl-C',
+  'pnpm reports that it is installing dependencies, and lets a script shut down gracefully after Ctrl-C',
   async () => {
     const shown = await interrupted('pnpm slow', 'is running')
     expect(shown).toMatch(/^Installing .*\r\nis running\r\n\^C.*has stopped\r\n/s)
