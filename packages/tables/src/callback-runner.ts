@@ -42,7 +42,8 @@ export class CallbackRunner {
       return result
     for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
     await this.#followIndexes(context)
-    // Drain again to catch unawaited code that was between two reads at the first check.
+    // Check again for unawaited operations. The first check misses code that had no read in flight
+    // at that moment.
     await context.drain()
     return result
   }
@@ -75,10 +76,7 @@ export class CallbackRunner {
     }
   }
 
-  /**
-   * Discards the callback's result by throwing if the format or an index definition is
-   * incompatible.
-   */
+  /** Throws if the stored format or an index definition is incompatible with this process. */
   #checkCatalog({ buffer, shared }: Context): void {
     const catalog = peekCatalog(buffer.attempt)
     if (catalog !== null) this.#declarations.checkUse(catalog, shared.tables)

@@ -105,7 +105,8 @@ export async function changeJobs(
 }
 
 function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDatabase {
-  // Without indexes or workers, `onError` reports only outages, which also reject the call.
+  // `onError` can be ignored. Here it would report only outages, and the caller sees those as
+  // rejected calls.
   return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
 }
 

@@ -19,9 +19,9 @@ import type {
 } from './tables/definition.ts'
 
 /**
- * Phantom type that lets the compiler infer definitions when a newer type is passed to a function
- * that is generic over a release 0.3 type. The member is protected, so `keyof` and mocks are
- * unaffected.
+ * A phantom type that carries the table definition for type inference. Generic functions written
+ * against the 0.3 types need it to accept the newer types. The member is protected, so `keyof` and
+ * mocks are unaffected.
  */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- needed for type inference
 export declare class MadeFrom<Definition> {

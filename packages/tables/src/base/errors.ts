@@ -51,7 +51,8 @@ export class TablesError extends Error {
 }
 
 /**
- * The caller cannot determine the outcome by reading, because the commit may still be in flight.
+ * Creates an `OUTCOME_UNKNOWN` error. Reading the data back does not reveal the outcome, because
+ * the commit may still be in flight.
  */
 export function unknownOutcome(cause: unknown): TablesError {
   const message =

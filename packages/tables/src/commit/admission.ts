@@ -24,8 +24,8 @@ const USABLE_SHARE = 0.75
  */
 const EVICTION_FACTOR = 2
 /**
- * Saturation must last this fraction of a call's timeout before load shedding starts, because the
- * first rounds of a burst are slow.
+ * Load shedding starts only after the overload has lasted this fraction of a call's timeout.
+ * Throughput measured at the start of a burst is misleadingly low.
  */
 const EVIDENCE_SHARE = 0.1
 
@@ -59,8 +59,8 @@ export class AdmissionControl {
   }
 
   /**
-   * Records a throughput sample. Call when a backlog remains, so that the interval contains no idle
-   * time.
+   * Records a throughput sample. Call this only while transactions are queued, so that idle time is
+   * not measured.
    */
   noteSaturated(): void {
     const now = this.#clock.now()

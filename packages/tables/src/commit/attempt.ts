@@ -21,7 +21,7 @@ export interface Scan {
 interface Count {
   /** Keys in the range that had uncommitted writes when it was counted. */
   readonly written: readonly string[]
-  /** Number of other keys in the range, according to the snapshot. */
+  /** Number of snapshot keys in the range, excluding the keys in `written`. */
   readonly others: number
 }
 
@@ -57,8 +57,8 @@ export class Attempt {
   /** The write set. Cleared unless the callback returns normally. */
   readonly writes: Map<string, string | undefined> = new Map()
   /**
-   * Wall-clock time for expiry checks. It must precede the snapshot, or a row that was renewed in
-   * time could appear expired.
+   * Wall-clock time for expiry checks. It must be read before the snapshot is taken. Otherwise a
+   * row that is renewed just after the snapshot could appear expired.
    */
   readonly date: number
   #validUntil = Infinity
@@ -122,10 +122,7 @@ export class Attempt {
     return this.#outcome?.type === 'returned' ? this.#refusal : null
   }
 
-  /**
-   * A read-only attempt that saw no uncommitted writes is serialised at its snapshot and needs no
-   * commit.
-   */
+  /** False if the attempt wrote nothing and read only committed data. */
   get needsCommit(): boolean {
     return this.writes.size > 0 || this.#earlier.size > 0
   }
@@ -155,7 +152,10 @@ export class Attempt {
     this.#invalidated ??= { type: 'postponed', until, cause }
   }
 
-  /** Whether `date` had passed when the attempt started. If not, caps `validUntil` at that time. */
+  /**
+   * Returns true if `date` had passed when the attempt started. Otherwise, records that the
+   * attempt's result becomes stale at `date`.
+   */
   hasPassed(date: number): boolean {
     if (date > this.date) this.#validUntil = Math.min(this.#validUntil, date)
     return date <= this.date

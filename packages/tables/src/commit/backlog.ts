@@ -20,8 +20,8 @@ export class Backlog {
   }
 
   /**
-   * Switches to LIFO order for the next round. Deadlines set through abort signals are unknown, so
-   * under overload FIFO could keep picking calls that are about to abort.
+   * Dequeues the newest calls first in the next round. Aborts suggest that callers are timing out,
+   * so the oldest calls are likely to be aborted too.
    */
   noteAbort(): void {
     this.#prefersNewest = true

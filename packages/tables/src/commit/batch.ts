@@ -25,7 +25,10 @@ export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
   /** Comparisons, indexed by key or by range bounds. */
   readonly conditions: Map<string, Condition> = new Map()
-  /** The deletion markers used in the comparisons. */
+  /**
+   * The deletion markers that this batch checks. A deletion marker is a key that is updated on
+   * every delete from a table or index.
+   */
   readonly markers: Set<string> = new Set()
   /** The highest modification revision among the rows read. */
   latestRead = 0
@@ -35,8 +38,8 @@ export class Batch {
   #bytes: number
 
   /**
-   * Pass `mayPut: false` when the database is full. Deletion markers are then deleted instead of
-   * updated, and are not used for validation.
+   * Pass `mayPut: false` when the storage quota is exceeded. The batch then avoids the bookkeeping
+   * puts that normally accompany deletes.
    */
   constructor(
     store: Store,

@@ -77,7 +77,8 @@ export class ChangeWatcher {
     }
     for (const { listeners } of feeds) listeners.add(listener)
     const forget = this.#readers.add(listener, keys, ranges)
-    // If a watch is ahead of the snapshot, revalidate to cover the missed events.
+    // If a watch has already delivered events newer than the snapshot, this listener missed those
+    // events. Re-read the data to check for changes.
     if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
     const release = onAbort(signal, () => listener.changed.resolve(true))
     try {

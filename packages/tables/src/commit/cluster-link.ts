@@ -14,8 +14,9 @@ import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
 import { isOutage } from '../base/errors.ts'
 
 /**
- * Fail-fast options for requests that depend on earlier reads. Retrying through an outage would
- * leave the outcome unknown, and could compare stale revisions against a restored cluster.
+ * Disables retries for requests that depend on earlier reads. A retry during an outage could leave
+ * the outcome unknown. It could also reach a cluster restored from backup, where the earlier
+ * revisions are meaningless.
  */
 export const FAIL_FAST: CallOptions = { retry: false, waitForReady: false }
 /** Options for best-effort lease revocation. The lease expires anyway. */
@@ -85,8 +86,8 @@ export class ClusterLink {
   }
 
   /**
-   * Tracks an embedded member's quorum wait like a request. Resolves to true if its peers
-   * responded.
+   * Tracks an embedded member's wait for a quorum, so that outages are detected. Resolves to true
+   * if the other members responded.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
     if (this.#inFlight++ === 0) this.#checkSilence()
@@ -125,7 +126,7 @@ export class ClusterLink {
 
   #checkSilence(): void {
     this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
-      // An embedded member's quorum wait can outlive the database.
+      // The database may be closed while an embedded member is still waiting for a quorum.
       if (this.#deps.closed.aborted) return
       this.#silentMs += CHECK_MS
       if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)

@@ -38,7 +38,8 @@ export class Committer {
     } catch (error) {
       const alone = members.length === 1 ? members[0]?.attempt : null
       if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
-      // The result may depend on the snapshot alone, so retry with a linearizable snapshot.
+      // A local snapshot may be stale, and a delete-only commit does not always validate its reads.
+      // Return, so that the transaction is retried on a linearizable snapshot.
       if (alone.snapshot.isLocal) return
       await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
     }

@@ -11,8 +11,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * Each conflict adds 1 to the pressure, and each commit subtracts RELIEF. The lock is requested at
- * this threshold.
+ * The contention score at which the lock is requested. Each conflict adds 1 to the score, and each
+ * successful commit subtracts RELIEF.
  */
 const MAX_PRESSURE = 2
 const RELIEF = 0.25
@@ -25,7 +25,7 @@ const COMMITS_PER_HOLD = 4
 const MAX_LOCK_MS = 1_000
 /** Lease TTL in seconds. Limits how long a crashed process stays in the queue. */
 const TTL = 3
-/** How long to bypass the lock after holding it without seeing contention. */
+/** How long to skip locking if there was no contention the last time the lock was held. */
 const BYPASS_MS = 250
 
 interface LockHold {

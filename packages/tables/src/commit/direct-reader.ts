@@ -44,7 +44,10 @@ export class DirectReader {
     return this.#spent >= BUDGET
   }
 
-  /** Returns the member's revision if it is at least `atLeast` or is known to be current. */
+  /**
+   * Returns the embedded member's revision, provided that the member is up to date or has reached
+   * the given revision. Otherwise returns null.
+   */
   findRevision(atLeast: number): number | null {
     const member = findLocalMember(this.#etcd)
     const revision = member?.revision ?? null

@@ -15,9 +15,9 @@ export function onlyDeletes({ writes }: Attempt): boolean {
 }
 
 /**
- * Like `Session.commit`, but cannot recover the outcome if the response is lost. Compares one of
- * the deleted keys instead of the session key, so that a request duplicated by a proxy applies only
- * once.
+ * Commits a delete-only transaction. Unlike `Session.commit`, this cannot determine the outcome if
+ * the response is lost. The commit checks the revision of a deleted key, so a duplicated request is
+ * applied only once.
  */
 export async function commitDeletions(
   store: Store,
@@ -33,7 +33,7 @@ export async function commitDeletions(
   const witness = [...writes.keys()]
     .map((key) => snapshot.peek(key))
     .find((stored) => stored?.value !== undefined)
-  // The deletes are all no-ops, so the transaction is serialised at its snapshot.
+  // None of the keys exist in the snapshot, so there is nothing to commit.
   if (witness === undefined) return true
   const txn = {
     compare: [{ key: witness.key, modRevision: witness.modRevision }, ...batch.conditions.values()],
@@ -57,8 +57,8 @@ export async function commitDeletions(
 }
 
 /**
- * Recreates missing deletion markers. Commits that depend on a missing marker fail, because rows
- * may have been deleted while the database was full.
+ * Recreates missing deletion markers (the keys used to detect deletes within a range). Markers are
+ * removed while the database is full, and a commit that checks a missing marker fails.
  */
 export async function restoreMarkers({ link }: Store, { markers }: Batch): Promise<void> {
   for (const key of markers)

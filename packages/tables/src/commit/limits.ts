@@ -48,8 +48,8 @@ export class Limits {
   }
 
   /**
-   * Refreshes stale limits. Only the initial fetch must be awaited, so that rows are not rejected
-   * against the wrong limits.
+   * Refreshes the limits if they are stale. Returns a promise only for the first fetch, because
+   * size checks must wait until the server's limits are known.
    */
   keepFresh(): Promise<void> | null {
     const fetching = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
@@ -75,8 +75,8 @@ export class Limits {
   }
 
   /**
-   * Keeps the current limits on failure. The error can be ignored, because the commit will hit it
-   * too.
+   * Fetches the server's limits. Errors are ignored and the current limits are kept, because the
+   * next commit will report the same error.
    */
   async #fetch(): Promise<void> {
     const { etcd, closed } = this.#deps

@@ -16,8 +16,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * Polling interval for published reservations, and the delay that lets other processes notice a new
- * reservation.
+ * How often to poll other processes' reservations (advisory locks on key ranges). Also how long to
+ * wait after publishing a reservation.
  */
 const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
@@ -67,7 +67,8 @@ export class Reservations {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
     const publication = this.#own.get(call)?.publication
-    // Published reservations are ordered globally by revision, so skip the local queue.
+    // A reservation stored in the cluster is ordered by its revision, so the in-process queue does
+    // not apply.
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))

@@ -28,16 +28,21 @@ export interface Host {
 }
 
 /**
- * A round waits for callbacks only while they keep reading. The wait is counted in timer ticks, so
- * that event-loop lag does not make every callback look slow. A tick lasts at least one round trip.
+ * Minimum interval of the timer that limits how long a commit round waits for callbacks. The
+ * interval is also at least one round trip. Counting ticks instead of elapsed time keeps event-loop
+ * lag from making callbacks look slow.
  */
 const MIN_TICK_MS = 5
-/** Bounds on the wait, in ticks. The more calls are ready to commit, the shorter the wait. */
+/**
+ * Minimum and maximum number of timer ticks to wait for callbacks. The wait is shorter when more
+ * transactions are ready to commit.
+ */
 const MIN_TICKS = 4
 const MAX_TICKS = 24
 /**
- * Time budget for re-running callbacks that conflict within the batch, as a multiple of the first
- * pass. With a fixed budget, a hot row would waste most of each round on discarded first runs.
+ * Time limit for re-running conflicting callbacks, as a multiple of the time their first runs took.
+ * With a fixed limit, most of the time would go to discarded first runs when many transactions
+ * write one row.
  */
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
@@ -82,8 +87,8 @@ export class Round {
   }
 
   /**
-   * Builds the batch. Each call is settled, batched or returned to the scheduler, at the latest
-   * when its callback finishes.
+   * Runs the calls and builds the commit batch. Calls that do not join the batch are either settled
+   * or returned to the scheduler.
    */
   async gather(calls: readonly Call[]): Promise<void> {
     const { clock } = this.#store
@@ -170,8 +175,8 @@ export class Round {
   }
 
   /**
-   * Validates a read-only attempt, because its local snapshot may be stale and no commit will check
-   * it.
+   * Checks a read-only transaction's reads against a linearizable snapshot. The local snapshot may
+   * have been stale, and there is no commit to detect that.
    */
   async #confirm(call: Call, attempt: Attempt): Promise<void> {
     try {
@@ -235,9 +240,9 @@ export class Round {
     stopTicking()
     const hasSlowCallbacks = this.#running.size > 0
     this.#running.clear()
-    // Pin the validation snapshot now. A slow callback may be awaiting an independent transaction
-    // that modifies its read set. If validation saw that commit, the retry would run that
-    // transaction again.
+    // Take the validation snapshot now. A slow callback may be awaiting a separate transaction that
+    // changes rows the callback read. A later snapshot would show a conflict, and retrying the
+    // callback would run that transaction twice.
     if (hasSlowCallbacks && this.snapshot.isLocal)
       await Promise.allSettled([this.#takeConfirmation().open()])
   }

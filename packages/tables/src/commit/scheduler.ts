@@ -51,7 +51,10 @@ export class Scheduler implements Host {
    * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
    */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
-  /** The snapshot shared by queries that arrive before the member starts catching up. */
+  /**
+   * The pending snapshot for concurrent queries. Resolves once the embedded member has caught up
+   * with the leader.
+   */
   #catchingUp: Promise<Snapshot> | null = null
 
   constructor(store: Store) {
@@ -264,8 +267,9 @@ export class Scheduler implements Host {
   }
 
   /**
-   * A round can use a local snapshot, because the commit validates its reads. Retries use a
-   * linearizable snapshot, as do rounds during an outage, when a commit's outcome would be unknown.
+   * Whether the transactions may read from a possibly stale local snapshot. That is safe because
+   * the commit validates all reads. Returns false for retries, and during an outage, when a
+   * commit's outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { directReader, link } = this.#store

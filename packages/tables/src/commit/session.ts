@@ -14,13 +14,13 @@ import { FAIL_FAST, CLEAN_UP } from './cluster-link.ts'
 import type { Store } from './store.ts'
 
 /**
- * Session TTL in seconds. A session accepts commits for the first half, leaving the second half for
- * outcome recovery.
+ * Session lease TTL in seconds. Commits are sent only during the first half of the TTL, which
+ * leaves time to look up the outcome if a response is lost.
  */
 const SESSION_TTL = 600
 /**
- * Idempotency records share a lease, up to these age and count limits. The server deletes them
- * together on expiry.
+ * How long one lease is reused for idempotency records, and for how many records. The server
+ * deletes the records when the lease expires.
  */
 const RESULT_LEASE_SECONDS = 60
 const RESULTS_PER_LEASE = 1_000
@@ -117,8 +117,8 @@ export class Session {
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
     const { link, clock } = this.#store
     const { key, lease, modRevision } = own
-    // A full database would reject the fencing write. None is needed, because the server already
-    // responded.
+    // If the commit failed with a quota error, only read the session key. The commit is no longer
+    // in flight, so it needs no fencing write, and a full database would reject the write anyway.
     const wasFull = isFull(failure)
     const get = { get: key }
     const fence = {

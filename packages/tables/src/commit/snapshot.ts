@@ -24,8 +24,8 @@ interface Request extends Deferred<void> {
 /** The first request also reads the catalog, the reservations and the contention lock queue. */
 const OWN_GETS = 3
 /**
- * Longer keys skip the fast path, so that the size check is the same for embedded and remote
- * members.
+ * Maximum key length for synchronous reads. Longer keys use the asynchronous path, which enforces
+ * the key size limit.
  */
 const SHORT_KEY = 2_000
 const LOADED = Promise.resolve()
@@ -144,8 +144,8 @@ export class Snapshot {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // Stay within etcd's default limit, because the responding member may not have the higher
-    // cached limit.
+    // Stay within etcd's default limit, because the request may reach a member with a lower limit
+    // than the cached value.
     const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
     let request = this.#unsent.at(-1)
     if (

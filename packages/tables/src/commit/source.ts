@@ -15,8 +15,8 @@ export interface SnapshotOptions {
   /** Reads from a single member, and may miss recent commits by other processes. */
   readonly isLocal?: boolean
   /**
-   * A revision confirmed as current after the call began. A member that has reached it needs no
-   * quorum check.
+   * A revision that includes every write completed before the call. A member at this revision can
+   * serve linearizable reads without contacting a quorum.
    */
   readonly latest?: number
   /** Also loads the reservations and the contention lock queue. */

@@ -65,7 +65,10 @@ export class WriteBuffer {
       .some((key) => others.some((isHit) => isHit(key, parent.#own.get(key))))
   }
 
-  /** Adds a read predicate. A matching write to the parent makes the nested buffer stale. */
+  /**
+   * Registers a conflict check. The nested transaction becomes stale if its parent makes a write
+   * that matches the predicate.
+   */
   dependOn(isHit: Dependency): void {
     this.#nesting?.others.push(isHit)
     this.#nesting?.parent.dependOn(isHit)

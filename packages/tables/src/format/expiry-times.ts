@@ -1,8 +1,8 @@
 /**
- * Detects expiry times in the wrong unit. Affected rows never expire, because deletion is
- * irreversible.
+ * Detects expiry times that appear to use the wrong unit, such as seconds. Such rows are kept,
+ * because deleting them by mistake would be irreversible.
  *
- * The rules apply to the parsed time, so they also catch `new Date(seconds).toISOString()`.
+ * The checks use the parsed time, so they also catch `new Date(seconds).toISOString()`.
  */
 import { encodeParts, narrow, prefixRange, type Range, tupleRange } from './keys.ts'
 
@@ -16,14 +16,15 @@ export interface ExpiryRules {
 }
 
 /**
- * The earliest plausible time, in 1979. It exceeds any timestamp in seconds up to the year 9999.
+ * The earliest plausible timestamp in milliseconds (a date in 1979). Timestamps mistakenly given in
+ * seconds are smaller than this.
  */
 const EARLIEST = 3e11
 /** Values that look like timestamps in seconds, from 2001 onwards. */
 const SECONDS: Period = [1e9, EARLIEST]
 /**
- * Also covers values that look like durations. 0, 1 and negative values always mean "already
- * expired".
+ * Values that look like durations or like timestamps in seconds. Excludes 0, 1 and negative values,
+ * which mean "already expired".
  */
 const SECONDS_OR_DURATIONS: Period = [2, EARLIEST]
 /**

@@ -80,8 +80,8 @@ function decodePart(text: string): string | number {
 }
 
 /**
- * Encodes a decimal with a letter prefix for its number of integer digits: `a7`, `b42.5`. Each
- * leading `z` adds 25.
+ * Encodes a number with a leading letter that gives its integer digit count (`a` = 1, `b` = 2), as
+ * in `a7` and `b42.5`. Each leading `z` adds 25 to the count.
  */
 function encodeMagnitude(number: number): string {
   if (Number.isSafeInteger(number)) {
