@@ -1,4 +1,4 @@
-/** Each callback must run in the `AsyncLocalStorage` context of the call that received it. */
+/** Each callback must run in its caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

@@ -8,7 +8,8 @@ const schema = typed<{ user?: string; token?: string; until?: number | string | 
 const indexes = { byUser: { on: ['user'] }, byToken: { on: ['token'], unique: true } } as const
 const TABLES = { sessions: table({ schema, indexes, expiresAt: 'until' }) }
 /**
- * Omits `expiresAt`, so the process reads the expiry field from the catalog and runs no sweeper.
+ * Omits `expiresAt`, so the process reads the expiry field from the catalog and does not delete
+ * expired rows in the background.
  */
 const EARLIER = { sessions: table({ schema, indexes }) }
 

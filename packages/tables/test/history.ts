@@ -27,7 +27,10 @@ const MODEL: Model<Rows, readonly Step[], Output> = {
 }
 
 export interface Process extends AsyncDisposable {
-  /** Runs and records a transaction. `pause` implements its pause steps. */
+  /**
+   * Runs a transaction and adds it to the history. Calls `pause` wherever the steps specify a
+   * delay.
+   */
   run(steps: readonly Step[], pause?: () => Promise<void>): Promise<void>
 }
 

@@ -13,7 +13,7 @@ const tables = {
 }
 const LOCAL = { consistency: 'local' } as const
 
-/** Overriding a client method disables direct reads. */
+/** Overriding a client method forces reads to use RPCs instead of the in-process fast path. */
 const byRequests = (client: EtcdClient): EtcdClient => ({
   ...client,
   txn: (txn, options) => client.txn(txn, options),

@@ -19,7 +19,7 @@ export const TABLES: {
   readonly rows: TableDefinition<{ key: number; row: number; input: number; indexes: {} }>
   readonly jobs: QueueDefinition<number>
 } = { rows: table<number, number>(), jobs: queue<number>() }
-/** Five orders fit into a commit, and a round takes about 45 ms. */
+/** With these settings, one commit holds five orders and takes about 45 ms, including its reads. */
 export const SMALL = { delayMs: 10, limits: { maxTxnOps: 16 }, timeoutMs: 1_000 }
 export const CAPACITY: number = 5 / 0.045
 
@@ -37,8 +37,8 @@ export function order(
 }
 
 /**
- * Applies load at ten times capacity. Returns the outcomes for two seconds after a two-second
- * warm-up.
+ * Applies ten times more load than the database can handle. Warms up for two seconds, then returns
+ * the outcomes of the next two seconds.
  */
 export async function overload(
   { clock }: Bench,

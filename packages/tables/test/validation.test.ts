@@ -68,7 +68,8 @@ async function race(
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  // Ensure the deletion marker exists, even if deletes fail to write it.
+  // Make sure that the key used to detect deletes exists, even when the test stops deletes from
+  // writing that key.
   await b.run([list(0), put(23, 100)])
   hook.before = async () => {
     await using _ = isFull ? await pretendFull(cluster.client) : null

@@ -9,7 +9,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-/** Measures requests and pairs read per job, with one hanging job per worker. */
+/** Measures the cost per job in requests and keys read, while each worker has one stuck job. */
 async function measure(workers: number, group: string | undefined): Promise<number> {
   const { open, clock } = await startBench()
   const producer = open(TABLES)
@@ -73,7 +73,7 @@ test.each([
     const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
     db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
   }
-  // Workers join the idle queue only after seeing another worker's claim.
+  // A worker registers as idle only after it has seen another worker running a job.
   await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
   for (const db of [producer, first, ...others]) {
     work(db, db === first ? stop.signal : undefined)

@@ -60,7 +60,7 @@ interface QueueSummary {
   readonly dead: number
 }
 
-/** Keyspace summaries by table, index, queue or queue list name. */
+/** The first key and key count of each keyspace, by keyspace name. */
 type Spaces = ReadonlyMap<string, { readonly firstKey: string; readonly count: number }>
 
 const MAX_SPACES = 500
@@ -131,7 +131,10 @@ export function findUnknown({ features, indexes }: Catalog): string | null {
   return `the catalog uses "${unknown}", which only a later release can maintain`
 }
 
-/** Enumerates and counts keyspaces with a skip scan. */
+/**
+ * Lists the keyspaces and their key counts. Reads the first key of each keyspace, then skips to the
+ * next keyspace.
+ */
 async function fetchSpaces(
   reader: Reader,
   whole: ByteRange,

@@ -1,6 +1,6 @@
 /**
- * Lists a queue's jobs by state. Running and waiting jobs share a keyspace, and are distinguished
- * by their claims.
+ * Lists a queue's jobs by state. Running and waiting jobs share a key prefix. A job is running if a
+ * worker has claimed it.
  */
 import type { Pair } from '@coracle/etcd-client'
 import { toKeyText, toText } from '../format/bytes.ts'
@@ -23,7 +23,8 @@ export interface FoundJob {
 
 const MAX_CLAIMS = 10_000
 /**
- * Maximum unclaimed jobs to skip when listing running jobs, which cluster at the head of the queue.
+ * Stop looking for running jobs after skipping this many waiting jobs. Running jobs are normally at
+ * the head of the queue.
  */
 const MAX_PASSED_JOBS = 1_000
 const MAX_GROUPS = 100
@@ -41,8 +42,8 @@ export async function fetchJobs(
 }
 
 /**
- * Derives job counts from key counts. The counts are not read atomically, so claims may outnumber
- * jobs.
+ * Computes the number of jobs in each state from key counts. The counts are read separately, so
+ * they may be slightly inconsistent.
  */
 export function countByState(
   jobs: number,

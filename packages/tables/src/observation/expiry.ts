@@ -1,4 +1,7 @@
-/** The expiry lag metric. It is computed from stored data, so it also reveals a stalled sweeper. */
+/**
+ * Measures how far the deletion of expired rows is lagging. The metric is computed from stored
+ * data, so it stays accurate if background deletion stalls.
+ */
 import type { Family } from '@coracle/etcd-protocol/metrics'
 import type { Store } from '../commit/store.ts'
 import { toKeyText } from '../format/bytes.ts'
@@ -31,7 +34,7 @@ async function fetchLagMs(
   table: string,
 ): Promise<number> {
   const space = layout.space(formatIndexName({ table, name: EXPIRY }))
-  // Exclude sentinels such as 0, which would appear as decades of lag.
+  // Ignore special expiry times such as 0 ("expire now"), which would show up as decades of lag.
   const [realTimes] = listDueRanges(space, { date: reader.date, strict })
   const { key } = await reader.peek(realTimes)
   if (key === undefined) return 0

@@ -1,17 +1,18 @@
 /**
- * Finds due ungrouped jobs and abandoned jobs without scanning every running job.
+ * Finds runnable ungrouped jobs, including jobs whose worker crashed.
  *
- * Running jobs stay at the head of the queue, so the scan starts after `front`, a cursor to the
- * last claimed job. If jobs behind the cursor outnumber claims, some are unclaimed because they
- * committed late or their worker crashed.
+ * Running jobs stay at the head of the queue. To skip them, the scan starts after the most recently
+ * claimed job (the `front` cursor). A job before the cursor can still be unclaimed if it committed
+ * late or its worker crashed. The scan detects that case by comparing the number of jobs before the
+ * cursor with the number of claims.
  */
 import { narrow, prefixRange, type Range, successor } from '../format/keys.ts'
 import { skipPast } from '../tables/listing.ts'
 import type { Candidate, JobScan } from './job-scan.ts'
 
 /**
- * Search backwards from the cursor for up to this many missed jobs. For more, scan from the head so
- * the oldest run first.
+ * If at most this many jobs before the cursor are unclaimed, search backwards from the cursor.
+ * Otherwise scan from the head of the queue, so that the oldest jobs run first.
  */
 const MAX_STRAGGLERS = 16
 
@@ -34,7 +35,8 @@ export async function searchFromFront(scan: JobScan): Promise<void> {
 }
 
 /**
- * Scans from the head without relying on counts, which also finds this worker's untracked claims.
+ * Scans the queue from the beginning. Also finds jobs that this worker has claimed but is not
+ * running.
  */
 export async function sweep(scan: JobScan): Promise<void> {
   const all = { limit: Infinity, reverse: false }
@@ -88,10 +90,12 @@ async function* readJobs(
     for (const each of page) {
       const claim = attempt.snapshot.peek(layout.claim(each.job.id))
       const isOwn = claim?.value === scan.worker && !scan.isRunning(each.job.id)
-      // Derive the claim count from the key version. Claiming rewrites the key (or moves a grouped
-      // job), and recording an outcome deletes it.
+      // The key's version shows how many times the job was claimed without a recorded outcome.
+      // Every claim writes the key, and recording an outcome deletes it. For an ungrouped job, the
+      // first write is the enqueue.
       const claims = each.stored.version - (each.job.group === undefined ? 1 : 0)
-      // Ignore claims that were copied without their lease, because they would never expire.
+      // Ignore a claim that has no lease (for example, after the keys were copied), because it
+      // would never expire.
       if (claim?.hasLease && !isOwn) yield null
       else yield { ...each, isOwn, isSuspect: claims > (isOwn ? 1 : 0) }
     }

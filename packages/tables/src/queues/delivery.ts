@@ -39,8 +39,8 @@ export interface DeliveryDeps<Tables> extends RetryPolicy {
 }
 
 /**
- * Distinguishes a worker shutdown, which does not consume an attempt, from a lost claim, which
- * does.
+ * Describes why a job was interrupted. Losing ownership of the job counts as a failed attempt, but
+ * a worker shutdown does not.
  */
 export interface Interruption {
   readonly signal: AbortSignal
@@ -64,7 +64,8 @@ export async function deliver<Tables>(
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
     return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
-  // Do not count attempts interrupted by shutdown, so that deployments cannot dead-letter jobs.
+  // An attempt interrupted by shutdown does not count. Otherwise repeated deployments could use up
+  // a job's attempts.
   const giveBack = (): Promise<boolean> =>
     unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()

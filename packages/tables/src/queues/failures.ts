@@ -86,8 +86,8 @@ function formatCauses(error: unknown): string {
 }
 
 /**
- * Also unwraps AggregateError, which has an empty message when connecting to a multi-address host
- * fails.
+ * Returns the underlying error. Also unwraps AggregateError, because Node.js throws it with an
+ * empty message when it cannot connect to any of a host's addresses.
  */
 function findCause(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0]

@@ -1,9 +1,10 @@
 /**
  * Round-robin scheduling of job groups.
  *
- * Adding or finishing a job sets its group's ready flag with a blind write. Workers cycle through
- * the flags. If a group has no runnable job, a worker clears its flag and sets a wake-up timer
- * (`alarm`) for any delayed job. Workers therefore never scan saturated or idle groups.
+ * Each group has a ready flag, which is set whenever a job is added or finishes. Workers visit only
+ * flagged groups, so they skip groups that are idle or at their concurrency limit. If a group has
+ * no runnable job, the worker clears the flag. If the group has a delayed job, the worker also
+ * stores a wake-up timer (`alarm`).
  */
 import type { Operation, Txn } from '@coracle/etcd-client'
 import type { Stored } from '../commit/snapshot.ts'
@@ -19,7 +20,7 @@ interface Group {
 
 export class GroupScheduler {
   readonly #concurrency: number
-  /** Round-robin cursor: the last flag key served. */
+  /** The ready-flag key of the most recently served group. The next scan starts after this key. */
   #latest = ''
 
   constructor(concurrencyPerGroup: number) {
@@ -69,7 +70,8 @@ export class GroupScheduler {
 function serve(scan: JobScan, { name, flag, next }: Group): void {
   const { layout, revision } = scan
   const due = next.filter(({ dueAt }) => scan.isDue(dueAt))
-  // Enforce the group limit by requiring that no other job in the group started since the count.
+  // To enforce the group's concurrency limit, fail the claim if another job in the group started
+  // after the running jobs were counted.
   const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
   for (const each of due) scan.offer({ ...each, isSuspect: false, condition })
   if (due.length > 0) return

@@ -12,14 +12,14 @@ import { encodeKey } from '../format/keys.ts'
  * worker may be down or unable to run the due jobs.
  */
 const POLL_MS = 1_000
-/** How long a worker stays first before yielding to the next worker. */
+/** How long an idle worker stays at the head of the queue before the next worker takes over. */
 const ROTATION_MS = 1_000
 
 export class IdleWorkerQueue {
   readonly #store: Store
   readonly #space: string
   readonly #lease: Lease
-  /** This worker's queue key. Non-null whenever the key might exist. */
+  /** This worker's key in the idle queue, or null if the key is known not to exist. */
   #position: string | null = null
   #hasJoined = false
   #firstSince: number | null = null
@@ -64,8 +64,8 @@ export class IdleWorkerQueue {
   }
 
   /**
-   * Waits for the queue to advance and returns the number of workers ahead, or null on timeout.
-   * Watches two predecessors, so that it notices becoming second.
+   * Waits for the queue to advance. Returns the number of workers still ahead, or null on timeout.
+   * Watches the two workers directly ahead, to detect when this worker moves into second place.
    */
   async #awaitMove(position: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
@@ -77,7 +77,8 @@ export class IdleWorkerQueue {
     )
     const furthest = pairs.at(-1)
     if (furthest === undefined) return 0
-    // Remove orphaned entries that were copied without a lease or created by a delayed request.
+    // Remove stale queue entries: entries without a lease, and duplicates left by this worker's
+    // delayed requests.
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })

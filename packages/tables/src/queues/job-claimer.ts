@@ -27,12 +27,13 @@ export interface JobClaimerDeps {
 }
 
 /**
- * Interval between full scans of claims and running jobs. Without them, an orphaned claim could
- * hide a job.
+ * Interval between full queue scans. Incremental scans compare job and claim counts, so a leftover
+ * claim can make them miss a job.
  */
 const SWEEP_MS = 60_000
 /**
- * How long to use full scans after a request fails, because the request may still create a claim.
+ * How long to keep doing full queue scans after a request fails. The failed request may still be
+ * applied, leaving a job claimed but not running.
  */
 const FULL_SCAN_WINDOW_MS = 3_000
 
@@ -62,8 +63,8 @@ export class JobClaimer {
   async scan(wanted: Wanted): Promise<JobScan> {
     for (;;) {
       try {
-        // Copy the running set, because a job that finishes mid-scan may still be claimed in the
-        // snapshot.
+        // Copy the ids of the running jobs. A job that finishes during the scan may still appear in
+        // the snapshot, and must not be started again.
         return await this.#scan({ ...wanted, running: new Set(wanted.running) })
       } catch (error) {
         if (error instanceof BinaryKeyError) await this.#moveUnreadable(error.stored, error)
@@ -87,8 +88,8 @@ export class JobClaimer {
     const front = wanted.findLast(({ isFront }) => isFront)
     const claims = wanted.map((each) => this.#planClaim(each, each === front))
     const success = claims.map(({ operation }) => operation)
-    // Claiming a grouped job deletes its old key, so update the deletion marker for range
-    // validation.
+    // Claiming a grouped job deletes its old key. Record the deletion, so that concurrent
+    // transactions that listed the queue detect a conflict.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
     const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
@@ -109,7 +110,8 @@ export class JobClaimer {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
     await this.#rescanOnError(this.#store.link.txn({ compare, success: [{ delete: key }] }))
-    // Mark the group as ready, in case an external tool deleted the job without doing so.
+    // Make workers check the group again. If an external tool deleted the job, the group's ready
+    // flag was not set.
     if (job.group !== undefined)
       await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }

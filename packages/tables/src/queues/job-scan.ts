@@ -21,7 +21,7 @@ export interface DatedJob extends Omit<StoredJob, 'isSuspect'> {
 export interface Candidate extends DatedJob, StoredJob {
   /** Whether this worker already claimed the job but never received the response. */
   readonly isOwn?: boolean
-  /** Whether claiming the job advances the `front` cursor. */
+  /** Whether to advance the queue's scan cursor (`front`) when this job is claimed. */
   readonly isFront?: boolean
   /** An additional precondition for the claim. */
   readonly condition?: Condition
@@ -40,7 +40,7 @@ export class MalformedEntryError extends Error {
 /** Use only half of `maxTxnOps`, because nested `txn` operations count towards the same limit. */
 const SHARE_OF_OPERATIONS = 0.5
 const MAX_JOBS = 64
-/** Maximum number of job-key-sized strings in a claim, for estimating request size. */
+/** Upper bound on the number of keys sent to claim one job. Used to estimate the request size. */
 const KEYS_PER_CLAIM = 10
 
 export class JobScan {
@@ -53,7 +53,10 @@ export class JobScan {
   readonly revision: number
   /** The next job's due time, in milliseconds since the Unix epoch. */
   nextAt: number = Infinity
-  /** Number of running jobs across all workers, or 0 if the scan filled up before counting them. */
+  /**
+   * Number of running jobs across all workers. Remains 0 if the scan found enough jobs and stopped
+   * early.
+   */
   claims = 0
   /** The worker id stored in claims. */
   readonly worker: string
@@ -93,8 +96,8 @@ export class JobScan {
   }
 
   /**
-   * Whether the job can be claimed together with `others`, ignoring capacity. At most one suspected
-   * poison job is allowed.
+   * Whether the job may be claimed in the same request as `others`. A request may include at most
+   * one job that is suspected of crashing its worker. Does not check capacity.
    */
   accepts({ job, isSuspect }: Candidate, others: readonly Candidate[] = []): boolean {
     const before = [...this.found, ...others]

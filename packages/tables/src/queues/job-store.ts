@@ -49,7 +49,8 @@ export class JobStore {
   reschedule(claimed: StoredJob, job: Job, delayMs: number): Promise<void> {
     const { layout } = this
     const dueAt = Math.ceil(this.#store.clock.date() + delayMs)
-    // The key must change, or workers would treat the attempt as a crash.
+    // The rescheduled job needs a new key. Workers treat an unclaimed job whose key was overwritten
+    // as having crashed its worker.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (buffer) => {

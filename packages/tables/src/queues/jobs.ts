@@ -43,7 +43,8 @@ const PENDING = '!pending '
 const RUNNING = '!running '
 const PLAIN = '"'
 /**
- * Sorts before any longer tuple with the same prefix, because key components never start with `!`.
+ * Separator between a deduplication key and a job id. It cannot collide with a composite key,
+ * because key components never start with `!`.
  */
 const SIBLING = ' !'
 
@@ -123,25 +124,25 @@ export class QueueLayout {
     return this.dead + encodeKey(id)
   }
 
-  /** Returns the key of the primary pointer from a deduplication key to its waiting job. */
+  /** Returns the storage key of the entry that maps a deduplication key to its waiting job. */
   holder(key: Key): string {
     return this.#keys + encodeKey(key)
   }
 
   /**
-   * Returns the key of a secondary pointer, for a running job or an extra waiting job with the same
-   * deduplication key.
+   * Returns the storage key of an additional deduplication entry. Used for a running job, or when
+   * several waiting jobs share a deduplication key.
    */
   sibling(key: Key, id: string): string {
     return this.holder(key) + SIBLING + encodeKey(id)
   }
 
-  /** Returns the range of all job pointers for a deduplication key. */
+  /** Returns the key range of all entries that map this deduplication key to a job. */
   pointers(key: Key): Range {
     return { from: this.holder(key), to: prefixRange(this.holder(key) + SIBLING).to }
   }
 
-  /** Converts a job's storage key to the relative form stored in pointers. */
+  /** Converts a job's storage key to the relative key that is stored in its deduplication entry. */
   toPointer(key: string): string {
     return key.slice(this.jobs.length)
   }

@@ -1,12 +1,15 @@
 /**
- * Isolates poison jobs. A process crash interrupts all running jobs without identifying the cause,
- * and retrying them together would exhaust everyone's attempts. Each process therefore retries one
- * suspect job at a time.
+ * Isolates jobs that may crash the process (poison jobs). After a crash, any of the interrupted
+ * jobs could be the cause. Each process retries these jobs one at a time, so that healthy jobs do
+ * not use up their attempts.
  */
 import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
-/** Maximum time that a suspect job blocks other suspect jobs. */
+/**
+ * Jobs interrupted by a crash are retried one at a time. After this long, the next job may start
+ * even if the current job is still running.
+ */
 const MAX_HOLD_MS = 60_000
 
 export class PoisonJobGate {
@@ -17,7 +20,7 @@ export class PoisonJobGate {
     this.#store = store
   }
 
-  /** Null if a suspect job may start now. Otherwise resolves when the gate is released. */
+  /** Resolves when the next suspected poison job may start. Null if there is no need to wait. */
   get ended(): Promise<void> | null {
     return this.#ended
   }

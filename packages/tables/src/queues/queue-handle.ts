@@ -22,7 +22,10 @@ import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
 /** Space reserved for the error details that are added to a failed job. */
 const SPARE_BYTES = 8_192
-/** Maximum occurrences of a job's key and group in one request, used to reserve space. */
+/**
+ * Upper bound on how many times one request repeats a job's deduplication key and group name. Used
+ * in the job size check.
+ */
 const NAMES_PER_REQUEST = 10
 
 interface Contents {
@@ -154,7 +157,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const place = this.#layout.findPlace(key)
     if (before.attempts === 0 || place === null) return before.id
     const job = { ...before, attempts: 0 }
-    // Move the job to a new key, because workers interpret an in-place update as a crashed attempt.
+    // Move the job to a new key. If the key were overwritten in place, workers would assume that
+    // the job had crashed its worker.
     const moved = this.#layout.job({ ...job, dueAt: place.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
@@ -166,7 +170,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const outcomes = await Promise.all(
       pointers.map(async ([stored, pointer]) => {
         const outcome = await this.#cancelAt(buffer, layout.jobs + pointer)
-        // Clean up dangling pointers, which release 0.4 workers leave after finishing a job.
+        // Delete the deduplication entry if its job no longer exists. Workers running release 0.4
+        // leave such entries behind.
         if (outcome === 'missing' && buffer.recall(stored) === pointer)
           this.#context.write(stored, undefined)
         return outcome
@@ -182,8 +187,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const job = parseJob(key, text)
     // A grouped job keeps its concurrency slot even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
-    // Skip the claim lookup for unattempted jobs. Claiming modifies the job, which already causes a
-    // conflict.
+    // A job with no attempts cannot be running, so skip the lookup. If a worker claims the job
+    // concurrently, this transaction conflicts and is retried.
     if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
       const holder = layout.holder(job.key)

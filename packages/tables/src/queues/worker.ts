@@ -45,7 +45,10 @@ interface WorkerSession {
   readonly handlers: Tasks
   readonly claimer: JobClaimer
   readonly idleQueue: IdleWorkerQueue
-  /** Whether other workers were detected. A lone worker skips the idle queue to save writes. */
+  /**
+   * Whether other workers serve this queue. If not, this worker saves writes by not registering as
+   * idle.
+   */
   hasOtherWorkers: boolean
 }
 
@@ -66,7 +69,10 @@ export class Worker<Tables> {
   /** Lease cleanup tasks. Each waits for its lease's handlers to finish. */
   readonly #sessions = new Tasks()
   readonly #stop = new AbortController()
-  /** The last reported blocking condition, used to suppress duplicates. Reset when a job starts. */
+  /**
+   * The condition that the worker last reported waiting for, kept to avoid duplicate reports. Reset
+   * when a job starts.
+   */
   #awaited: string | null = null
   /** Wakes the worker loop. */
   #wake = (): void => {}
@@ -131,7 +137,8 @@ export class Worker<Tables> {
     try {
       while (!session.scope.signal.aborted) await this.#step(session)
     } catch (error) {
-      // Abort as a shutdown, so that running jobs are not charged an attempt.
+      // Treat the error as a shutdown, so that the interruption does not count towards the running
+      // jobs' `maxAttempts`.
       this.#stop.abort(error)
       throw error
     } finally {
@@ -197,7 +204,7 @@ export class Worker<Tables> {
     ])
   }
 
-  /** Claims and starts jobs. Returns false if other workers won every race. */
+  /** Claims and starts jobs. Returns false if other workers claimed all of the jobs first. */
   async #take(scan: JobScan, session: WorkerSession): Promise<boolean> {
     const hasSuspect = scan.found.some(({ isSuspect }) => isSuspect)
     // Another worker in this process started a suspected poison job during the scan.
@@ -226,12 +233,12 @@ export class Worker<Tables> {
     this.#running.add(id)
     try {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
-      // Release the claim in case the job was deleted externally. An orphaned claim would skew the
-      // claim count.
+      // Release the claim, in case an external tool deleted the job. A leftover claim would be
+      // counted as a running job.
       if (!isStored && !signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
-      // If releasing also fails, the next scan rediscovers the claim.
+      // If the claim cannot be released either, the next queue scan picks the job up again.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
       if (!signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } finally {

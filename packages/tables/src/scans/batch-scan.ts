@@ -35,7 +35,7 @@ export interface ScanSpec {
 interface Progress {
   readonly position: Position
   readonly visited: number
-  /** The keys for `VisitedRows.remember`. */
+  /** Keys of visited rows that were not recorded in the database and must be tracked in memory. */
   readonly unmarked: readonly string[]
 }
 
@@ -110,7 +110,8 @@ export class BatchScan {
       from = position
       total += visited
     }
-    // Only report cleanup errors, because rejecting would make the caller repeat a completed scan.
+    // Report cleanup errors instead of throwing. The scan has completed, and an exception might
+    // make the caller run it again.
     await this.#clearMarkers().catch((error: unknown) =>
       this.#bulk.store.report(
         'each completed, but its markers remain until its name is used again',
@@ -157,8 +158,8 @@ export class BatchScan {
       return { next: page.next, visited: await this.#visit(context, tables, page.rows) }
     })) as { next: string | undefined; visited: string[] }
     const { name, once } = this.#spec.options
-    // Require an explicit `once`: defaulting to false could repeat a migration, and true could skip
-    // other work.
+    // `once` has no safe default. False could run a migration twice, and true could skip a
+    // recurring task.
     if (name !== undefined && once === undefined && !onlyDeletes(buffer.attempt))
       throw new TypeError(
         `the scan ${name} writes data, so it needs once: true if it must never run again, or once: false`,

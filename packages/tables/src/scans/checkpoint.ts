@@ -12,8 +12,8 @@ export interface Position {
   readonly cursor: string | undefined
   readonly isDone: boolean
   /**
-   * The checkpoint value last read or written. It lags behind the cursor while the database is
-   * full.
+   * The checkpoint as last read from or written to the database. It can be out of date, because
+   * checkpoints cannot be saved while the database is full.
    */
   readonly stored?: string | undefined
 }
@@ -26,7 +26,7 @@ interface CheckpointOptions {
   /** The table or index name, followed by the prefix. */
   readonly over: readonly unknown[]
   readonly bounds: ScanBounds
-  /** Undefined for a scan that only deletes. */
+  /** The scan's `once` option. May be undefined if the scan only deletes rows. */
   readonly once: boolean | undefined
 }
 
@@ -37,8 +37,8 @@ export class Checkpoint {
    */
   readonly lock: string
   /**
-   * Key prefix for visited-row markers. It is unambiguous because encoded names contain no
-   * separator.
+   * Prefix of the keys that record visited rows. Prefixes of different scans never overlap, because
+   * separators in scan names are escaped.
    */
   readonly markers: string
   readonly #store: Store
@@ -57,7 +57,7 @@ export class Checkpoint {
     this.#once = once
   }
 
-  /** Deletes the markers, unless a scan is in progress. */
+  /** Deletes the records of visited rows, unless a scan is in progress. */
   async clearMarkers(signal: AbortSignal): Promise<void> {
     const { link, clock } = this.#store
     const key = this.#key
@@ -117,9 +117,9 @@ export class Checkpoint {
   }
 
   /**
-   * Checks whether a scan can resume with different bounds. Bounds may move forward, as time-based
-   * bounds do. Delete-only scans may also use an earlier `to`, which skips no requested rows. Other
-   * changes are rejected.
+   * Checks that a resumed scan's bounds are compatible with its checkpoint. Bounds may increase,
+   * for example when they are computed from the current time. A delete-only scan may also lower
+   * `to`. Other changes are rejected.
    */
   #checkBounds(stored: ScanBounds, isDone: boolean): void {
     const given = this.#bounds

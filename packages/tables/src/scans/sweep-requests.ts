@@ -1,9 +1,11 @@
 /**
  * Builds the requests that delete expired rows.
  *
- * Each row gets a nested `txn` with its own comparisons, so a renewed row does not fail the others,
- * and requests are idempotent and can run concurrently. Servers apply `maxTxnOps` per nesting path,
- * so nesting can also atomically delete rows with too many index entries for a flat transaction.
+ * Each row is deleted by its own conditional nested `txn`. If a row is renewed concurrently, the
+ * other rows are still deleted. The requests are idempotent and can run in parallel.
+ *
+ * Sibling nested transactions do not share the `maxTxnOps` limit. Nesting therefore also allows a
+ * row with many index entries to be deleted atomically.
  */
 import type { Condition, Operation, Txn } from '@coracle/etcd-client'
 import type { Attempt, Found } from '../commit/attempt.ts'
@@ -83,8 +85,8 @@ export class SweepRequest {
   }
 
   /**
-   * A full database rejects puts, so with `mayPut: false` the deletion markers are deleted instead
-   * of updated.
+   * Builds the `txn`. Pass `mayPut: false` to use only deletes, because a full database rejects
+   * puts.
    */
   toTxn({ mayPut }: { readonly mayPut: boolean }): Txn {
     const markers = Array.from(this.#markers, (key) =>
@@ -110,7 +112,7 @@ function toDeletion(
   })
   const width = deletes.length > MAX_FLAT_OPERATIONS ? Math.ceil(Math.sqrt(deletes.length)) : 0
   const success = width === 0 ? deletes : toGroups(deletes, width)
-  // The innermost level is a conditional delete.
+  // Add one operation for the conditional delete in the innermost `txn`.
   const operations = Math.max(compare.length, success.length) + width + 1
   const size = measureDeletion(store, keys[0] as string, [...keys.slice(1), ...compared])
   return { keys, txn: { compare, success }, operations, bytes: size.maxRequestBytes }

@@ -83,7 +83,7 @@ export class Sweeper {
     }
   }
 
-  /** Sweeps for as long as the lock is held, or once without a lock. */
+  /** Keeps deleting expired rows while the lock is held. Makes a single pass if `held` is null. */
   async #serve(held: AbortSignal | null, signal: AbortSignal): Promise<void> {
     using scope = new Scope(signal, held ?? undefined)
     while (!scope.signal.aborted) {
@@ -142,7 +142,10 @@ export class Sweeper {
     return requests
   }
 
-  /** Respects the contention lock, so that a long sweep does not starve transactions. */
+  /**
+   * Sends the delete requests. Queues for the lock that transactions use under contention, so that
+   * a long cleanup does not starve transactions.
+   */
   async #sendAll(
     { snapshot }: Attempt,
     requests: SweepRequest[],

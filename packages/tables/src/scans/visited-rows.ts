@@ -8,7 +8,10 @@
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 
 export class VisitedRows {
-  /** Key prefix for markers, or null for an unnamed scan. */
+  /**
+   * Prefix of the keys that record visited rows. Null for an unnamed scan, which tracks rows in
+   * memory.
+   */
   readonly #prefix: string | null
   /** Encoded keys of visited rows that are tracked only in memory. */
   readonly #unmarked = new Set<string>()
@@ -18,8 +21,8 @@ export class VisitedRows {
   }
 
   /**
-   * Returns the keys already visited. Markers need no read validation, because they change only
-   * with the checkpoint.
+   * Returns the subset of `keys` that was already visited. These reads need no conflict check,
+   * because recording a visit also updates the checkpoint, and the commit checks the checkpoint.
    */
   async filter({ attempt }: WriteBuffer, keys: readonly string[]): Promise<string[]> {
     const prefix = this.#prefix
@@ -31,8 +34,8 @@ export class VisitedRows {
   }
 
   /**
-   * Persists markers if possible. Otherwise returns the keys, to be passed to `remember` after the
-   * commit.
+   * Records the rows as visited in the database, if possible. Otherwise returns their keys, and the
+   * caller must pass the keys to `remember` after the commit.
    */
   mark(buffer: WriteBuffer, keys: string[], { mayPut }: { readonly mayPut: boolean }): string[] {
     if (this.#prefix === null || !mayPut) return keys

@@ -12,7 +12,10 @@ const RECOVERY = 1.1
 
 export class AdaptiveBatchSize {
   readonly #store: Store
-  /** The size and its ceiling are fractional, so that they can grow gradually from 1. */
+  /**
+   * The batch size and its upper limit are not rounded, so that a small growth factor still has an
+   * effect at size 1.
+   */
   #rows = 1
   #ceiling = Infinity
   #quickestMs = Infinity

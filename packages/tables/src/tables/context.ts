@@ -54,7 +54,7 @@ interface Shared {
   /** Whether to check unique constraints at the end of each nested transaction. */
   readonly checksNestedUnique: boolean
   nestedCalls: number
-  /** Resolves when the most recent nested call's time slice starts. */
+  /** Resolves when the most recently scheduled nested call may start. */
   slice: Promise<void> | null
 }
 
@@ -129,9 +129,9 @@ export class Context {
   }
 
   /**
-   * Whether a call can nest implicitly in this context. A transaction inside a query runs
-   * independently, as do subsequent reads, which must see its writes. A linearizable read cannot
-   * nest in a local read.
+   * Whether a call without a `within` option should join this transaction or query. A transaction
+   * never joins a query. Once a query has started a transaction, later reads do not join either,
+   * because they must see the transaction's writes. A linearizable read never joins a local read.
    */
   maybeAdopt(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
@@ -166,8 +166,8 @@ export class Context {
   }
 
   /**
-   * Detects outer reads that a shared task queue runs inside a savepoint, where they could see
-   * writes that are later rolled back.
+   * Detects a read by the outer transaction that runs in a nested transaction's async context, for
+   * example through a shared task queue. Such a read could see writes that are later rolled back.
    */
   checkReader(reader: Context): void {
     for (let each: Context | null = reader; each !== null && each !== this; each = each.#parent)
@@ -190,8 +190,8 @@ export class Context {
   /** Returns the context that should receive a write. Throws if writing is not allowed. */
   findWriter(): Context {
     const { current } = this
-    // A shared task queue may run an outer write inside a savepoint, where a rollback would lose
-    // it.
+    // A shared task queue may run the outer transaction's write in a nested transaction's async
+    // context. The write would be lost if the nested transaction rolled back.
     if (current !== this) this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
     if (current.kind === 'transaction' && current.isRunning) return current
     const message =
@@ -231,7 +231,8 @@ export class Context {
    */
   async #exitWhenIdle(frame: Frame<Context>): Promise<void> {
     await this.#awaitPending()
-    // An invalidated attempt is retried in full, so its late nested calls must never commit.
+    // The whole callback will be retried. Keep this context active until the call ends, so that
+    // leftover nested calls cannot commit on their own.
     if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callEnded
     frame.body = null
   }

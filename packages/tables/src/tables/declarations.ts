@@ -110,8 +110,8 @@ export class Declarations {
   }
 
   /**
-   * Postpones an attempt whose puts would bypass a declared index. Returns true if it was
-   * postponed.
+   * If the transaction writes to a table whose declared index is missing or being rebuilt,
+   * schedules a later retry and returns true.
    */
   maybePostponePuts(buffer: WriteBuffer, catalog: Catalog): boolean {
     for (const [name, declared] of this.#indexes) {
@@ -126,8 +126,8 @@ export class Declarations {
   }
 
   /**
-   * Returns the index if it is ready. Otherwise throws, and postpones the attempt if it should wait
-   * for the index.
+   * Returns the index, or throws if it is not ready. If the call should wait for the index instead
+   * of failing, also schedules a retry.
    */
   require(attempt: Attempt, catalog: Catalog, name: string): StoredIndex {
     const stored = findIndex(catalog, name)
@@ -223,8 +223,8 @@ export class Declarations {
   }
 
   /**
-   * Whether all indexes are still ready. Assumes so during an outage, which is safe because every
-   * call rechecks.
+   * Checks that all indexes are still ready. Returns true during an outage, which is safe because
+   * every call checks the indexes again.
    */
   async #confirm(): Promise<boolean> {
     if (this.#indexes.size === 0) return true

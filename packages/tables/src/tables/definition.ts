@@ -128,7 +128,10 @@ export interface Page<Types extends TableTypes = TableTypes> {
   readonly next: string | undefined
 }
 
-/** Type-checks a prefix and bounds. A string prefix does not consume a key component. */
+/**
+ * Type-checks a prefix and bounds against the key type. With a string prefix, the bounds apply to
+ * the first key component.
+ */
 type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Prefix> = CheckValues<
   Fixed,
   Parts
@@ -195,7 +198,8 @@ type IndexOn<Types extends TableTypes, Fields> = {
    * key. `from` and `to` apply to the next field.
    */
   list<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
-    // The check is on `this`, because putting it on an optional parameter breaks union inference.
+    // Type-check the values through the `this` parameter. Checking the optional parameter directly
+    // would break inference for union types.
     this: CheckValues<Given, Fields>,
     values?: Given,
     options?: ListOptions<Bound, Entry<Types>> & CheckBound<Bound, Given, Fields>,

@@ -1,7 +1,7 @@
 /**
- * Finds stored rows with an invalid expiry time. This is separate from the expiry index backfill,
- * because release 0.4 marked indexes ready without this check, and valid rows must keep expiring
- * while it runs.
+ * Finds stored rows with an invalid expiry time. The check is not part of the expiry index
+ * backfill, for two reasons. Indexes built by release 0.4 were never checked, and valid rows must
+ * keep expiring during the check.
  */
 import { formatError, isFull, isTransient, TablesError } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
@@ -40,7 +40,7 @@ export async function checkStoredExpiries(
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof InvalidExpiryError) throw error
-    // A corrupt row, or a marker that cannot be written, must not prevent a service from starting.
+    // Do not fail startup because a row is corrupt or the check's result cannot be saved.
     if (!isTransient(error) && !isFull(error))
       store.report(`the expiry times of ${index.table} will be checked again at startup`, error)
   }
@@ -59,8 +59,8 @@ async function checkRows(store: Store, index: DeclaredIndex, read: Read): Promis
 }
 
 /**
- * Whether a table scan is needed. Implausible times are visible in the index, but unparsable values
- * are not indexed and require a one-time scan.
+ * Whether the table must be scanned for invalid expiry times. Out-of-range times can be found
+ * through the index. Unparsable times are not indexed, so each table is scanned once to find them.
  */
 async function needsScan(attempt: Attempt, index: DeclaredIndex): Promise<boolean> {
   const { store, date } = attempt

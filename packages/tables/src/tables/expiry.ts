@@ -50,8 +50,8 @@ export function describeSuspiciousTime(table: string): string {
 }
 
 /**
- * Deletes expired rows that would violate a unique index. Checks the transaction's own index
- * updates by default.
+ * Deletes expired rows whose unique index values are being reused. By default, considers the rows
+ * written by this transaction.
  */
 export async function evictDuplicates(
   buffer: WriteBuffer,

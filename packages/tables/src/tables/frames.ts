@@ -22,8 +22,8 @@ export class Frames<Value> {
 
   run<Result>(frame: Frame<Value>, action: () => Result): Result {
     let outer = this.#chains.getStore()
-    // Skip finished frames, or a sequence of calls that schedule each other would grow the chain
-    // without bound.
+    // Unlink callbacks that have finished. Otherwise the chain would grow indefinitely when each
+    // call schedules the next call.
     while (outer?.frame.body === null) outer = outer.outer
     return this.#chains.run({ frame, outer }, action)
   }

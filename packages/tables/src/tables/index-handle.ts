@@ -116,7 +116,7 @@ export class IndexHandle {
       const view = await this.#open(buffer)
       const selection = this.#select(view, parts, options)
       const { range } = planListing(selection.whole, options, selection)
-      // A count does not load its rows, so conservatively depend on every write to the table.
+      // A count does not load the rows, so treat any write to the table as a conflict.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
       return await buffer.attempt.count(range, view.own)

@@ -30,8 +30,8 @@ export function findOwnEntries(
 }
 
 /**
- * Returns a temporary key for a duplicate in a unique index, as during a swap. It sorts after the
- * existing entry.
+ * Returns a temporary index key for a row that duplicates a unique value, for example while two
+ * rows swap values. The key sorts after the existing entry.
  */
 export function toDuplicateKey(entry: string, key: Key): string {
   return entry + SEPARATOR + encodeKey(key)

@@ -88,8 +88,8 @@ type PathType<Value, Path, Field> = unknown extends Value
 type Item<Value> = Value extends readonly unknown[] ? FlatArray<Value, 3> : Value
 
 /**
- * Uses an indexed access so that the check passes in generic code, where the condition cannot be
- * resolved.
+ * Evaluates to `unknown` if the check passes. Written as an indexed access type, because the
+ * compiler cannot resolve a plain conditional type in generic code.
  */
 export type Check<Verdict, Expected> = (true extends Verdict
   ? { type: unknown }

@@ -55,8 +55,8 @@ export async function listIndexUpdates(
       updates.push({ key, from: left.delete(to) ? to : undefined, to })
     for (const from of left) updates.push({ key, from, to: undefined })
   })
-  // Check unchanged entries too, so that a put repairs a row that an external tool wrote without
-  // its entry.
+  // Also check index entries that this write does not change. An entry may be missing if an
+  // external tool wrote the row, and the put then recreates the entry.
   const isKept = ({ from, to }: IndexUpdate): boolean =>
     index.ready && to !== undefined && from === to
   await attempt.load(updates.filter(isKept).map(({ to }) => to as string))
@@ -68,7 +68,9 @@ export async function listIndexUpdates(
   })
 }
 
-/** Makes a nested transaction depend on all rows with an index entry that matches `isSeen`. */
+/**
+ * Makes a nested transaction conflict with writes to any row whose index entry matches `isSeen`.
+ */
 export function dependOnEntries(
   buffer: WriteBuffer,
   index: StoredIndex,

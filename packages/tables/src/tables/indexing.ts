@@ -159,8 +159,8 @@ function isSame({ on, unique }: DeclaredIndex, other: DeclaredIndex): boolean {
 }
 
 /**
- * Treats a malformed key as a row, so that it fails the backfill instead of index registration,
- * which all calls wait for.
+ * Whether the table is empty. A malformed key counts as a row, so the error surfaces later, during
+ * the backfill. Failing here would block all calls.
  */
 async function isEmpty(buffer: WriteBuffer, table: string): Promise<boolean> {
   const rows = prefixRange(buffer.store.layout.space(table))

@@ -89,8 +89,9 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
 }
 
 /**
- * Detects a bound of the wrong type, such as a string `to`, which matches all numbers. Keys sort by
- * type, so checking the first and last result is enough.
+ * Detects a bound of the wrong type. For example, all numbers sort before strings, so a string
+ * upper bound excludes no numeric keys. Checking the first and last results is enough, because keys
+ * sort by type.
  */
 function checkBoundType(
   { store, name, space }: Selection<never, never>,
@@ -110,8 +111,8 @@ export function skipPast(range: Range, key: string, reverse: boolean): Range {
 }
 
 /**
- * Decodes a cursor. It may be outside the bounds, because time-based bounds can shift between
- * pages.
+ * Decodes a pagination cursor. The cursor may lie outside `from` and `to`, because bounds computed
+ * from the current time change between pages.
  */
 function locateCursor({ name, space, whole }: Selection<never, never>, cursor: string): string {
   checkType('cursor', cursor, 'string')

@@ -23,9 +23,9 @@ const CALLS_PER_SLICE = 64
 const reruns = new WeakMap<Context, Promise<unknown>>()
 
 /**
- * Runs a top-level callback. Unique constraints are deferred to the end, so nested transactions can
- * swap values. On a violation, re-runs the callback with immediate checks so that the offending
- * nested transaction rejects.
+ * Runs a top-level callback. Unique constraints are checked only at the end, so that nested
+ * transactions can swap values. If that check fails, the callback is re-run with a check after each
+ * nested transaction, so that the error is thrown where it was caused.
  */
 export async function runOutermost(attempt: Attempt, kind: Kind, run: Run): Promise<unknown> {
   const context = new Context(kind, attempt)
@@ -51,8 +51,8 @@ export function runNested(
     const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, stop)
     try {
       const slice = findSlice(parent)
-      // Start implicitly nested calls synchronously, because callers may rely on an immediate write
-      // without awaiting it.
+      // Delay only calls that pass `within`. Other nested calls must start synchronously, because
+      // existing code may rely on their writes without awaiting them.
       if (slice !== null && isExplicit) await slice
       let result = await once()
       if (slice !== null) await slice

@@ -11,7 +11,8 @@ import { isEach } from '../format/fields.ts'
 import { findOldEntries, parseRowKey } from './entries.ts'
 
 /**
- * Rows below both thresholds can always be deleted and skip the check, unless an index uses `each`.
+ * Skip the check for small rows with few indexes, which can always be deleted. Multi-valued indexes
+ * are always checked.
  */
 const FEW_INDEXES = 6
 const SHORT_ROW_SHARE = 0.01

@@ -211,7 +211,10 @@ export class TableHandle implements TableReader, TableWriter {
     return prefix.length === 0 ? prefixRange(space) : tupleRange(space + encodeParts(prefix))
   }
 
-  /** Returns the row as last seen by this transaction, or null if it is unread or corrupt. */
+  /**
+   * Returns the row as this transaction last read or wrote it. Returns null if the row has not been
+   * accessed or is corrupt.
+   */
   #recall(stored: string): unknown {
     try {
       return JSON.parse(this.#context.current.buffer.recall(stored) ?? 'null')

@@ -19,7 +19,10 @@ import { SchemaCheck } from './schema-check.ts'
 /** Limits on the input buffered before a write. */
 const MAX_WAITING_ROWS = 5_000
 const MAX_WAITING_BYTES = 4 << 20
-/** Lines to parse before yielding, so that an in-memory source cannot starve an embedded member. */
+/**
+ * Number of lines to parse before yielding to the event loop. Without yielding, importing from
+ * memory would block a server embedded in this process.
+ */
 const LINES_PER_TURN = 500
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {

@@ -13,8 +13,8 @@ const ESCAPE = /\\./g
 /** Matches JSON string and number tokens. Escapes must be removed first. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
 /**
- * Maximum significant digits that other programs print for a double. JavaScript prints the shortest
- * form.
+ * The maximum number of significant digits needed to print a double. Other programs may print all
+ * 17, whereas JavaScript prints as few as possible.
  */
 const DOUBLE_DIGITS = 17
 /**

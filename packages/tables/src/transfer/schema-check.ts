@@ -8,7 +8,10 @@ const MAX_WARNINGS = 100
 export class SchemaCheck {
   readonly #store: Store
   readonly #table: string
-  /** Without `convert`, lines are in the export format, whose values are already the schema's output. */
+  /**
+   * Whether the input is in the `exportRows` format. Exported rows have already been transformed by
+   * the schema.
+   */
   readonly #isExport: boolean
   readonly #warnings = new Set<string>()
 
@@ -18,7 +21,10 @@ export class SchemaCheck {
     this.#isExport = isExport
   }
 
-  /** Throws a TypeError in strict mode. Otherwise warns once per field and import. */
+  /**
+   * Checks whether the schema dropped or changed an imported field. If so, throws a TypeError in
+   * strict mode, and otherwise warns once per field.
+   */
   compare(input: unknown, output: unknown, path: string = this.#table): void {
     if (input === output || input === undefined) return
     if (output === undefined) {
@@ -43,8 +49,8 @@ export class SchemaCheck {
   }
 
   /**
-   * Deduplicates warnings per import. `store.warn` would retain them indefinitely and suppress them
-   * in later imports.
+   * Throws in strict mode, and otherwise warns once per import. Avoids `store.warn`, which would
+   * also suppress the warning in later imports.
    */
   #rejectOrWarn(message: string): void {
     if (this.#store.strict) throw new TypeError(message)
