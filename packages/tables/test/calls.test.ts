@@ -68,7 +68,7 @@ test.for(['its own', 'another'])(
   },
 )
 
-test('a reservation blocks other processes only from writing the reserved rows', async () => {
+test('a slow transaction blocks other processes from writing only the rows it has reserved', async () => {
   const [db, rival] = [server.open(TABLES), server.open(TABLES)]
   const countReservations = async () =>
     (await server.etcd.range({ prefix: 'db/.reservations/' })).count
@@ -103,7 +103,7 @@ test.for([
   ['has no lease', '[{"from":"db/","to":"db0"}]', false],
   ['is not valid JSON', 'odd', true],
   ['lists no ranges', '[null]', true],
-] as const)('ignores a reservation that %s', async ([, text, isLeased]) => {
+] as const)('ignores an advisory row lock that %s', async ([, text, isLeased]) => {
   await using lease = await server.etcd.lease(600)
   await server.etcd.put('db/.reservations/odd', text, isLeased ? { lease } : {})
   const db = server.open(TABLES)
@@ -111,7 +111,7 @@ test.for([
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('a stale contention lock delays a commit only briefly', async () => {
+test('a stale advisory lock delays a commit only briefly', async () => {
   await server.etcd.put('db/.locks/turn/dead', '')
   const db = server.open(TABLES)
   await increment(db, 'a')
@@ -146,7 +146,7 @@ test('writes nothing if a call times out or aborts before its commit', async () 
   expect(await read(db, 'a')).toBeUndefined()
 })
 
-test('reports OUTCOME_UNKNOWN if the response and session are both lost, then recovers', async () => {
+test('reports OUTCOME_UNKNOWN if the commit response is lost and the session key is deleted', async () => {
   let isFirst = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -211,7 +211,7 @@ test('close drains calls and handlers, and requeues an interrupted job', async (
   expect([await server.etcd.leases.list(), server.reported]).toEqual([[], []])
 })
 
-test('runs a job even if the claim response is lost', async () => {
+test("runs a job even if the response to the worker's claim request is lost", async () => {
   let isLost = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -226,7 +226,7 @@ test('runs a job even if the claim response is lost', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('dead-letters a job that exhausted its attempts by crashing workers', async () => {
+test('moves a job to the dead-letter queue after it repeatedly crashes workers', async () => {
   await server.etcd.put('db/jobs/#a0 poison', '{"id":"poison","payload":"x","attempts":2}')
   const db = server.open(TABLES)
   const handler = vi.fn()
@@ -243,7 +243,7 @@ test.for([
   ['#a0 odd', 'no JSON'],
   ['#a0 odd', '{"payload":"no id"}'],
   ['#0 no time', '{"id":"odd","payload":"x","attempts":0}'],
-])('dead-letters the malformed entry %s = %s and keeps working', async ([key, text]) => {
+])('moves a malformed job to the dead-letter queue (key: %s, value: %s)', async ([key, text]) => {
   await server.etcd.put(`db/jobs/${key}`, text!)
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('sound'))
@@ -260,7 +260,7 @@ test.for([
 test.for<[string, unknown]>([
   ['has no prototype', Object.create(null)],
   ['has no message', Object.assign(new Error('gone'), { message: undefined })],
-])('fails a job normally if the thrown value %s', async ([, error]) => {
+])('records a job failure even if the thrown value %s', async ([, error]) => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('odd'))
   const working = db.work('jobs', () => Promise.reject(error), { maxAttempts: 1 })
@@ -269,7 +269,7 @@ test.for<[string, unknown]>([
   expect(server.reported.map(({ cause }) => cause === error)).toEqual([true])
 })
 
-test('rejects a job that is too large to store with error details', async () => {
+test('rejects a job whose size leaves no space for error details', async () => {
   const add = server.open(TABLES).transaction(({ jobs }) => jobs.add('x'.repeat(1_571_000)))
   await expect(add).rejects.toMatchObject({ code: 'TOO_LARGE' })
 })

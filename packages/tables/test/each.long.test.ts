@@ -129,7 +129,7 @@ test('shrinks batches for slow callbacks and under write contention', async () =
   ).toBe(100)
 })
 
-test('a scan can delete from a full database, but rejects if once: true cannot be recorded', async () => {
+test('each() can delete rows when the database is full, but fails with once: true', async () => {
   const bench = await startBench()
   await fill(bench, 'b', 20)
   const db = await fill(bench, 'a', 200)

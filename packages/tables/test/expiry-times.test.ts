@@ -24,12 +24,15 @@ test.each([
     0,
     'TypeError',
   ]),
-])('a put with expiry %s: %s with %i warnings, and %s in strict mode', async (exp, ...expected) => {
-  const bench = await startBench()
-  const put = (strict: boolean) =>
-    toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
-  expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
-})
+])(
+  'validates expiry time %s on put (default mode: %s, warnings: %i, strict mode: %s)',
+  async (exp, ...expected) => {
+    const bench = await startBench()
+    const put = (strict: boolean) =>
+      toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
+    expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
+  },
+)
 
 test('strict mode accepts small timestamps when a fake clock starts at 0', async () => {
   const db = (await startBench()).open(TABLES, { strict: true })
@@ -44,7 +47,7 @@ test.each(
     { isReady, exp: 3_600, strict: true },
   ]),
 )(
-  'a stored row with an invalid expiry time fails ready() and is not deleted: %j',
+  'ready() rejects and keeps the row if a stored expiry time is invalid (%j)',
   async ({ isReady, exp, strict }) => {
     const bench = await startBench()
     if (isReady) {

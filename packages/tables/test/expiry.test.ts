@@ -25,7 +25,7 @@ async function openWithoutSweeper(bench: Bench) {
   return bench.open(EARLIER)
 }
 
-test('hides expired rows from reads but counts them until they are deleted', async () => {
+test('hides expired rows from reads, but includes them in count() until they are deleted', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => {
@@ -62,7 +62,7 @@ test("reusing an expired row's unique value deletes the row and its index entrie
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-test('an expired duplicate does not block a unique index backfill', async () => {
+test('builds a unique index even if an expired row has a duplicate value', async () => {
   const bench = await startBench()
   await bench.open({ sessions: table({ schema }) }).transaction(({ sessions }) => {
     for (const key of 'abc') sessions.put(key, { token: 't', until: key === 'b' ? null : -1 })

@@ -74,7 +74,7 @@ test('rejects an invalid within option without writing', async () => {
 })
 
 test.for(['put', 'add', 'get', 'read'] as const)(
-  "rejects %s on the outer transaction from inside a savepoint's async context",
+  'rejects use of the outer transaction inside a nested transaction (operation: %s)',
   async (verb) => {
     const db = server.open(TABLES)
     const call = db.transaction(async (tx) => {
@@ -118,7 +118,7 @@ test('a nested finish() requires the within option and rolls back with its paren
   await Promise.all([db.close(), working])
 })
 
-test('prevents write skew between nested transactions that count an index', async () => {
+test('prevents write skew between nested transactions that call count() on an index', async () => {
   const db = server.open(TABLES)
   const names = ['ada', 'bob']
   const remove =
@@ -148,7 +148,7 @@ test('does not report a lock acquired inside a transaction as lost', async () =>
   expect(await db.read(readAll)).toEqual({ a: 2 })
 })
 
-test("an independent write to the outer transaction's read set commits once on an embedded member", async () => {
+test('an independent inner transaction commits only once when it changes a row the outer transaction read', async () => {
   const db = server.open(TABLES)
   const logIn = () =>
     db.transaction(async ({ counts }) => {
@@ -160,7 +160,7 @@ test("an independent write to the outer transaction's read set commits once on a
 })
 
 test.for(['sequential', 'concurrent'])(
-  'many %s nested calls yield to the event loop',
+  'yields to the event loop during many nested calls (%s)',
   async (how) => {
     const db = server.open(TABLES)
     let [calls, most] = [0, 0]

@@ -12,7 +12,7 @@ async function grant(): Promise<Pick<Grant, 'held'>> {
   return { held: { key: 'lock', createRevision: revision } }
 }
 
-test('commits a fenced transaction only while the lock is held', async () => {
+test('commits a transaction guarded by a lock only while the lock is held', async () => {
   const db = server.open(tables)
   const { held } = await coordination(server.etcd).lock('report', async (lock) => {
     await db.transaction(({ rows }) => rows.put('a', 1), { held: lock.held })
@@ -25,7 +25,7 @@ test('commits a fenced transaction only while the lock is held', async () => {
 })
 
 test.for(['lost', 'reacquired'])(
-  'fails only the fenced transaction if its lock is %s during the callback',
+  'a transaction fails without affecting other transactions if its lock is %s',
   async (how) => {
     const db = server.open(tables)
     const { held } = await grant()
@@ -45,7 +45,7 @@ test.for(['lost', 'reacquired'])(
   },
 )
 
-test("a nested transaction's lock also fences the parent's commit", async () => {
+test("the parent transaction does not commit if a nested transaction's lock is lost", async () => {
   const db = server.open(tables)
   const options = await grant()
   const call = db.transaction(async () => {

@@ -53,7 +53,7 @@ test('strips unknown fields that do not match the stored row', async () => {
   })
 })
 
-test('a blind put strips unknown fields, even if another transaction in the batch read the row', async () => {
+test('a put strips unknown fields unless the same transaction read the row', async () => {
   const db = server.open({ orders: table({ schema: Order }), other: table() })
   await server.etcd.put('db/orders/a', JSON.stringify(newOrder(0)))
   await Promise.all([

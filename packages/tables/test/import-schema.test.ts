@@ -21,7 +21,7 @@ test.each([
   [{ lines: [{ part: 1, note: '' }] }, 'drops the imported field rows.lines.note'],
   [{ price: 500 }, 'changes the imported value of rows.price'],
 ])(
-  'importing %j fails in strict mode, and otherwise warns once per import',
+  'an import that the schema would alter throws in strict mode and warns otherwise (row: %j)',
   async (value, text) => {
     const { open, reported } = await startBench()
     const [db, strict] = [open(TABLES), open(TABLES, { strict: true })]
@@ -33,7 +33,7 @@ test.each([
   },
 )
 
-test('an import applies schema transforms with convert, and skips them for a schemaless table', async () => {
+test('an import applies schema transforms if convert is set, and stores rows unchanged if there is no schema', async () => {
   const { open } = await startBench()
   const db = open(TABLES, { strict: true })
   await db.importRows('rows', toLines({ price: 5 }), {

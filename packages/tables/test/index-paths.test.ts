@@ -14,7 +14,7 @@ test.each([
   [{ path: ['a', 'b'] }, { a: [{ b: 1 }] }, 'each: true'],
   [{ path: ['a'], each: true }, { a: [{ b: 1 }] }, 'ends at an object'],
 ])(
-  'index path %j with row %j throws in strict mode and warns otherwise',
+  'a mismatched index path throws in strict mode and warns otherwise (path: %j, row: %j)',
   async (field, row, text) => {
     const { open, reported } = await startBench()
     const put = (strict: boolean) =>

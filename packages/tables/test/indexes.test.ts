@@ -76,15 +76,18 @@ test('with a prefix, treats a scalar bound as the next key component and an arra
 test.for([
   [{ prefix: undefined }, 2, 'has undefined as its prefix'],
   [{ prefix: ['a'], to: ['b'] }, 1, 'does not begin with its prefix'],
-] as const)('list accepts %o but warns once', async ([options, length, warning]) => {
-  const db = server.open({ events: table<null, [string, number]>() })
-  await db.transaction(({ events }) =>
-    ['a', 'b'].forEach((tenant) => events.put([tenant, 1], null)),
-  )
-  for (const _ of [1, 2])
-    expect(await db.read(({ events }) => events.list(options))).toHaveLength(length)
-  expect(server.reported).toMatchObject([{ message: expect.stringContaining(warning) }])
-})
+] as const)(
+  'list() warns once about the ambiguous options %o',
+  async ([options, length, warning]) => {
+    const db = server.open({ events: table<null, [string, number]>() })
+    await db.transaction(({ events }) =>
+      ['a', 'b'].forEach((tenant) => events.put([tenant, 1], null)),
+    )
+    for (const _ of [1, 2])
+      expect(await db.read(({ events }) => events.list(options))).toHaveLength(length)
+    expect(server.reported).toMatchObject([{ message: expect.stringContaining(warning) }])
+  },
+)
 
 test('type-checks index lookup values and bounds', async () => {
   const Ticket = z.object({

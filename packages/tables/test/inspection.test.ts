@@ -109,7 +109,7 @@ describe('writeRow', () => {
     await expect(edit('ada', {})).rejects.toThrow(reason)
   })
 
-  test('rejects edits to a queue or through a parent prefix', async () => {
+  test('rejects a row edit that targets a queue or uses the wrong database prefix', async () => {
     const db = server.open(TABLES)
     await db.transaction(({ jobs }) => jobs.add(1))
     const row = { key: 'users/eve', value: Buffer.from('{}'), modRevision: 0 }
@@ -234,7 +234,7 @@ describe('job inspection', () => {
     expect((await fetchContents(read())).queues).toMatchObject([{ waiting: 1, dead: 0 }])
   })
 
-  test('retries jobs dead-lettered up to a revision, preserving keys and groups', async () => {
+  test('retries only the jobs that were in the dead-letter queue at a given revision', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(1, { key: 'k', group: 'g' }))
     await kill(db, 1)

@@ -35,7 +35,7 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
     expect(attempts).toEqual([1, 1, 2])
   })
 
-  test('cancel deletes all waiting jobs with the key, and their pointers', async () => {
+  test('cancelling by key deletes all matching waiting jobs and their deduplication entries', async () => {
     const { clock, cluster, add, cancel, count } = await startFailing(group)
     await add(60_000)
     await clock.sleep(1_000)
@@ -49,7 +49,7 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
     expect([await cancel(), await count()]).toEqual([false, 1])
   })
 
-  test('cancel removes a retried dead-letter job that shares a key with another job', async () => {
+  test('cancelling by key also removes a job that was requeued from the dead-letter queue', async () => {
     const { clock, db, worker, id, add, cancel, count } = await startFailing(group)
     await clock.sleep(5_000)
     await Promise.all([worker.close(), add(60_000)])
@@ -58,7 +58,7 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
   })
 })
 
-test("cancel removes a crashed worker's job and matches the key exactly", async () => {
+test("cancelling by key removes a crashed worker's job, but not jobs with similar keys", async () => {
   const { clock, db, worker, cancel, count } = await startFailing()
   worker.link.isAlive = false
   for (const key of [['k', 1], ['k', '!'], 'k !', 'k2'])
@@ -67,7 +67,7 @@ test("cancel removes a crashed worker's job and matches the key exactly", async 
   expect([await cancel(), await count()]).toEqual([true, 4])
 })
 
-test('one transaction cancels 62 keys within the default limits', async () => {
+test('one transaction can cancel 62 jobs by key within the default size limits', async () => {
   const db = (await startBench()).open(TABLES)
   const keys = range(62)
   await db.transaction(({ jobs }) => Promise.all(keys.map((key) => jobs.add(null, { key }))))
@@ -76,7 +76,7 @@ test('one transaction cancels 62 keys within the default limits', async () => {
 })
 
 test.each(['count', 'page'] as const)(
-  '%s with an undefined group throws in strict mode and warns otherwise',
+  '%s() with an undefined group throws in strict mode and warns otherwise',
   async (verb) => {
     const { open, reported } = await startBench()
     const select = (strict: boolean, options: object) =>

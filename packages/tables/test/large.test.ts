@@ -50,7 +50,7 @@ test("applies the server's limits to calls made before it was reachable", async 
   expect(await fill).toBe('resolved')
 })
 
-test('checks a large transaction against reservations in subquadratic time', () => {
+test('checks a large transaction against reserved key ranges in less than quadratic time', () => {
   const ranges = range(1_000).map((n) => ({ from: `k${n}`, to: `k${n}\0` }))
   const value = JSON.stringify(ranges)
   const snapshot = { reservations: [{ value, hasLease: true, createRevision: 1 }] } as never
@@ -64,7 +64,7 @@ test('checks a large transaction against reservations in subquadratic time', () 
   for (const key of ['k0', 'k500', 'k999']) expect(cover([...others, key])).toBe(true)
 })
 
-test('queries succeed on a member whose limits are below the cached limits', async () => {
+test('queries succeed on a member with lower request limits than the client has cached', async () => {
   await using large = await startServer({ limits: { maxTxnOps: 4_000 } })
   await using small = await startServer()
   await using db = database(

@@ -41,7 +41,7 @@ test.each([
   ['db/jobs/#a1 x', JOB.replace('0', '0.5'), 'db/jobs/#a1 x', JOB.replace('0', '0.5')],
   ['db/jobs/#a1 x', JOB.replace('x', '\\ud800'), 'db/jobs/#a1 x', JOB.replace('x', '\\ud800')],
 ])(
-  'dead-letters the malformed entry %j = %j and keeps working',
+  'moves a malformed queue entry to the dead-letter queue (key: %j, value: %j)',
   async (key, value, name, payload) => {
     await putBytes(key, value)
     expect(await drain()).toEqual(['own'])
@@ -57,7 +57,7 @@ test('processes both copies of a duplicated job', async () => {
   expect((await drain({ concurrency: 3 })).sort()).toEqual(['foreign', 'foreign', 'own'])
 })
 
-test('ignores a claim that has no lease', async () => {
+test('runs a job whose ownership record has no lease', async () => {
   await putBytes('db/jobs/#a1 x', JOB)
   await putBytes('db/jobs.claims/x', '1f')
   expect(await drain()).toEqual(['foreign', 'own'])
@@ -91,7 +91,7 @@ test.each([
   ['db/jobs.dead/\x80', JOB, 'db/jobs.dead/\\x80', 'dead'],
   ['db/.results/once', 'null', 'db/.results/once', 'put'],
 ] as const)(
-  'reports the key when a transaction reads the malformed entry %j = %j',
+  'names the key in the error when a transaction reads malformed data (key: %j, value: %j)',
   async (key, value, name, use) => {
     const db = server.open(TABLES)
     await db.transaction(({ users }) => users.put('ada', { name: 'Ada' }))

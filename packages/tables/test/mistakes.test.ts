@@ -29,7 +29,7 @@ test.each([
   },
 )
 
-test('allows unawaited reads, and does not mask a callback error with a late write error', async () => {
+test("allows unawaited reads, and reports the callback's own error even if an unawaited write also fails", async () => {
   const db = server.open(TABLES)
   await db.transaction(({ counts }) => {
     counts.list().catch(() => {})

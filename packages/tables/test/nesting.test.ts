@@ -56,7 +56,7 @@ test('a nested transaction shares writes with its parent and rolls back with it'
   expect([seen, await all()]).toEqual([[2, 2], {}])
 })
 
-test('a failed nested transaction rolls back only its own writes, even through outer handles', async () => {
+test("a failed nested transaction rolls back only its own writes, including writes made through the parent's tables", async () => {
   const { db, add, all } = open()
   await db.transaction(async (outer) => {
     outer.counts.put('before', 1)

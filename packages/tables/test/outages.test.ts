@@ -54,20 +54,23 @@ test('a live query reports a long outage once and ignores a brief outage', async
 test.for([
   ['refused', 'TIMEOUT'],
   ['silent', 'OUTCOME_UNKNOWN'],
-] as const)('a commit on a %s connection fails with %s', async ([reach, code]) => {
-  const { open, clock } = await startBench()
-  const db = open(TABLES)
-  await db.transaction(({ rows }) => rows.put('a', {}))
-  const began = clock.now
-  const call = db.transaction(async ({ rows }) => {
-    await rows.get('a')
-    db.link.reach = reach
-    rows.put('a', {})
-  })
-  const error: unknown = await call.catch((each: unknown) => each)
-  expect(error).toMatchObject({ code, message: expect.not.stringMatching(/\bread\b/) })
-  expect(clock.now - began).toBeLessThan(31_100)
-})
+] as const)(
+  'reports the right error for a failed commit (connection: %s, error: %s)',
+  async ([reach, code]) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES)
+    await db.transaction(({ rows }) => rows.put('a', {}))
+    const began = clock.now
+    const call = db.transaction(async ({ rows }) => {
+      await rows.get('a')
+      db.link.reach = reach
+      rows.put('a', {})
+    })
+    const error: unknown = await call.catch((each: unknown) => each)
+    expect(error).toMatchObject({ code, message: expect.not.stringMatching(/\bread\b/) })
+    expect(clock.now - began).toBeLessThan(31_100)
+  },
+)
 
 test("errors include the caller's stack trace", async () => {
   const { open } = await startBench()

@@ -13,7 +13,7 @@ test('sustains throughput under overload with slow callbacks', async () => {
   expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
 })
 
-test('sustains throughput on an overloaded hot row without rejecting writes to other rows', async () => {
+test('sustains throughput when one row is overloaded, and still accepts writes to other rows', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { timeoutMs: 1_000 })
   const increment = (key: number) =>

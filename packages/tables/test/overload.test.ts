@@ -14,7 +14,7 @@ test('sustains throughput at ten times capacity and rejects excess calls immedia
   expect(await toCode(order(db))).toBe('resolved')
 })
 
-test('accepts a burst that fits the timeout, and sheds a larger burst early', async () => {
+test('accepts a burst that can finish within the timeout, and rejects excess calls early', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES, { ...SMALL, timeoutMs: 4_000 })
   await order(db)
@@ -69,14 +69,17 @@ test('limits wasted retries on a hot row', async () => {
   expect(runs).toBeLessThan(5 * 24)
 })
 
-test.each([0.8, 0.95])('completes a burst that takes %d times its timeout', async (share) => {
-  const { open, clock } = await startBench()
-  const db = open(TABLES, SMALL)
-  const burst = (timeoutMs: number) =>
-    Promise.all(range(400).map(() => toCode(order(db, { timeoutMs }))))
-  await order(db)
-  const began = clock.now
-  await burst(Infinity)
-  const codes = await burst(Math.ceil((clock.now - began) / share))
-  expect(new Set(codes)).toEqual(new Set(['resolved']))
-})
+test.each([0.8, 0.95])(
+  'completes a burst of transactions (total duration: %d times the timeout)',
+  async (share) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES, SMALL)
+    const burst = (timeoutMs: number) =>
+      Promise.all(range(400).map(() => toCode(order(db, { timeoutMs }))))
+    await order(db)
+    const began = clock.now
+    await burst(Infinity)
+    const codes = await burst(Math.ceil((clock.now - began) / share))
+    expect(new Set(codes)).toEqual(new Set(['resolved']))
+  },
+)

@@ -57,7 +57,7 @@ test('reports duplicates in a restored backup and allows them to be fixed', asyn
   expect(await register('x', 1)).toBe('UNIQUE_VIOLATION')
 })
 
-test('blocks only dependent calls when a full database prevents an index rebuild', async () => {
+test('if a full database prevents an index rebuild, only calls that need the index are blocked', async () => {
   const bench = await startBench()
   const { db, register, restore } = await start(bench)
   await restore()
@@ -71,7 +71,7 @@ test('blocks only dependent calls when a full database prevents an index rebuild
   expect(bench.reported[0]).toContain('space exceeded')
 })
 
-test("a slow transaction's reservation does not block an index rebuild", async () => {
+test('a slow transaction does not block an index rebuild', async () => {
   const bench = await startBench()
   const { old, db, register } = await start(bench)
   let runs = 0

@@ -53,7 +53,7 @@ test.for<[string, unknown, string]>([
   ['any', 'x'.repeat(2e6), 'any[1] has 2000002 bytes, and maxRequestBytes is 1572864'],
   ['later', 'x', 'must validate synchronously'],
 ])(
-  'rejects an invalid row for %s, reporting its path and writing nothing (%#)',
+  'rejects an invalid row and names the invalid field (table: %s, case %#)',
   async ([name, row, message]) => {
     const later = table({ key: z.number(), schema: z.string().refine(async () => true) })
     const db = server.open({ orders, any: table<unknown, number>(), later })

@@ -53,7 +53,7 @@ test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>
   ['tickets.byPrice', { from: 0, to: '5' }, 'different type'],
   ['tickets.byTag', { from: 5 }, 'different type'],
 ])(
-  'each() on %s with %o throws in strict mode and warns otherwise',
+  'each() with an ambiguous range throws in strict mode and warns otherwise (target: %s, options: %o)',
   async ([over, options, message]) => {
     const { db, open, reported } = await start(true)
     await expect(db.each(over, options, remove)).rejects.toThrow(message)
@@ -119,7 +119,7 @@ test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
   },
 )
 
-test('leftover markers from a completed scan do not affect the next scan', async () => {
+test('progress records left by a completed scan do not affect the next scan', async () => {
   const { db, cluster } = await start(false)
   const options = { name: 'cents', once: false }
   await expect(db.each('tickets.byPrice', options, crashHalfway)).rejects.toThrow('crash')
@@ -127,7 +127,7 @@ test('leftover markers from a completed scan do not affect the next scan', async
   expect(await db.each('tickets.byPrice', options, remove)).toBe(PRICES.length)
 })
 
-test('a named scan can resume with later bounds, except in strict mode', async () => {
+test('an interrupted scan can resume with higher bounds, except in strict mode', async () => {
   const { db, open, reported } = await start(true)
   const lenient = open(TABLES)
   const scan = (on: typeof db, bounds: EachOptions, visit = toCents) =>
@@ -140,7 +140,7 @@ test('a named scan can resume with later bounds, except in strict mode', async (
   expect(await readPrices(db)).toEqual(CENTS)
 })
 
-test('without strict mode, a process with a slower clock resumes a named cleanup', async () => {
+test('in non-strict mode, a process whose clock is behind can resume an interrupted cleanup scan', async () => {
   const { db, reported } = await start(false)
   const clean = (bounds: EachOptions, visit = remove) =>
     db.each('tickets.byPrice', { ...bounds, name: 'cleanup' }, visit)

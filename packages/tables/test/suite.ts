@@ -169,7 +169,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('shares an idempotent result across processes and stores it with a TTL', async () => {
+  test('stores the result for an idempotency key with a TTL, and returns it to other processes', async () => {
     const results = await times(4, (at) =>
       open().transaction(({ mails }) => ({ at, id: mails.add('hello') }), {
         idempotencyKey: 'order 1',
@@ -219,7 +219,7 @@ export function testTables(start: () => Promise<Server>): void {
     })
   })
 
-  test('backfills an index during writes from old code, and deletes its entries on drop', async () => {
+  test('builds and drops an index while another process writes without declaring the index', async () => {
     const old = openWith({ seats: table<Seat>() })
     const sell = (at: number, buyer: string) =>
       old.transaction(({ seats }) =>
@@ -296,7 +296,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('delays, retries, dead-letters and requeues a job under the same id', async () => {
+  test('a job keeps its id through delays, retries and the dead-letter queue', async () => {
     const db = open()
     const addedAt = Date.now()
     const id = await db.transaction(
@@ -427,7 +427,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
-  test('counts, paginates and migrates rows with a multi-valued index, then expires the rows in a full database', async () => {
+  test('supports counts, pagination, migration and expiry on a table with a multi-valued index', async () => {
     const notes = table({
       key: typed<number>(),
       schema: typed<{ tags: string[]; until?: number }>(),

@@ -29,7 +29,7 @@ test('strict mode rejects a put that would make a row too large to delete', asyn
   ])
 })
 
-test('warns about an oversized row without strict mode, and always allows shrinking it', async () => {
+test('non-strict mode warns about an oversized row, and both modes allow shrinking the row', async () => {
   const { open, reported } = await startBench()
   const [db, strict] = [open(TABLES, { limits }), open(TABLES, { limits, strict: true })]
   for (const people of [10, 20]) expect(await resize(db, people)).toBe('resolved')
@@ -46,7 +46,7 @@ test('an expired row that is too large for a transaction is deleted with all its
   expect([await countKeys(bench), await readLag(db)]).toEqual([0, 0])
 })
 
-test('skips an undeletable row, reports it once and includes it in the lag metric', async () => {
+test('skips and reports an expired row that is too large to delete', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { limits })
   for (const step of range(6)) await resize(db, 10 * step, 2_000)

@@ -130,7 +130,7 @@ test('imports are idempotent and overwrite rows only with replace: true', async 
   expect(await db.read(({ users }) => users.get(2))).toEqual({ mail: 'new' })
 })
 
-test('rejects an unbounded line and closes the source', async () => {
+test('rejects a line that exceeds the length limit, and closes the source', async () => {
   const db = fixture.open(TABLES)
   let isClosed = false
   function* endless(): Generator<Uint8Array> {

@@ -148,7 +148,7 @@ test('range validation detects rows deleted while the database was full', async 
   expect(await run(withoutExistence)).toBeTypeOf('string')
 })
 
-test('a duplicated request does not run a delete transaction twice in a full database', async () => {
+test('when the database is full, a duplicated request does not run a delete transaction twice', async () => {
   async function deleteFirst(sabotage: Sabotage): Promise<unknown[]> {
     const etcd = sabotage(cluster.client)
     const txn: EtcdClient['txn'] = async (each, options) => {
@@ -178,7 +178,7 @@ test.for([
   ['existed', true],
   ['was missing', false],
 ] as const)(
-  'a duplicated delete in a full database preserves a newly written row (key %s)',
+  'when the database is full, a duplicated delete request does not remove a newly written row (key: %s)',
   async ([, wasThere]) => {
     const options = { prefix: `db${databases++}/`, tables: { rows: table<number>() } }
     await using other = database(cluster.client, options)
@@ -231,7 +231,7 @@ test('a commit validates the catalog to detect a concurrently added index', asyn
   expect(await findAfterRace(withoutComparing(/\.catalog/))).toBeUndefined()
 })
 
-test('the session key prevents a delayed commit from being applied twice', async () => {
+test('a delayed commit request does not cause a transaction to be applied twice', async () => {
   async function deliverLate(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     const etcd = sabotage(cluster.client)

@@ -45,21 +45,24 @@ test.each([undefined, 'a'])(
   },
 )
 
-test.each([1, 20])('immediately finds %i jobs committed behind the queue cursor', async (count) => {
-  const { open, clock } = await startBench()
-  const db = open(TABLES)
-  const started: string[] = []
-  const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
-  const working = db.work('jobs', handle, { concurrency: 2 })
-  await db.transaction(({ jobs }) => jobs.add('hangs'))
-  await clock.sleep(100)
-  await db.transaction(({ jobs }) =>
-    range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
-  )
-  await clock.sleep(1_000)
-  expect(started).toEqual(['hangs', ...range(count).map(String)])
-  await Promise.all([db.close({ timeoutMs: 0 }), working])
-})
+test.each([1, 20])(
+  "immediately finds %i jobs that were inserted before the worker's scan position",
+  async (count) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES)
+    const started: string[] = []
+    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+    const working = db.work('jobs', handle, { concurrency: 2 })
+    await db.transaction(({ jobs }) => jobs.add('hangs'))
+    await clock.sleep(100)
+    await db.transaction(({ jobs }) =>
+      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+    )
+    await clock.sleep(1_000)
+    expect(started).toEqual(['hangs', ...range(count).map(String)])
+    await Promise.all([db.close({ timeoutMs: 0 }), working])
+  },
+)
 
 test.each([
   ['dies', 1_100],
@@ -104,7 +107,7 @@ test('enforces the group limit when two workers race for different jobs', async 
   await Promise.all([far.close({ timeoutMs: 0 }), near.close({ timeoutMs: 0 }), ...working])
 })
 
-test('does not miss a job added while a worker scans its empty group', async () => {
+test('does not miss a job that is added to an empty group while a worker scans the group', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const add = (name: string) =>
@@ -120,7 +123,7 @@ test('does not miss a job added while a worker scans its empty group', async () 
   await Promise.all([far.close(), working])
 })
 
-test('cleans up orphaned claims and unleased idle queue entries', async () => {
+test('cleans up stale job ownership records and stale idle-worker entries', async () => {
   const { open, clock, cluster } = await startBench()
   const { client } = cluster.admin
   const dbs = [open(TABLES), open(TABLES)]

@@ -8,7 +8,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>(), others: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-test('a handler that outlives an outage occupies only one concurrency slot', async () => {
+test('a handler that is still running after an outage uses only one concurrency slot', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const started: string[] = []
@@ -27,7 +27,7 @@ test('a handler that outlives an outage occupies only one concurrency slot', asy
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('counts and reports a lost claim as a failed attempt', async () => {
+test('counts an attempt as failed if the worker loses ownership of the job', async () => {
   const { open, cluster, reported } = await startBench()
   const db = open(TABLES)
   const { client } = cluster.admin
@@ -51,7 +51,7 @@ test('counts and reports a lost claim as a failed attempt', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('dead-letters only the poison job when it crashes a process serving several queues', async () => {
+test('moves only the job that crashes the process to the dead-letter queue', async () => {
   const { open, clock } = await startBench()
   const admin = open(TABLES)
   const done: string[] = []
@@ -85,7 +85,7 @@ test('dead-letters only the poison job when it crashes a process serving several
   expect(done).toHaveLength(9)
 })
 
-test('a hanging suspected poison job blocks only other suspects, for at most a minute', async () => {
+test('a job that hangs when retried after a crash delays other interrupted jobs by at most a minute', async () => {
   const { open, clock } = await startBench()
   const [crashed, db] = [open(TABLES), open(TABLES)]
   const started: string[] = []
@@ -104,7 +104,7 @@ test('a hanging suspected poison job blocks only other suspects, for at most a m
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('retries ordinary job failures concurrently', async () => {
+test('retries failed jobs concurrently if they did not crash the worker', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   let retried = 0
