@@ -14,9 +14,7 @@ interface Sample {
 
 const MIN_SAMPLES = 4
 const MAX_SAMPLES = 24
-/**
- * Fraction of the remaining timeout that the estimated wait may use. The rest is a safety margin.
- */
+/** Accept a call only if its estimated wait is within this fraction of its remaining timeout. */
 const USABLE_SHARE = 0.75
 /**
  * A queued call is evicted only if its estimated wait exceeds its remaining time by this factor,
@@ -48,7 +46,8 @@ export class AdmissionControl {
   }
 
   /**
-   * Whether to keep a queued call. More lenient than `admits`, because queued calls cost nothing.
+   * Whether a queued call should stay queued. More lenient than `admits`, because waiting uses no
+   * processing capacity.
    */
   keeps(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, EVICTION_FACTOR)

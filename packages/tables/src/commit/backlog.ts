@@ -1,9 +1,9 @@
-/** The queue of transactions waiting for a commit round. */
+/** The queue of transactions waiting to run and commit. */
 import type { Call } from './call.ts'
 
 export class Backlog {
   #fresh: Call[] = []
-  /** Calls requeued by an earlier round. */
+  /** Calls that were dequeued but could not commit, and are waiting for a retry. */
   readonly #returned: Call[] = []
   #prefersNewest = false
 

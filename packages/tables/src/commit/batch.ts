@@ -11,11 +11,9 @@ import type { Store } from './store.ts'
  * deletions.
  */
 const MAX_COMPARED_KEYS = 16
-/** The session adds one comparison and one put to every commit. */
+/** Every commit needs one extra comparison and one extra put to record its sequence number. */
 const SESSION_OPS = 1
-/**
- * Upper bounds on protobuf overhead per operation, and on session and header overhead per request.
- */
+/** Upper bounds on encoding overhead, per operation and per request. */
 const OPERATION_BYTES = 32
 const RESERVED_BYTES = 1_024
 /** Size limits for group commit. Larger batches add latency without improving throughput. */

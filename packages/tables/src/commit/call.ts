@@ -44,7 +44,8 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
 }
 
 /**
- * `served` means the callback's result or error was delivered. `aborted` means the signal aborted.
+ * How a call ended. `served`: the caller received the callback's result or exception. `aborted`:
+ * the caller cancelled the call.
  */
 export type Completion = 'served' | 'aborted' | 'failed'
 

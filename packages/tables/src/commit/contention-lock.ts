@@ -64,8 +64,8 @@ export class ContentionLock {
   }
 
   /**
-   * Records a commit result. `isContended` means the batch read data that another process wrote
-   * after this process's last commit.
+   * Records whether a commit succeeded. `isContended` is true if the batch read data that another
+   * process changed since this process last committed.
    */
   count(isCommitted: boolean, isContended: boolean): void {
     if (this.#hold === null) {

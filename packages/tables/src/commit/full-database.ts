@@ -50,7 +50,8 @@ export async function commitDeletions(
     store.link.lastCommit = revision
     return true
   }
-  // If the key was deleted after the snapshot, a duplicate of this request may have been applied.
+  // If the key has been deleted since the snapshot, the outcome is unknown. A duplicate of this
+  // request may have deleted the key.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
   return false

@@ -1,6 +1,6 @@
 /**
- * Publishes reservations to other processes. A reservation is a leased key that lists a slow
- * transaction's read ranges.
+ * Shares reservations between processes. A reservation is an advisory lock on the key ranges that a
+ * slow transaction read. It is stored in a key with a lease.
  */
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope, whenAborted } from '../base/waiting.ts'
@@ -60,7 +60,10 @@ export class PublishedReservation {
 export class PublishedReservations {
   readonly #parsed = new WeakMap<Stored, readonly Range[]>()
 
-  /** Whether a reservation created before the given revision covers any of the keys. */
+  /**
+   * Whether any of the keys is in a range that a slow transaction reserved before the given
+   * revision.
+   */
   cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
     const earlier = reservations.filter(({ createRevision }) => createRevision < before)
     const sorted = earlier.length === 0 ? [] : keys.toSorted(compareKeys)

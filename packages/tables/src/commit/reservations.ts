@@ -27,7 +27,7 @@ interface Reservation {
   readonly ended: Deferred<void>
   /** The attempt that conflicted. */
   lost: Attempt
-  /** Whether the callback has run since its read set was reserved. */
+  /** Whether the callback has been retried since the keys it read were reserved. */
   hasRun: boolean
   publication: PublishedReservation | null
 }
@@ -62,7 +62,10 @@ export class Reservations {
     return this.#slow.has(attempt)
   }
 
-  /** Returns a promise to await before committing, or null if no reservation blocks the call. */
+  /**
+   * If a slow transaction has reserved keys that this call writes, returns a promise to await
+   * before committing. Otherwise returns null.
+   */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]

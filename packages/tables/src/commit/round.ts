@@ -109,7 +109,8 @@ export class Round {
       }
     }
     assert(this.#ready.size + this.#running.size === 0, 'a round must dispatch every call')
-    // Yield once, so that unawaited use of the transaction is detected before the commit.
+    // Yield to the event loop before committing, to detect writes from code that the callback did
+    // not await.
     if (this.members.length > 0) await clock.nextTurn()
   }
 

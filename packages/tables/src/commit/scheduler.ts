@@ -42,7 +42,9 @@ export class Scheduler implements Host {
   /** Pending calls. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
-  /** Maximum calls per round. Adapts to the number that fit in a commit. */
+  /**
+   * Maximum number of transactions to run together. Adjusted to match how many fit in one commit.
+   */
   #width: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
@@ -211,7 +213,8 @@ export class Scheduler implements Host {
   async #runRounds(): Promise<void> {
     const { clock, closed } = this.#store
     for (;;) {
-      // Yield so that callers from the previous round can submit their next transactions.
+      // Yield to the event loop, so that callers whose transactions just committed can join the
+      // next batch.
       await clock.nextTurn()
       const { isEmpty } = this.#backlog
       if (isEmpty || this.#contentionLock.isUsedUp) this.#contentionLock.end()

@@ -89,7 +89,8 @@ export class Session {
         rest: () => this.#store.pacer.yield(),
       })
       if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
-      // A proxy may have sent the request twice.
+      // The comparison also fails if a proxy sent the request twice, so check whether the first
+      // copy committed.
       return succeeded || this.#adopt(own, results[0]?.[0])
     } catch (error) {
       if (error instanceof ClientError && error.outcome === 'not-applied') {

@@ -21,7 +21,7 @@ interface Request extends Deferred<void> {
   bytes: number
 }
 
-/** The first request also reads the catalog, the reservations and the contention lock queue. */
+/** Number of extra reads in the first request, for the catalog and for advisory lock state. */
 const OWN_GETS = 3
 /**
  * Maximum key length for synchronous reads. Longer keys use the asynchronous path, which enforces

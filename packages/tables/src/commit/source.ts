@@ -19,7 +19,7 @@ export interface SnapshotOptions {
    * serve linearizable reads without contacting a quorum.
    */
   readonly latest?: number
-  /** Also loads the reservations and the contention lock queue. */
+  /** Whether to also load the advisory locks that a commit must respect. */
   readonly isForCommit?: boolean
 }
 

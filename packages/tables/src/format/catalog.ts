@@ -24,7 +24,7 @@ export interface StoredIndex extends DeclaredIndex {
 
 export interface Catalog {
   readonly indexes: readonly StoredIndex[]
-  /** Other features in use that require format 2. */
+  /** Features in use, other than indexes, that require storage format version 2. */
   readonly features: readonly string[]
 }
 

@@ -5,7 +5,10 @@
 import { isPlainObject } from './json.ts'
 import type { Scalar } from './keys.ts'
 
-/** A string names a top-level field, the only kind that format 1 supports. */
+/**
+ * An indexed field: either a top-level field name or a path. Storage format version 1 supports only
+ * field names.
+ */
 export type StoredField = string | StoredPath
 
 interface StoredPath {

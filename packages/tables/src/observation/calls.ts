@@ -30,8 +30,8 @@ export interface TracedCall {
 }
 
 /**
- * The outcome of a call. `refused` covers library and cluster errors that have no more specific
- * outcome.
+ * The outcome of a call. `refused` means that the library or cluster returned an error that fits no
+ * other category.
  */
 export type CallOutcome = 'ok' | 'threw' | 'refused' | 'busy' | 'timeout' | 'unknown' | 'aborted'
 

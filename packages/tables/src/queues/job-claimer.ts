@@ -45,7 +45,10 @@ export class JobClaimer {
   /** The worker id stored in claims. */
   readonly #name: string
   readonly #groups: GroupScheduler
-  /** Alternates priority between grouped and ungrouped jobs. */
+  /**
+   * Whether grouped jobs get priority in the next scan. Alternates so that neither grouped nor
+   * ungrouped jobs starve.
+   */
   #areGroupsNext = false
   #sweepAt = 0
   #fullScansUntil = 0
@@ -97,7 +100,10 @@ export class JobClaimer {
     return [...own, ...won.map(({ claimed }) => claimed)]
   }
 
-  /** Applies pending updates to group flags and timers. Returns true if any succeeded. */
+  /**
+   * Writes the pending changes to job groups' scheduling state. Returns true if any write
+   * succeeded.
+   */
   async updateGroups({ groupUpdates }: JobScan): Promise<boolean> {
     const outcomes = await Promise.all(
       groupUpdates.map((txn) => this.#store.link.txn(txn, FAIL_FAST)),

@@ -47,7 +47,7 @@ export class JobScan {
   readonly attempt: Attempt
   readonly layout: QueueLayout
   readonly found: Candidate[] = []
-  /** Pending updates to group flags and timers. */
+  /** Pending changes to job groups' scheduling state (ready flags and wake-up timers). */
   readonly groupUpdates: Txn[] = []
   /** The snapshot revision. */
   readonly revision: number

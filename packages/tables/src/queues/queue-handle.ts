@@ -149,8 +149,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   }
 
   /**
-   * Resets a deduplicated job's attempt count, so that the new request gets a full retry budget.
-   * Returns the job id.
+   * When a duplicate job is added, resets the existing job's attempt count so that it gets the full
+   * number of retries. Returns the job id.
    */
   #resetAttempts({ key, text }: Omit<JobEntry, 'job'>): string {
     const before = parseJob(key, text)

@@ -52,7 +52,9 @@ interface WorkerSession {
   hasOtherWorkers: boolean
 }
 
-/** Caps each sleep, because timers ignore wall-clock adjustments. */
+/**
+ * Maximum sleep duration. Waking periodically lets the worker detect changes to the system clock.
+ */
 const MAX_SLEEP_MS = 60_000
 /** Retry interval while the database is full or its catalog is corrupt. */
 const OBSTACLE_RETRY_MS = 1_000
@@ -150,7 +152,8 @@ export class Worker<Tables> {
     using open = new Scope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
-    // Leave the idle queue now, so that the next worker need not wait for these handlers to drain.
+    // Deregister as an idle worker now, so that another worker can take new jobs while this
+    // worker's handlers finish.
     this.#store.tasks.add(Promise.allSettled([idleQueue.leave(CLEAN_UP)]))
     // Release the jobs as soon as the database closes, because their handlers can no longer
     // complete them.
@@ -187,8 +190,8 @@ export class Worker<Tables> {
     const hasWork = scan.found.length + scan.groupUpdates.length > 0
     if (hasWork) {
       const taken = this.#take(scan, session)
-      // Leave the idle queue while the claims are in flight, so that the next worker can start
-      // sooner.
+      // Deregister as an idle worker in parallel with claiming the jobs, so that the next idle
+      // worker wakes sooner.
       const isDone = scan.found.length === count || idleQueue.shouldRotate
       await settleAll(isDone ? [taken, idleQueue.leave()] : [taken])
       if (await taken) return

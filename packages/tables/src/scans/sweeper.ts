@@ -55,7 +55,7 @@ export class Sweeper {
   /** The qualified name of the expiry index. */
   readonly #name: string
   #reported: string | null = null
-  /** The first row that the current sweep skipped because of its size. */
+  /** Key of the first expired row in this pass that was too large to delete. */
   #oversized: string | undefined
   #maxRowsPerRequest = Infinity
 

@@ -200,7 +200,10 @@ export class Context {
     throw current.refuse(new TypeError(message))
   }
 
-  /** Marks the transaction as rollback-only, because the callback may never observe the error. */
+  /**
+   * Prevents the transaction from committing. Throwing is not enough, because the callback may
+   * never see the error.
+   */
   refuse(error: Error): Error {
     if (this.kind === 'query')
       return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)

@@ -110,8 +110,8 @@ export class Declarations {
   }
 
   /**
-   * If the transaction writes to a table whose declared index is missing or being rebuilt,
-   * schedules a later retry and returns true.
+   * Postpones the transaction if it puts rows into a table with a missing index, or with a unique
+   * index that is being rebuilt. Returns true if the transaction was postponed.
    */
   maybePostponePuts(buffer: WriteBuffer, catalog: Catalog): boolean {
     for (const [name, declared] of this.#indexes) {

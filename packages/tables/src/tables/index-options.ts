@@ -74,7 +74,10 @@ function checkField(subject: string, field: string | IndexPath): void {
   checkType(`${subject}.lowerCase`, lowerCase, 'boolean')
 }
 
-/** Converts a field to its canonical form, using the format 1 representation where possible. */
+/**
+ * Converts a field to its stored form. Uses a plain field name where possible, for compatibility
+ * with storage format version 1.
+ */
 function toStoredField(field: string | IndexPath): StoredField {
   if (typeof field === 'string') return field
   const { path, each, lowerCase } = field

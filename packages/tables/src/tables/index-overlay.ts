@@ -47,7 +47,10 @@ interface Part extends OwnEntries {
 class IndexOverlay {
   readonly #buffer: WriteBuffer
   readonly #index: StoredIndex
-  /** The cached overlay and the number of writes it covers. Null during an update. */
+  /**
+   * The cached index changes, and the number of buffered writes they reflect. Null while the cache
+   * is being updated.
+   */
   #known: { readonly all: Part; readonly writes: number } | null = null
 
   constructor(buffer: WriteBuffer, index: StoredIndex) {
