@@ -8,7 +8,8 @@ const schema = typed<{ user?: string; token?: string; until?: number | string | 
 const indexes = { byUser: { on: ['user'] }, byToken: { on: ['token'], unique: true } } as const
 const TABLES = { sessions: table({ schema, indexes, expiresAt: 'until' }) }
 /**
- * Omits `expiresAt`, so the process reads the expiry field from the catalog and runs no sweeper.
+ * Omits `expiresAt`, so the process reads the expiry field from the catalog and does not delete
+ * expired rows in the background.
  */
 const EARLIER = { sessions: table({ schema, indexes }) }
 
@@ -24,7 +25,7 @@ async function openWithoutSweeper(bench: Bench) {
   return bench.open(EARLIER)
 }
 
-test('hides expired rows from reads but counts them until they are deleted', async () => {
+test('hides expired rows from reads, but includes them in count() until they are deleted', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => {
@@ -61,7 +62,7 @@ test("reusing an expired row's unique value deletes the row and its index entrie
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-test('an expired duplicate does not block a unique index backfill', async () => {
+test('builds a unique index even if an expired row has a duplicate value', async () => {
   const bench = await startBench()
   await bench.open({ sessions: table({ schema }) }).transaction(({ sessions }) => {
     for (const key of 'abc') sessions.put(key, { token: 't', until: key === 'b' ? null : -1 })

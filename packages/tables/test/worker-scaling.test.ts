@@ -9,7 +9,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-/** Measures requests and pairs read per job, with one hanging job per worker. */
+/** Measures the cost per job in requests and keys read, while each worker has one stuck job. */
 async function measure(workers: number, group: string | undefined): Promise<number> {
   const { open, clock } = await startBench()
   const producer = open(TABLES)
@@ -45,21 +45,24 @@ test.each([undefined, 'a'])(
   },
 )
 
-test.each([1, 20])('immediately finds %i jobs committed behind the queue cursor', async (count) => {
-  const { open, clock } = await startBench()
-  const db = open(TABLES)
-  const started: string[] = []
-  const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
-  const working = db.work('jobs', handle, { concurrency: 2 })
-  await db.transaction(({ jobs }) => jobs.add('hangs'))
-  await clock.sleep(100)
-  await db.transaction(({ jobs }) =>
-    range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
-  )
-  await clock.sleep(1_000)
-  expect(started).toEqual(['hangs', ...range(count).map(String)])
-  await Promise.all([db.close({ timeoutMs: 0 }), working])
-})
+test.each([1, 20])(
+  "immediately finds %i jobs that were inserted before the worker's scan position",
+  async (count) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES)
+    const started: string[] = []
+    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+    const working = db.work('jobs', handle, { concurrency: 2 })
+    await db.transaction(({ jobs }) => jobs.add('hangs'))
+    await clock.sleep(100)
+    await db.transaction(({ jobs }) =>
+      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+    )
+    await clock.sleep(1_000)
+    expect(started).toEqual(['hangs', ...range(count).map(String)])
+    await Promise.all([db.close({ timeoutMs: 0 }), working])
+  },
+)
 
 test.each([
   ['dies', 1_100],
@@ -73,7 +76,7 @@ test.each([
     const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
     db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
   }
-  // Workers join the idle queue only after seeing another worker's claim.
+  // A worker registers as idle only after it has seen another worker running a job.
   await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
   for (const db of [producer, first, ...others]) {
     work(db, db === first ? stop.signal : undefined)
@@ -104,7 +107,7 @@ test('enforces the group limit when two workers race for different jobs', async 
   await Promise.all([far.close({ timeoutMs: 0 }), near.close({ timeoutMs: 0 }), ...working])
 })
 
-test('does not miss a job added while a worker scans its empty group', async () => {
+test('does not miss a job that is added to an empty group while a worker scans the group', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const add = (name: string) =>
@@ -120,7 +123,7 @@ test('does not miss a job added while a worker scans its empty group', async () 
   await Promise.all([far.close(), working])
 })
 
-test('cleans up orphaned claims and unleased idle queue entries', async () => {
+test('cleans up stale job ownership records and stale idle-worker entries', async () => {
   const { open, clock, cluster } = await startBench()
   const { client } = cluster.admin
   const dbs = [open(TABLES), open(TABLES)]

@@ -14,9 +14,7 @@ interface Sample {
 
 const MIN_SAMPLES = 4
 const MAX_SAMPLES = 24
-/**
- * Fraction of the remaining timeout that the estimated wait may use. The rest is a safety margin.
- */
+/** Accept a call only if its estimated wait is within this fraction of its remaining timeout. */
 const USABLE_SHARE = 0.75
 /**
  * A queued call is evicted only if its estimated wait exceeds its remaining time by this factor,
@@ -24,8 +22,8 @@ const USABLE_SHARE = 0.75
  */
 const EVICTION_FACTOR = 2
 /**
- * Saturation must last this fraction of a call's timeout before load shedding starts, because the
- * first rounds of a burst are slow.
+ * Load shedding starts only after the overload has lasted this fraction of a call's timeout.
+ * Throughput measured at the start of a burst is misleadingly low.
  */
 const EVIDENCE_SHARE = 0.1
 
@@ -48,7 +46,8 @@ export class AdmissionControl {
   }
 
   /**
-   * Whether to keep a queued call. More lenient than `admits`, because queued calls cost nothing.
+   * Whether a queued call should stay queued. More lenient than `admits`, because waiting uses no
+   * processing capacity.
    */
   keeps(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, EVICTION_FACTOR)
@@ -59,8 +58,8 @@ export class AdmissionControl {
   }
 
   /**
-   * Records a throughput sample. Call when a backlog remains, so that the interval contains no idle
-   * time.
+   * Records a throughput sample. Call this only while transactions are queued, so that idle time is
+   * not measured.
    */
   noteSaturated(): void {
     const now = this.#clock.now()

@@ -1,9 +1,9 @@
-/** The queue of transactions waiting for a commit round. */
+/** The queue of transactions waiting to run and commit. */
 import type { Call } from './call.ts'
 
 export class Backlog {
   #fresh: Call[] = []
-  /** Calls requeued by an earlier round. */
+  /** Calls that were dequeued but could not commit, and are waiting for a retry. */
   readonly #returned: Call[] = []
   #prefersNewest = false
 
@@ -20,8 +20,8 @@ export class Backlog {
   }
 
   /**
-   * Switches to LIFO order for the next round. Deadlines set through abort signals are unknown, so
-   * under overload FIFO could keep picking calls that are about to abort.
+   * Dequeues the newest calls first in the next round. Aborts suggest that callers are timing out,
+   * so the oldest calls are likely to be aborted too.
    */
   noteAbort(): void {
     this.#prefersNewest = true

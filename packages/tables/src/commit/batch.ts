@@ -11,11 +11,9 @@ import type { Store } from './store.ts'
  * deletions.
  */
 const MAX_COMPARED_KEYS = 16
-/** The session adds one comparison and one put to every commit. */
+/** Every commit needs one extra comparison and one extra put to record its sequence number. */
 const SESSION_OPS = 1
-/**
- * Upper bounds on protobuf overhead per operation, and on session and header overhead per request.
- */
+/** Upper bounds on encoding overhead, per operation and per request. */
 const OPERATION_BYTES = 32
 const RESERVED_BYTES = 1_024
 /** Size limits for group commit. Larger batches add latency without improving throughput. */
@@ -25,7 +23,10 @@ export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
   /** Comparisons, indexed by key or by range bounds. */
   readonly conditions: Map<string, Condition> = new Map()
-  /** The deletion markers used in the comparisons. */
+  /**
+   * The deletion markers that this batch checks. A deletion marker is a key that is updated on
+   * every delete from a table or index.
+   */
   readonly markers: Set<string> = new Set()
   /** The highest modification revision among the rows read. */
   latestRead = 0
@@ -35,8 +36,8 @@ export class Batch {
   #bytes: number
 
   /**
-   * Pass `mayPut: false` when the database is full. Deletion markers are then deleted instead of
-   * updated, and are not used for validation.
+   * Pass `mayPut: false` when the storage quota is exceeded. The batch then avoids the bookkeeping
+   * puts that normally accompany deletes.
    */
   constructor(
     store: Store,

@@ -42,7 +42,9 @@ export class Scheduler implements Host {
   /** Pending calls. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
-  /** Maximum calls per round. Adapts to the number that fit in a commit. */
+  /**
+   * Maximum number of transactions to run together. Adjusted to match how many fit in one commit.
+   */
   #width: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
@@ -51,7 +53,10 @@ export class Scheduler implements Host {
    * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
    */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
-  /** The snapshot shared by queries that arrive before the member starts catching up. */
+  /**
+   * The pending snapshot for concurrent queries. Resolves once the embedded member has caught up
+   * with the leader.
+   */
   #catchingUp: Promise<Snapshot> | null = null
 
   constructor(store: Store) {
@@ -208,7 +213,8 @@ export class Scheduler implements Host {
   async #runRounds(): Promise<void> {
     const { clock, closed } = this.#store
     for (;;) {
-      // Yield so that callers from the previous round can submit their next transactions.
+      // Yield to the event loop, so that callers whose transactions just committed can join the
+      // next batch.
       await clock.nextTurn()
       const { isEmpty } = this.#backlog
       if (isEmpty || this.#contentionLock.isUsedUp) this.#contentionLock.end()
@@ -264,8 +270,9 @@ export class Scheduler implements Host {
   }
 
   /**
-   * A round can use a local snapshot, because the commit validates its reads. Retries use a
-   * linearizable snapshot, as do rounds during an outage, when a commit's outcome would be unknown.
+   * Whether the transactions may read from a possibly stale local snapshot. That is safe because
+   * the commit validates all reads. Returns false for retries, and during an outage, when a
+   * commit's outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { directReader, link } = this.#store

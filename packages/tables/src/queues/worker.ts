@@ -45,11 +45,16 @@ interface WorkerSession {
   readonly handlers: Tasks
   readonly claimer: JobClaimer
   readonly idleQueue: IdleWorkerQueue
-  /** Whether other workers were detected. A lone worker skips the idle queue to save writes. */
+  /**
+   * Whether other workers serve this queue. If not, this worker saves writes by not registering as
+   * idle.
+   */
   hasOtherWorkers: boolean
 }
 
-/** Caps each sleep, because timers ignore wall-clock adjustments. */
+/**
+ * Maximum sleep duration. Waking periodically lets the worker detect changes to the system clock.
+ */
 const MAX_SLEEP_MS = 60_000
 /** Retry interval while the database is full or its catalog is corrupt. */
 const OBSTACLE_RETRY_MS = 1_000
@@ -66,7 +71,10 @@ export class Worker<Tables> {
   /** Lease cleanup tasks. Each waits for its lease's handlers to finish. */
   readonly #sessions = new Tasks()
   readonly #stop = new AbortController()
-  /** The last reported blocking condition, used to suppress duplicates. Reset when a job starts. */
+  /**
+   * The condition that the worker last reported waiting for, kept to avoid duplicate reports. Reset
+   * when a job starts.
+   */
   #awaited: string | null = null
   /** Wakes the worker loop. */
   #wake = (): void => {}
@@ -131,7 +139,8 @@ export class Worker<Tables> {
     try {
       while (!session.scope.signal.aborted) await this.#step(session)
     } catch (error) {
-      // Abort as a shutdown, so that running jobs are not charged an attempt.
+      // Treat the error as a shutdown, so that the interruption does not count towards the running
+      // jobs' `maxAttempts`.
       this.#stop.abort(error)
       throw error
     } finally {
@@ -143,7 +152,8 @@ export class Worker<Tables> {
     using open = new Scope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
-    // Leave the idle queue now, so that the next worker need not wait for these handlers to drain.
+    // Deregister as an idle worker now, so that another worker can take new jobs while this
+    // worker's handlers finish.
     this.#store.tasks.add(Promise.allSettled([idleQueue.leave(CLEAN_UP)]))
     // Release the jobs as soon as the database closes, because their handlers can no longer
     // complete them.
@@ -180,8 +190,8 @@ export class Worker<Tables> {
     const hasWork = scan.found.length + scan.groupUpdates.length > 0
     if (hasWork) {
       const taken = this.#take(scan, session)
-      // Leave the idle queue while the claims are in flight, so that the next worker can start
-      // sooner.
+      // Deregister as an idle worker in parallel with claiming the jobs, so that the next idle
+      // worker wakes sooner.
       const isDone = scan.found.length === count || idleQueue.shouldRotate
       await settleAll(isDone ? [taken, idleQueue.leave()] : [taken])
       if (await taken) return
@@ -197,7 +207,7 @@ export class Worker<Tables> {
     ])
   }
 
-  /** Claims and starts jobs. Returns false if other workers won every race. */
+  /** Claims and starts jobs. Returns false if other workers claimed all of the jobs first. */
   async #take(scan: JobScan, session: WorkerSession): Promise<boolean> {
     const hasSuspect = scan.found.some(({ isSuspect }) => isSuspect)
     // Another worker in this process started a suspected poison job during the scan.
@@ -226,12 +236,12 @@ export class Worker<Tables> {
     this.#running.add(id)
     try {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
-      // Release the claim in case the job was deleted externally. An orphaned claim would skew the
-      // claim count.
+      // Release the claim, in case an external tool deleted the job. A leftover claim would be
+      // counted as a running job.
       if (!isStored && !signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
-      // If releasing also fails, the next scan rediscovers the claim.
+      // If the claim cannot be released either, the next queue scan picks the job up again.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
       if (!signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } finally {

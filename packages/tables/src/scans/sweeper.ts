@@ -55,7 +55,7 @@ export class Sweeper {
   /** The qualified name of the expiry index. */
   readonly #name: string
   #reported: string | null = null
-  /** The first row that the current sweep skipped because of its size. */
+  /** Key of the first expired row in this pass that was too large to delete. */
   #oversized: string | undefined
   #maxRowsPerRequest = Infinity
 
@@ -83,7 +83,7 @@ export class Sweeper {
     }
   }
 
-  /** Sweeps for as long as the lock is held, or once without a lock. */
+  /** Keeps deleting expired rows while the lock is held. Makes a single pass if `held` is null. */
   async #serve(held: AbortSignal | null, signal: AbortSignal): Promise<void> {
     using scope = new Scope(signal, held ?? undefined)
     while (!scope.signal.aborted) {
@@ -142,7 +142,10 @@ export class Sweeper {
     return requests
   }
 
-  /** Respects the contention lock, so that a long sweep does not starve transactions. */
+  /**
+   * Sends the delete requests. Queues for the lock that transactions use under contention, so that
+   * a long cleanup does not starve transactions.
+   */
   async #sendAll(
     { snapshot }: Attempt,
     requests: SweepRequest[],

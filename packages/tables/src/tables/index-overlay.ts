@@ -30,8 +30,8 @@ export function findOwnEntries(
 }
 
 /**
- * Returns a temporary key for a duplicate in a unique index, as during a swap. It sorts after the
- * existing entry.
+ * Returns a temporary index key for a row that duplicates a unique value, for example while two
+ * rows swap values. The key sorts after the existing entry.
  */
 export function toDuplicateKey(entry: string, key: Key): string {
   return entry + SEPARATOR + encodeKey(key)
@@ -47,7 +47,10 @@ interface Part extends OwnEntries {
 class IndexOverlay {
   readonly #buffer: WriteBuffer
   readonly #index: StoredIndex
-  /** The cached overlay and the number of writes it covers. Null during an update. */
+  /**
+   * The cached index changes, and the number of buffered writes they reflect. Null while the cache
+   * is being updated.
+   */
   #known: { readonly all: Part; readonly writes: number } | null = null
 
   constructor(buffer: WriteBuffer, index: StoredIndex) {
