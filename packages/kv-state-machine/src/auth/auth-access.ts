@@ -77,8 +77,8 @@ class UserAccess implements Access {
   }
 
   /**
-   * Revoking a lease deletes its keys, so attaching a key requires write permission on all keys of
-   * the lease.
+   * Attaching a key to a lease also requires write permission on the lease's other keys, because
+   * revoking the lease deletes all of its keys.
    */
   put({ key, lease, prevKv }: PutRequest): Refusal {
     const bounds = toBounds({ key, rangeEnd: NO_END })
@@ -134,7 +134,8 @@ class UserAccess implements Access {
       case 'lease-grant':
         return this.user()
       case 'lease-revoke':
-        // A non-zero `renewal` marks an expiry proposed by the leader, which needs no permission.
+        // A non-zero `renewal` means that the leader is revoking an expired lease. No permission is
+        // needed in that case.
         return command.request.renewal === 0 ? this.keysOfLease(command.request.id, 'write') : null
       case 'auth':
         return command.request.type === 'authenticate' ? null : this.root()

@@ -1,7 +1,9 @@
 import type { AuthStore } from './auth-store.ts'
 import type { AuthErrorCode, AuthObserver, AuthRequest } from '../commands/auth-types.ts'
 
-/** The result of a request: an error, or a token (empty unless requested). */
+/**
+ * The result of an auth request. `token` is empty except after a successful `authenticate` request.
+ */
 export type AuthOutcome =
   | { readonly code: AuthErrorCode }
   | { readonly code: null; readonly token: string }
@@ -38,8 +40,8 @@ export function changeAuth(
 type Authentication = Extract<AuthRequest, { type: 'authenticate' }>
 
 /**
- * The password was verified at an earlier auth revision, so it must be verified again if users or
- * roles have changed since.
+ * Validates a login at apply time. The password was verified before the request was proposed, so
+ * the login is rejected if users or roles changed in between.
  */
 function checkAuthentication(
   auth: AuthStore,
@@ -53,7 +55,10 @@ function checkAuthentication(
 
 type Keeping = Extract<AuthRequest, { type: 'keep-tokens' }>
 
-/** Stores tokens unless the auth revision has changed, in which case some may have been revoked. */
+/**
+ * Stores the tokens. Fails if the auth revision changed after the tokens were validated, because
+ * the change may have revoked them.
+ */
 function keepTokens(auth: AuthStore, { revision, now, tokens }: Keeping): AuthErrorCode | null {
   if (!auth.enabled) return 'AUTH_NOT_ENABLED'
   if (auth.revision !== revision) return 'AUTH_REVISION_OLD'

@@ -16,7 +16,8 @@ class IntervalUnion {
   }
 
   /**
-   * Whether the union contains the entire range. Intervals are merged, so only one needs checking.
+   * Whether the union contains the entire range. Adjacent intervals are merged, so the range must
+   * lie within a single interval.
    */
   covers({ from, to }: Bounds): boolean {
     const interval = this.#lastFrom(from)

@@ -133,9 +133,11 @@ export class AuthStore implements Auth {
   }
 
   /**
-   * Grants a permission, replacing any existing permission for the same range. As in etcd, only the
-   * first permission with the same start key is checked. This bug is preserved so that old logs
-   * replay identically; the API layer revokes the leftover duplicate.
+   * Grants a permission, replacing any existing permission for the same range.
+   *
+   * If several permissions share a start key, only the first is considered for replacement, which
+   * can leave a duplicate. etcd has the same bug. It is preserved here so that old logs replay
+   * identically, and the API layer revokes the duplicate.
    */
   grantPermission(name: string, permission: Permission): Change {
     if (!isPermissible(permission)) return 'INVALID_AUTH_MANAGEMENT'
@@ -235,7 +237,10 @@ function withoutRole(user: AuthUser, role: string): AuthUser {
   return { ...user, roles: user.roles.filter((each) => each !== role) }
 }
 
-/** Valid permissions have a key, and an end that is empty, unbounded, or greater than the key. */
+/**
+ * Whether a permission's key range is valid. `key` must not be empty, and `rangeEnd` must be empty,
+ * a zero byte (unbounded) or greater than `key`.
+ */
 function isPermissible({ key, rangeEnd }: KeyInterval): boolean {
   if (key.length === 0) return false
   if (rangeEnd.length === 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0)) return true

@@ -5,7 +5,7 @@ import type { MemberAttributes } from '../commands/types.ts'
 import type { AuthStore } from './auth-store.ts'
 import type { KeptToken } from '../commands/auth-types.ts'
 
-/** Cannot collide with member ids, which are hexadecimal. */
+/** Id prefix for token records. It cannot collide with member ids, which are hexadecimal. */
 const PREFIX = 'token '
 
 /**
@@ -32,8 +32,8 @@ export function takeTokens(cluster: ClusterState, { tokens, revision }: AuthStor
     const [until, writtenAt] = clientUrls.map(Number)
     if (until === undefined || !Number.isSafeInteger(until))
       throw new CodecError('a token without an expiry time')
-    // The previous release does not delete tokens when a password changes, so the auth revision
-    // must match.
+    // Discard the token if the auth revision changed after it was written. The password may have
+    // changed, and the previous release does not delete tokens in that case.
     if (writtenAt === revision) kept.push({ digest: id.slice(PREFIX.length), user, until })
   }
   tokens.keep(kept, 0)

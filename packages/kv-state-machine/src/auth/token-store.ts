@@ -4,10 +4,7 @@
  */
 import type { KeptToken } from '../commands/auth-types.ts'
 
-/**
- * Maximum number of stored tokens. Tokens closest to expiry are evicted first, which favours active
- * tokens.
- */
+/** Maximum number of stored tokens. Above this limit, the tokens closest to expiry are evicted. */
 const MAX_TOKENS = 10_000
 /** Number of tokens left after eviction. Evicting in batches amortizes the sort. */
 const KEPT_TOKENS = 9_000
@@ -19,7 +16,10 @@ export class TokenStore {
     return this.#tokens.get(digest) ?? null
   }
 
-  /** Adds tokens, and deletes those expired at `now`. The expiry of a token is never reduced. */
+  /**
+   * Adds tokens, then deletes all tokens that have expired by `now`. Adding an existing token can
+   * only extend its lifetime.
+   */
   keep(tokens: readonly KeptToken[], now: number): void {
     for (const token of tokens)
       if (token.until > (this.get(token.digest)?.until ?? 0)) this.#tokens.set(token.digest, token)

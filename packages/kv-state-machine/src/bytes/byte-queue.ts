@@ -17,7 +17,7 @@ export class ByteQueue {
     this.#length += chunk.byteLength
   }
 
-  /** The next `length` bytes, or null if they have not all arrived. */
+  /** Consumes and returns the next `length` bytes. Returns null if fewer bytes are buffered. */
   take(length: number): Uint8Array | null {
     if (length > this.#length) return null
     this.#length -= length

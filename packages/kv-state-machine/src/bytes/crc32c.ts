@@ -30,7 +30,8 @@ export function crc32c(bytes: Uint8Array, continued: number = 0): number {
 
 /** Combines the checksums of two buffers into the checksum of their concatenation. */
 export function combineCrc32c(first: number, second: number, secondBytes: number): number {
-  // Each byte multiplies the first checksum by x^8. The highest bit is x^0.
+  // Multiply the first checksum by x^8 for each byte in the second buffer. Polynomials are
+  // bit-reversed, so the highest bit represents x^0.
   let shifted = first
   let power = 1 << 23
   for (let left = secondBytes; left > 0; left = Math.floor(left / 2)) {

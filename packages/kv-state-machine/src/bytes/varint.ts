@@ -4,7 +4,7 @@
 export function writeVarint(target: Uint8Array, start: number, value: number): number {
   let at = start
   let rest = value
-  // Bit operations are faster, but limited to 32 bits.
+  // Use division until the value is small enough for the faster 32-bit operators.
   for (; rest > 0x7f_ff_ff_ff; rest = Math.floor(rest / 128)) target[at++] = (rest % 128) | 0x80
   for (; rest > 0x7f; rest >>>= 7) target[at++] = rest | 0x80
   target[at++] = rest

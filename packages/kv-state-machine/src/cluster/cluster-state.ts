@@ -14,7 +14,7 @@ import type {
   ForgetMembersRequest,
 } from '../commands/types.ts'
 
-/** Immutable, so that snapshots can share it. */
+/** The cluster metadata. It is immutable, so snapshots can reference it without copying. */
 export interface ClusterState {
   readonly members: ReadonlyMap<string, MemberAttributes>
   /** Ordered by {@link byMember}, without duplicates. */
@@ -81,7 +81,10 @@ const CHANGES_KEYS: ReadonlySet<KvCommand['type']> = new Set([
   'lease-revoke',
 ])
 
-/** As in etcd, a transaction is rejected if either branch contains a put. */
+/**
+ * Whether the no-space alarm blocks the command. As in etcd, it blocks a transaction that has a put
+ * in either branch.
+ */
 function needsSpace(command: KvCommand): boolean {
   if (command.type === 'txn') return puts(command)
   return command.type === 'put' || command.type === 'lease-grant'

@@ -61,7 +61,10 @@ export interface KeptToken {
 /** A change to users, roles or tokens, or to whether authentication is enabled. */
 export type AuthRequest =
   | { readonly type: 'enable' | 'disable' }
-  /** Requests a token, after the password was verified at this auth revision. */
+  /**
+   * Requests a token for a user. `revision` is the auth revision at which the password was
+   * verified.
+   */
   | {
       readonly type: 'authenticate'
       readonly user: string
@@ -141,7 +144,9 @@ export interface Auth {
   readonly revision: number
   user(name: string): AuthUser | null
   role(name: string): AuthRole | null
-  /** The replicated token with this digest, or null. It may have expired. */
+  /**
+   * Looks up a token by its digest, without checking expiry. Returns null if the token is unknown.
+   */
   keptToken(digest: string): KeptToken | null
   /** Returns all user names, sorted bytewise. */
   userNames(): readonly string[]
@@ -150,8 +155,10 @@ export interface Auth {
 }
 
 /**
- * Observes token changes as each member applies them. Methods must not throw. Token expiry depends
- * on local clocks, so the replicated state holds only a {@link KeptToken} record for each token.
+ * Receives notifications when applied commands issue or invalidate tokens. Methods must not throw.
+ *
+ * Each member expires tokens using its own clock. The replicated state holds only a
+ * {@link KeptToken} record for each token.
  */
 export interface AuthObserver {
   /** Called when a token is issued to a user. */

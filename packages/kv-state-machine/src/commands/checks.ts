@@ -60,8 +60,8 @@ interface TxnLimits extends CheckOptions {
 }
 
 /**
- * Validates a transaction's structure. The operation limit for a nested transaction is reduced by
- * the length of its parent's longest list.
+ * Validates a transaction's structure. Nested transactions share the parent's operation limit: the
+ * parent uses up the length of `compare`, `success` or `failure`, whichever is longest.
  */
 function checkShape(request: TxnRequest, room: TxnLimits): KvCheckCode | null {
   const { compare, success, failure } = request
@@ -147,8 +147,9 @@ function isIn(intervals: readonly Interval[], key: Key): boolean {
 }
 
 /**
- * As in etcd, a zero-byte range end is taken literally here, so unbounded deletes never conflict
- * with puts.
+ * Converts a delete range for the duplicate key check. As in etcd, this check treats a `rangeEnd`
+ * of "\0" as an ordinary key instead of "no upper bound", so unbounded deletes never conflict with
+ * puts.
  */
 function toInterval(interval: KeyInterval): Interval {
   const { from, to, single } = toBounds(interval)

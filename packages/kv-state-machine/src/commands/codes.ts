@@ -25,8 +25,9 @@ export function readFlags(reader: Reader, known: number): number {
 export type OnUnknownCode = (error: CodecError) => void
 
 /**
- * Decodes a command, or returns null if it is invalid. Calls `onUnknownCode` first if the command
- * may come from a newer release. Other malformed commands are no-ops in every release.
+ * Decodes a command, or returns null if decoding fails. If the cause is an unknown format, type or
+ * flag, the command may come from a newer release, and `onUnknownCode` is called. Every release
+ * treats other malformed commands as no-ops.
  */
 export function tryDecode<Decoded>(
   decode: (bytes: Uint8Array) => Decoded,

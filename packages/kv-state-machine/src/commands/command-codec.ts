@@ -516,7 +516,10 @@ export function readLease(reader: Reader): bigint {
   return BigInt.asIntN(64, (high << 32n) | BigInt(reader.u32()))
 }
 
-/** Reads a list, validating its count against a minimum item size of two bytes. */
+/**
+ * Reads a length-prefixed list. Throws if the remaining input is too short to hold two bytes per
+ * item.
+ */
 export function list<T>(reader: Reader, readItem: () => T): T[] {
   return Array.from({ length: reader.count(2) }, readItem)
 }

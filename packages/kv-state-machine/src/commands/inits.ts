@@ -4,7 +4,10 @@
  */
 import type { Compare, DeleteRangeRequest, KvCommand, PutRequest, RangeRequest } from './types.ts'
 
-/** Makes all fields except `Needed` optional. They default to 0, false or empty. */
+/**
+ * Makes every field optional, except for the fields named in `Needed`. Omitted fields default to 0,
+ * false or empty.
+ */
 export type Init<Request, Needed extends keyof Request> = Pick<Request, Needed> & Partial<Request>
 
 /** A range request with optional fields. Results are sorted by key by default. */

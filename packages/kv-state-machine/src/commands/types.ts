@@ -35,8 +35,8 @@ export interface RangeRequest extends KeyInterval {
 /** A command result whose key-value pairs can be loaded lazily. */
 export interface Deferrable {
   /**
-   * The result's unfetched key-value pairs when `deferValues` is enabled. Call `fetchAll` first, or
-   * accessing `kvs`, `prevKv` or `prevKvs` performs a blocking read.
+   * A handle for loading the result's key-value pairs when `deferValues` is enabled. Call its
+   * `fetchAll` method before accessing `kvs`, `prevKv` or `prevKvs`, to avoid a blocking disk read.
    */
   readonly deferred?: PlannedPairs
 }
@@ -143,7 +143,8 @@ export interface ForgetMembersResult {
 }
 
 /**
- * `no-space`: a member has exceeded its quota. `corrupt`: a member's data differs from the others'.
+ * The alarm type. `no-space` means that a member exceeded its storage quota. `corrupt` means that a
+ * member's data is inconsistent with the rest of the cluster.
  */
 export type AlarmType = 'no-space' | 'corrupt'
 
@@ -203,8 +204,9 @@ export interface LeaseGrantResult {
 export interface LeaseRevokeRequest {
   readonly id: bigint
   /**
-   * For expiry, the renewal number the leader observed. The revocation is skipped if the lease has
-   * been renewed since. 0 revokes unconditionally.
+   * Makes the revocation conditional: it is skipped unless the lease's `renewal` number still has
+   * this value. The leader sets this field when it revokes an expired lease. Use 0 to revoke
+   * unconditionally.
    */
   readonly renewal: number
 }
@@ -230,8 +232,8 @@ export interface LeaseRenewResult {
 export interface LeaseCheckpoint {
   readonly id: bigint
   /**
-   * The renewal number that `remainingTtl` applies to. The checkpoint is ignored if the lease has
-   * been renewed since.
+   * The lease's `renewal` number when `remainingTtl` was measured. The checkpoint is ignored if the
+   * lease was renewed afterwards.
    */
   readonly renewal: number
   /** Remaining TTL in seconds, rounded up. */

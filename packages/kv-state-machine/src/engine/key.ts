@@ -12,7 +12,7 @@ export type Key = string
 export interface Bounds {
   readonly from: Key
   readonly to: Key | null
-  /** The interval is the single key `from`. */
+  /** True if the interval contains only the key `from`. */
   readonly single: boolean
 }
 

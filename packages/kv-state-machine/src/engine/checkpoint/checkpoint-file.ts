@@ -10,7 +10,7 @@ import type { FileInfo } from '../files/stored-file.ts'
 
 /** A segment's metadata at the time of the checkpoint. */
 export interface SegmentInfo {
-  /** Index into the checkpoint's file list. `at` is the segment's index within that file. */
+  /** Index of the segment's file in the checkpoint's file list. */
   readonly file: number
   readonly at: number
   /**

@@ -26,13 +26,13 @@ export interface StoredCheckpoint {
   readonly index: StoredFile
   /** The checkpoint file and its segment files. */
   readonly files: readonly StoredFile[]
-  /** All non-key state, in snapshot format. */
+  /** All state other than keys, such as leases and users, in snapshot format. */
   readonly rest: Uint8Array
 }
 
 /**
- * Nominal checkpoint cost per segment, in bytes. Without it, a store with large values and a small
- * index would checkpoint too often.
+ * Minimum cost of a checkpoint, in bytes per segment. Cheaper checkpoints are taken more often, so
+ * this minimum prevents excessive checkpoints when values are large and the index is small.
  */
 const COST_PER_SEGMENT = 1024
 
@@ -78,8 +78,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
   /** Loads the latest checkpoint into an empty store. Returns null if there is no checkpoint. */
   async open(store: Store, run: Run): Promise<State | null> {
     const file = await this.#directory.open()
-    // The checkpoint may have been lost. Keep any other files until the next checkpoint, so that
-    // their data can be salvaged.
+    // No checkpoint was found, but it may have been lost. Keep the other files until the next
+    // checkpoint so that an operator can recover their data.
     if (file === null) return null
     // Do not fall back to an older checkpoint on corruption, because the Raft log may already be
     // compacted past it.
@@ -108,8 +108,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
   async write(meta: SnapshotMeta, of: State, run: Run): Promise<number> {
     const { scheduler, signal } = run
     const { store } = of
-    // Freeze all state before the first `await` to get a consistent view. Commands continue to be
-    // applied during the write.
+    // Capture an immutable view of the state before the first `await`, because commands continue to
+    // be applied while the checkpoint is written.
     const state = this.codec.freeze(of)
     const pages = indexFile(store.freezeKeys().root, scheduler)
     const { view: keys } = state
@@ -164,7 +164,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
   async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
     await this.#mutex.run(async () => {
       this.#directory.keepOnly(await scheduler.run(filesInUse(live(), this.#newest)))
-      // Propagate readers' segment pins to the obsolete files before deleting anything.
+      // Before deleting obsolete files, pin the files that readers still need.
       await scheduler.run(this.pins.pinObsolete())
     })
     // Delete outside the mutex. Deleting thousands of files takes seconds, and blocking flushes
@@ -184,7 +184,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
 
   /** Runs a flush under the mutex, then advances the store's `flushedBytes`. */
   async #flushing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
-    // Capture the position first, because concurrent writes are not included in this flush.
+    // Read `writtenBytes` before flushing, because the flush does not include data written while it
+    // runs.
     const { writtenBytes } = store
     const result = await this.#mutex.run(work)
     store.flushedBytes = writtenBytes
@@ -192,14 +193,17 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 }
 
-/** Returns the files that must be kept (invariant 3), not counting reader pins. */
+/**
+ * Returns the files referenced by the current log or the latest checkpoint. Files pinned by readers
+ * are tracked separately.
+ */
 function* filesInUse(
   live: LogView,
   newest: StoredCheckpoint | null,
 ): Task<ReadonlySet<StoredFile>> {
   const used = new Set(newest === null ? [] : [newest.index, ...newest.files])
-  // Also keep the files behind the checkpoint's frozen log, which snapshot transfers read. A later
-  // flush may have moved its segments to files that the checkpoint does not list.
+  // Snapshot transfers read the checkpoint's segments, and a later flush may have moved those
+  // segments to new files. Keep the new files as well.
   for (const { segments } of newest === null ? [live] : [live, newest.state.view.log])
     yield* forEach(segments, ({ records }) => {
       const extent = records.findExtent(0)

@@ -42,14 +42,15 @@ export class Flusher {
     for (const { records } of inMemory) this.#cache(records)
   }
 
-  /** Flushes every record in a frozen log. */
+  /** Flushes every record in the log view to disk. */
   async flushAll(log: LogView, run: Run): Promise<void> {
     await this.write(await run.scheduler.run(slicesToFlush(log, this.#sizes.fileBytes)), run)
-    // Everything is already written. This only registers the segments with the cache for eviction.
+    // All segments are already on disk. This call only adds them to the cache, so that they can be
+    // evicted later.
     await this.flushComplete(log, run)
   }
 
-  /** Writes segment slices to new files and points the segments at them. */
+  /** Writes segment slices to new files and records each segment's new location. */
   async write(all: readonly SegmentSlice[], { scheduler, signal }: Run): Promise<void> {
     for (const parts of groupIntoFiles(all, this.#sizes.fileBytes)) {
       const layout: Layout = { offsets: [], blocksAt: 0 }
@@ -76,7 +77,7 @@ export class Flusher {
   }
 }
 
-/** Returns the slice of each segment that is visible in a frozen log. */
+/** Returns the part of each segment that is visible in the log view. */
 export function* listSlices({ segments, end }: LogView): Task<SegmentSlice[]> {
   const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
   return yield* filtered(parts, ({ count }) => count > 0)
@@ -108,7 +109,7 @@ function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
     else if (part !== parts.at(-1)) bytes += countBytes(part)
     return file
   })
-  // `undefined` selects unflushed slices. Merge the smallest files first.
+  // Unflushed slices have no file, so `undefined` represents them in this set.
   const toFlush = new Set<StoredFile | undefined>([undefined])
   for (const [file, used] of [...usedBytes].sort(([, a], [, b]) => a - b)) {
     if (used > 2 * bytes || used + bytes > fileBytes / 2) break

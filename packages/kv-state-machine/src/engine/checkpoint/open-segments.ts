@@ -25,7 +25,8 @@ export async function openSegments(
     await yieldToEventLoop(run)
   }
   const segments: Segment[] = []
-  // Iterate in reverse, because each segment gives an upper bound for its predecessor's revisions.
+  // Iterate in reverse order. A segment's first revision is needed as an upper bound for the
+  // revisions in the previous segment.
   for (const { file: fileAt, at, count, dead } of infos.toReversed()) {
     const [file, stored] = [files[fileAt], inFiles[fileAt]?.[at]]
     if (file === undefined || stored === undefined)

@@ -12,7 +12,7 @@ import type { StoredSegment } from '../log/segment-file.ts'
 import type { Sweep } from '../mvcc/superseded.ts'
 import type { Sequence } from '../ref.ts'
 
-/** A segment whose revisions may have wrapped. */
+/** A segment whose stored revisions may have overflowed. */
 export interface OverflowCandidate {
   readonly stored: StoredSegment
   readonly count: number
@@ -46,15 +46,16 @@ export function unwrappedColumns(candidate: OverflowCandidate): Columns {
 }
 
 /**
- * Returns an upper bound on the preceding change's revision. Exact unless that change was
- * compacted.
+ * Returns the revision of the change before `record`. If compaction removed that change, the result
+ * is an upper bound.
  */
 export function revisionBefore(record: Uint8Array, main: number): number {
   return readSub(record) > 0 ? main : main - 1
 }
 
 /**
- * Recovers revisions. Puts store theirs in the record; a delete's is inferred from the next change.
+ * Recovers each row's revision. A put record contains its revision. A delete record does not, so
+ * its revision is inferred from the next change.
  */
 function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
   let latest = lastRevision

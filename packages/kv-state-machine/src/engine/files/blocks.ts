@@ -6,8 +6,8 @@ import { crc32, Reader, Writer } from '@coracle/raft-core/codec'
 import type { StoredFile } from './stored-file.ts'
 
 /**
- * The magic `CKVD`, the format version and its complement. The complement distinguishes a newer
- * version from corruption.
+ * The magic bytes `CKVD`, the format version, and the version's bitwise complement. The complement
+ * lets readers distinguish a newer version from a corrupt version byte.
  */
 export const FILE_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x44, 1, 0xfe)
 

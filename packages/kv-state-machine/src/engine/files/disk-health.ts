@@ -14,8 +14,8 @@ export interface DiskFault {
   readonly file: string | null
   readonly error: Error
   /**
-   * Whether the member should shut down. True for write errors, internal bugs and corruption,
-   * except in compacted records. Non-fatal faults fail only the affected operation.
+   * Whether the member should shut down. Write errors, internal bugs and corruption of uncompacted
+   * data are fatal. Other faults fail only the affected operation.
    */
   readonly isFatal: boolean
 }

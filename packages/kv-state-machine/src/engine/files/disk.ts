@@ -44,7 +44,9 @@ export class Disk implements DiskHealth {
     return this.#files.location ?? 'of the state'
   }
 
-  /** False after a write error or internal bug, when changes can no longer be persisted. */
+  /**
+   * Whether changes can still be persisted. Becomes false after a write error or an internal bug.
+   */
   get isWritable(): boolean {
     return this.#fatal === null || this.#fatal.kind === 'corruption'
   }
@@ -98,8 +100,8 @@ export class Disk implements DiskHealth {
   }
 
   /**
-   * Deletes a file and returns whether it succeeded. Failure is not fatal, since it only wastes
-   * space.
+   * Deletes a file and returns true on success. Failure is not fatal, because a leftover file only
+   * wastes space.
    */
   async remove(file: string): Promise<boolean> {
     const remove = (): Promise<void> => this.#files.remove(file)

@@ -4,20 +4,29 @@ import { MAX_UNFLUSHED_FILES } from '../sizes.ts'
 import { type GcMachine, GcPass } from './gc-pass.ts'
 import type { Throttle } from './job-throttler.ts'
 
-/** Garbage collection runs after a compaction if the dead-byte ratio exceeds this threshold. */
+/**
+ * Garbage collection runs after a compaction if compacted records take up more than this fraction
+ * of the stored bytes.
+ */
 const MAX_DEAD_SHARE = 1 / 2
-/** Above this dead-byte ratio, commands wait for garbage collection, which bounds disk usage. */
+/**
+ * If garbage takes up more than this fraction of the store, commands wait for garbage collection.
+ * This backpressure bounds disk usage.
+ */
 const BACKPRESSURE_DEAD_SHARE = 3 / 4
 
-/** State of a background job, which never runs concurrently with itself. `done` never rejects. */
+/**
+ * State of a background job. Only one instance of each job runs at a time. The `done` promise never
+ * rejects.
+ */
 type Job = { readonly name: 'idle' } | { readonly name: 'running'; readonly done: Promise<void> }
 
 const IDLE: Job = { name: 'idle' }
 
 /**
- * Background maintenance for a durable store: segment flushes, compaction sweeps and garbage
- * collection. Members run it independently, because it does not affect read results, and durability
- * is provided by the Raft log.
+ * Runs a durable store's background jobs: flushing segments, incremental compaction and garbage
+ * collection. These jobs do not affect read results, and the Raft log provides durability, so each
+ * member schedules them independently.
  *
  * Failures are reported through `Disk`. Garbage collection skips unreadable segments and retries
  * them after the next compaction.
@@ -29,12 +38,13 @@ export class BackgroundWork {
   #flushing: Job = IDLE
   #gc: Job = IDLE
   /**
-   * Running garbage collection and defragmentation passes. They can safely overlap, because
-   * rewriting an already replaced segment is a no-op.
+   * The garbage collection and defragmentation passes in progress. Passes can safely overlap,
+   * because rewriting a segment that was already replaced is a no-op.
    */
   readonly #passes = new Set<GcPass>()
   /**
-   * The compacted revision when garbage collection last started. Only compaction creates garbage.
+   * The compacted revision when garbage collection last started. There is no new garbage until the
+   * compacted revision changes.
    */
   #lastGcRevision = -1
 
@@ -64,7 +74,7 @@ export class BackgroundWork {
     return null
   }
 
-  /** Rewrites all segments in files with dead records. */
+  /** Rewrites every file that contains compacted records. */
   defragment(run: Run): Promise<void> {
     return this.#collectGarbage(0, run)
   }
@@ -103,7 +113,8 @@ export class BackgroundWork {
     this.#lastGcRevision = this.#machine.store.compactRevision
     await this.#inBackground(this.#collectGarbage(MAX_DEAD_SHARE, run), run)
     this.#gc = IDLE
-    // Check for pending work now, because no further command may arrive to trigger it.
+    // Start any pending work now. Commands normally trigger background work, but the store may be
+    // idle.
     this.start(run)
   }
 
@@ -126,8 +137,9 @@ export class BackgroundWork {
   }
 
   /**
-   * Flushes rewritten records. Garbage collection pauses well below the backpressure threshold for
-   * unflushed data, so it never causes a write stall.
+   * Starts a flush if needed. Returns a promise if garbage collection must wait for the flush.
+   * Garbage collection waits at a quarter of the limit on unflushed data, so that its own output
+   * does not stall client writes.
    */
   #keepFlushing(run: Run): Promise<void> | null {
     this.start(run)

@@ -32,7 +32,7 @@ interface PassParts {
  * An error, an abort or a store replacement can end the pass from any state.
  */
 type PassState =
-  /** Waiting for the compaction sweep and selecting files. */
+  /** Waiting for compaction to finish, then selecting the files to rewrite. */
   | { readonly name: 'choosing' }
   /** Rewriting one segment's live records. */
   | { readonly name: 'rewriting'; readonly done: Promise<void> }
@@ -61,13 +61,14 @@ export class GcPass {
   }
 
   /**
-   * Collects garbage until the dead-byte ratio is at most `maxDeadShare`. Skips unreadable
-   * segments, then rejects with the first read error.
+   * Rewrites segments until garbage takes up at most the fraction `maxDeadShare` of the stored
+   * bytes. Unreadable segments are skipped, and the first read error is thrown at the end.
    */
   async collect(maxDeadShare: number): Promise<void> {
     assert(this.#state.name === 'choosing', 'a garbage collection pass runs only once')
     try {
-      // Finish the sweep first, or compacted records would be copied as if they were live.
+      // Wait until compaction has marked all obsolete records. Unmarked records would be copied as
+      // live data.
       await this.#parts.machine.finishSweep(this.#run)
       await this.#collectStore(this.#parts.machine.store, maxDeadShare)
     } finally {

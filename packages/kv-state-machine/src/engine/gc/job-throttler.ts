@@ -1,7 +1,8 @@
 import type { KvCounts } from '../mvcc/counts.ts'
 
 /**
- * Returns a promise to await when background work should yield CPU and disk bandwidth to clients.
+ * Throttles background work in favour of client requests. Returns a promise to await if the work
+ * should pause.
  */
 export type Throttle = () => Promise<void> | undefined
 
@@ -10,8 +11,9 @@ export type Throttle = () => Promise<void> | undefined
  */
 const GC_THROUGHPUT_RATIO = 2
 /**
- * Minimum ratio of snapshot transfer throughput to write throughput. It is high because the cluster
- * is short one member, and the Raft log grows, until the transfer completes.
+ * A snapshot transfer is throttled only if it runs at least this many times faster than client
+ * writes. The ratio is high because the receiving member is unavailable and the Raft log keeps
+ * growing until the transfer completes.
  */
 export const TRANSFER_THROUGHPUT_RATIO = 16
 
@@ -32,7 +34,10 @@ export class JobThrottler {
     this.#operations = countOperations(counts)
   }
 
-  /** Records a step of `bytes` bytes. Returns a promise if the next step should be delayed. */
+  /**
+   * Records that the job processed `bytes` more bytes. Returns a promise to await if the job should
+   * pause.
+   */
   after(bytes: number): Promise<void> | undefined {
     const before = this.#operations
     this.#operations = countOperations(this.#counts)

@@ -12,8 +12,9 @@ interface Usage {
 }
 
 /**
- * Returns the segments to rewrite to reduce the dead-byte ratio to `maxDeadShare`. Prefers files
- * with the lowest live ratio, which minimizes write amplification.
+ * Selects segments to rewrite, so that garbage takes up at most the fraction `maxDeadShare` of the
+ * stored bytes. Files with the highest proportion of garbage are selected first, to minimize write
+ * amplification.
  */
 export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segment[]> {
   // Select by file, because disk space is reclaimed only when an entire file is deleted.

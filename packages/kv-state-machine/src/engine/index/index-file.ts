@@ -13,7 +13,7 @@ import { walkPages, type Root, Tree } from './tree.ts'
 
 const BLOCK_BYTES = 256 * 1024
 
-/** Writes the pages of a frozen index. */
+/** Encodes an immutable view of the index as the chunks of an index file. */
 export async function* indexFile(
   root: Root,
   scheduler: IoScheduler,

@@ -43,8 +43,8 @@ export class Leases {
   #renewals = 0
   #attachments = 0
   /**
-   * Per-lease undo log of attachment changes made by the current command. Null if the command is
-   * not isolated.
+   * An undo log of the keys that the current command attached to or detached from each lease. Null
+   * unless the command's changes are being hidden from readers.
    */
   #before: Map<bigint, Map<Key, boolean>> | null = null
 
@@ -87,7 +87,10 @@ export class Leases {
     return yield* mapped(order, (at) => keys[at] as Key)
   }
 
-  /** Hides subsequent attachment changes from readers until {@link show} is called. */
+  /**
+   * Until {@link show} is called, readers keep seeing the keys that are currently attached to each
+   * lease.
+   */
   hide(): void {
     this.#before = new Map()
   }
@@ -112,7 +115,7 @@ export class Leases {
     return this.#set({ ...lease, remainingTtl: lease.ttl, renewal: this.nextRenewal() })
   }
 
-  /** Ignores a checkpoint that does not reduce the remaining time. */
+  /** Updates a lease's remaining TTL if the new value is lower. */
   checkpoint(lease: Lease, remainingTtl: number): Lease {
     return remainingTtl < lease.remainingTtl ? this.#set({ ...lease, remainingTtl }) : lease
   }

@@ -27,21 +27,21 @@ const STEP_SLOTS = 16
 
 const REF_BYTES = 6
 /**
- * Refs this large overflow the six-byte field, which then holds only the tombstone bit and is
- * followed by a varint sequence number.
+ * The smallest record reference that does not fit in six bytes. From this value upwards, the six
+ * bytes hold only the tombstone flag, and the sequence number follows as a varint.
  */
 const LONG_REF = 2 ** (8 * REF_BYTES)
 const HAS_LEASE = 1
 
-/** Shared by empty pages, and replaced before the first entry is written. */
+/** A placeholder shared by all empty pages. A page allocates its own array on the first write. */
 const NO_OFFSETS = new Uint32Array(1)
 const NO_BYTES = new Uint8Array(0)
 
 const pool = new BytePool()
 
-/** Safe to share, because all reads are synchronous. */
+/** All pages can share one reader, because decoding is synchronous. */
 const cursor = new VarintReader()
-/** Scratch buffer for encoding a ref, create revision, version and lease. */
+/** Scratch buffer for encoding an index entry's metadata. */
 const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 8 + 10)
 
 /**
@@ -73,7 +73,8 @@ export class Page {
     page.#bytes = reader.bytes().slice()
     page.#offsets = new Uint32Array(page.#count + 1)
     const bytes = page.#bytes
-    // Startup loads millions of entries, so skip the varints and test only their low flag bits.
+    // Avoid decoding the varints, because startup loads millions of entries. Only the flag in the
+    // lowest bit is needed here.
     for (let slot = 0; slot < page.#count; slot++) {
       const ref = page.ref(slot)
       const versionAt = skipVarint(bytes, cursor.at)
@@ -139,8 +140,8 @@ export class Page {
     const length = key.length - from
     let low = 0
     let high = this.#count
-    // Track the key's common prefix length with both bounds, so that comparisons can skip those
-    // bytes.
+    // Track how many leading bytes the key shares with the lower and upper search bounds.
+    // Comparisons can skip the bytes shared with both.
     let lowShared = 0
     let highShared = 0
     while (low < high) {
@@ -229,7 +230,7 @@ export class Page {
   }
 
   insert(slot: number, key: Key, newest: Newest): void {
-    // Only a key inserted at either end can fall outside the page's prefix.
+    // Keys are sorted, so only a new first or last key can shorten the page's common prefix.
     const isOuter = slot === 0 || slot === this.#count
     if (this.#count === 0) this.#prefix = key
     else if (isOuter && !key.startsWith(this.#prefix))

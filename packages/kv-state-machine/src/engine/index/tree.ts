@@ -8,7 +8,8 @@ const CAPACITY = 64
 const ALL_KEYS = { from: '', to: null }
 
 /**
- * Copy on write: a tree may modify only nodes that carry its current token, and copies all others.
+ * An ownership token for copy-on-write. The tree modifies a node in place if the node has the
+ * tree's current token, and copies the node otherwise.
  */
 type Owner = object
 
@@ -16,8 +17,8 @@ interface Inner {
   readonly owner: Owner
   readonly children: TreeNode[]
   /**
-   * `keys[i]` separates children: greater than all keys in `children[i]`, and not greater than any
-   * in `children[i + 1]`.
+   * Separator keys. All keys in `children[i]` are < `keys[i]`, and all keys in `children[i + 1]`
+   * are >= `keys[i]`.
    */
   readonly keys: Key[]
   /** The number of live keys in the subtree. */
@@ -39,7 +40,7 @@ export type Root = TreeNode
 export class Tree {
   #owner: Owner = {}
   #root: TreeNode = new Page(this.#owner)
-  /** The separator between the last split node and its new sibling. */
+  /** The separator key produced by the most recent node split. */
   #separator: Key = ''
   #entries = 0
 
@@ -56,7 +57,10 @@ export class Tree {
     return this.#root.live
   }
 
-  /** Bulk-loads the next non-empty page in key order. The tree must never have been frozen. */
+  /**
+   * Appends a non-empty page during a bulk load. Pages must be appended in key order, before any
+   * call to {@link freeze}.
+   */
   append(read: (owner: Owner) => Page): void {
     const page = read(this.#owner)
     if (this.#entries === 0) this.#root = page
@@ -118,7 +122,10 @@ export class Tree {
     return this.#addSibling(node, at, sibling)
   }
 
-  /** Inserts a child's new sibling, if any. Returns this node's new sibling if it had to split. */
+  /**
+   * Inserts the sibling created by a child's split, if any. If `node` then splits too, returns its
+   * new right sibling.
+   */
   #addSibling(node: Inner, at: number, sibling: TreeNode | null): Inner | null {
     if (sibling === null) return null
     node.keys.splice(at, 0, this.#separator)
@@ -127,8 +134,8 @@ export class Tree {
   }
 
   /**
-   * Inserts or updates a key in a leaf. Appends split at the end, so sequential inserts produce
-   * full pages.
+   * Inserts or updates a key in a leaf. If a new last key overflows the page, only that key moves
+   * to the new page, so sequential inserts leave pages full.
    */
   #setInPage(page: Page, key: Key, next: Successor): Page | null {
     const slot = page.find(key)

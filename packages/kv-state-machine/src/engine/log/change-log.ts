@@ -4,7 +4,10 @@ import { type Ancestry, NO_ANCESTRY } from './columns.ts'
 import type { Change } from './record.ts'
 import { Segment } from './segment.ts'
 
-/** Segments rewritten per call, to keep pauses short. */
+/**
+ * Maximum number of segments that one `reclaim` call rewrites. The limit keeps event loop pauses
+ * short.
+ */
 const SEGMENTS_AT_ONCE = 4
 
 /** An immutable view of the log, containing changes with sequence numbers below `end`. */
@@ -29,14 +32,20 @@ export class ChangeLog implements LogView {
   #owner: object = {}
   #segments: Segment[] = []
   #firsts: Sequence[] = []
-  /** True if `#segments` and `#firsts` are shared with a frozen view. */
+  /**
+   * True if an immutable view shares `#segments` and `#firsts`, so they must be copied before
+   * modification.
+   */
   #shared = false
   #end: Sequence = 1
   #allocatedBytes = 0
   #freeBytes = 0
   #releasedBytes = 0
   #writtenBytes = 0
-  /** Candidates for {@link reclaim}: mostly dead segments, identified by first sequence number. */
+  /**
+   * The first sequence number of each segment that is at least half garbage. {@link reclaim}
+   * rewrites these segments.
+   */
   readonly #reclaimable = new Set<Sequence>()
   readonly #segmentBytes: number
 
@@ -76,7 +85,7 @@ export class ChangeLog implements LogView {
     return this.#allocatedBytes
   }
 
-  /** The portion of {@link allocatedBytes} that is unused or dead. */
+  /** The portion of {@link allocatedBytes} that is unused or holds compacted records. */
   get freeBytes(): number {
     return this.#freeBytes
   }
@@ -87,7 +96,10 @@ export class ChangeLog implements LogView {
     return tail === undefined ? 0 : tail.allocatedBytes - tail.liveBytes
   }
 
-  /** Total size of all buffers ever released. A reader of a frozen view may still retain them. */
+  /**
+   * Cumulative size of the buffers that the log has released. Readers of older views may still
+   * reference some of these buffers.
+   */
   get releasedBytes(): number {
     return this.#releasedBytes
   }
@@ -135,7 +147,7 @@ export class ChangeLog implements LogView {
     return found
   }
 
-  /** Marks a change as dead. Returns false if it was already dead or removed. */
+  /** Marks a change as compacted. Returns false if it was already marked or removed. */
   markDead(sequence: Sequence): boolean {
     const at = segmentIndex(this.#firsts, sequence)
     const slot = this.#segments[at]?.slotOf(sequence) ?? -1
@@ -147,8 +159,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Frees the version links of segments ending in (from, to], since they point only to compacted
-   * records.
+   * Frees the links to older key versions in every segment that ends in (from, to]. The older
+   * versions have been compacted, so the links are no longer needed.
    */
   dropLinks(from: Sequence, to: Sequence): void {
     const end = segmentIndex(this.#firsts, to)
@@ -172,8 +184,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Rewrites a few mostly dead segments and merges small neighbours, keeping memory and segment
-   * count proportional to live data. At least half of the data processed is freed or merged.
+   * Rewrites a few segments that are at least half garbage, and merges them with small neighbours.
+   * Memory usage and the segment count therefore stay proportional to the live data.
    */
   reclaim(): void {
     let left = SEGMENTS_AT_ONCE
@@ -191,8 +203,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Rewrites a segment from its record data `bytes`, dropping dead records. No-op for the active
-   * segment or an already replaced segment.
+   * Rewrites a segment without its compacted records. `bytes` holds the segment's record data. Does
+   * nothing if the segment is still being appended to or was already replaced.
    */
   rewrite({ first, records }: Segment, bytes: Uint8Array): void {
     const at = segmentIndex(this.#firsts, first)
@@ -243,7 +255,10 @@ export class ChangeLog implements LogView {
     return [from, to]
   }
 
-  /** Whether segments `first` to `last` can be merged without overflowing the column deltas. */
+  /**
+   * Whether segments `first` to `last` can be merged. The merged segment's sequence numbers and
+   * revisions must fit in 32-bit deltas.
+   */
   #isNarrow(first: number, last: number): boolean {
     const { columns } = this.#segments[first] as Segment
     const end = this.#segments[last] as Segment
@@ -255,7 +270,7 @@ export class ChangeLog implements LogView {
     const merged = Segment.merged(old, this.#owner)
     for (const segment of old) {
       this.#reclaimable.delete(segment.first)
-      // Safe to evict, because frozen views can read the segment from disk.
+      // Eviction is safe, because readers of older views can load the segment from disk.
       segment.records.evict()
       this.#allocatedBytes -= segment.allocatedBytes
       this.#releasedBytes += segment.allocatedBytes
@@ -315,8 +330,8 @@ export class ChangeLog implements LogView {
 }
 
 /**
- * Whether a segment can be reclaimed without disk I/O. Other segments are left to garbage
- * collection, which frees entire files.
+ * Whether a segment's space can be reclaimed without disk I/O. Segments that require I/O are
+ * handled by garbage collection, one file at a time.
  */
 function needsNoFile({ records, liveCount }: Segment): boolean {
   return records.findExtent() === null || liveCount === 0

@@ -9,7 +9,7 @@ import { Columns, NO_ANCESTRY, type Row } from './columns.ts'
 const HAS_SEQUENCES = 1
 const HAS_LINKS = 2
 
-/** Six varints of up to eight bytes. */
+/** Maximum encoded size of a row: six varints of up to eight bytes each. */
 const MAX_ROW_BYTES = 48
 
 /**

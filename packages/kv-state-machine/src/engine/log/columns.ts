@@ -5,7 +5,7 @@ export interface Ancestry {
   readonly previous: Ref
   /** Skip pointer to an older version, which makes searching n versions O(log n). */
   readonly jump: Ref
-  /** The number of versions that the jump skips. */
+  /** The number of versions that the `jump` pointer skips. */
   readonly span: number
 }
 
@@ -27,7 +27,8 @@ const FIRST_SLOTS = 64
 export const MAX_DISTANCE: number = 2 ** 31
 
 /**
- * In-memory columnar metadata for a segment's records. Append-only, so frozen views can share it.
+ * In-memory metadata for a segment's records, with one array per field. The arrays are append-only,
+ * so point-in-time views can share them.
  */
 export class Columns {
   readonly first: Sequence
@@ -42,7 +43,10 @@ export class Columns {
   #revisions: Uint32Array | Float64Array
   /** Sequence number deltas, or null if the numbers are consecutive. */
   #sequences: Uint32Array | null = null
-  /** The (previous, jump, span) links for each record. Allocated on first use. */
+  /**
+   * Links to older versions of each record's key, stored as (previous, jump, span) triples.
+   * Allocated on first use.
+   */
   #links: Float64Array | null = null
 
   /** `slots` is the initial capacity. */
@@ -62,7 +66,10 @@ export class Columns {
     return this.#links !== null
   }
 
-  /** Whether a sequence number and revision fit within the delta range. */
+  /**
+   * Whether a sequence number and a revision are close enough to the segment's first record to be
+   * stored as deltas.
+   */
   reaches(sequence: Sequence, main: number): boolean {
     return sequence - this.first < MAX_DISTANCE && main - this.firstRevision < MAX_DISTANCE
   }
@@ -90,7 +97,10 @@ export class Columns {
     this.#resize(this.#count)
   }
 
-  /** Returns a read-only copy without version links, which account for most of the memory. */
+  /**
+   * Returns a read-only copy that omits the links to older key versions. The links use most of the
+   * memory.
+   */
   withoutLinks(): Columns {
     const columns = new Columns(this.first, this.firstRevision, 0)
     columns.#count = this.#count
@@ -109,19 +119,27 @@ export class Columns {
     return this.first + (this.#sequences === null ? slot : (this.#sequences[slot] as number))
   }
 
-  /** The slot of a change, or -1 if there is none. */
+  /**
+   * Returns the index of the record with this sequence number, or -1 if there is no such record.
+   */
   slotOf(sequence: Sequence): number {
     const slot = this.slotFrom(sequence)
     return slot < this.#count && this.sequence(slot) === sequence ? slot : -1
   }
 
-  /** The first slot at or after `sequence`; `count` if there is none. */
+  /**
+   * Returns the index of the first record whose sequence number is >= `sequence`, or `count` if
+   * there is no such record.
+   */
   slotFrom(sequence: Sequence): number {
     if (this.#sequences === null) return Math.min(Math.max(sequence - this.first, 0), this.#count)
     return this.#search((slot) => this.sequence(slot) < sequence)
   }
 
-  /** The first slot of a revision above `main`; `count` if there is none. */
+  /**
+   * Returns the index of the first record whose revision is > `main`, or `count` if there is no
+   * such record.
+   */
   slotAfterRevision(main: number): number {
     return this.#search((slot) => this.main(slot) <= main)
   }

@@ -11,7 +11,10 @@ import { isIntact, view } from './record.ts'
 const MAX_GAP_BYTES = 4096
 /** Maximum reads before yielding, because synchronous reads block the event loop. */
 const READS_PER_BATCH = 128
-/** Leaves one of libuv's four threads free for the Raft log. */
+/**
+ * Maximum number of concurrent reads. The limit leaves one of libuv's four threads free for the
+ * Raft log.
+ */
 const READS_IN_FLIGHT = 3
 
 /** A record's location on disk and its index in the list. */
@@ -36,9 +39,9 @@ interface Extent {
 const NOT_FETCHED = new Uint8Array(0)
 
 /**
- * Fetches and verifies records in list order. The caller must bound their total size. If `into` is
- * given, it must fit all records back to back, and uncoalesced records may be read directly into
- * it.
+ * Fetches the listed records, verifies their checksums and returns them in list order. The caller
+ * must limit their total size. `into` is an optional buffer, large enough for all the records, that
+ * disk reads may fill directly to avoid a copy.
  */
 export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8Array[]> {
   const records: Uint8Array[] = []

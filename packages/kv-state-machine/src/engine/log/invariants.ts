@@ -24,7 +24,10 @@ export function assertColumns(columns: Columns, count: number): void {
   )
 }
 
-/** Asserts that the last row, which has the largest deltas, matches its record. */
+/**
+ * Asserts that the last record matches its metadata. The last row has the largest deltas, so it
+ * would be the first to overflow.
+ */
 export function assertLastRecord(columns: Columns, count: number, records: Uint8Array): void {
   assert(records.length === columns.offset(count), 'the columns cover all records')
   const record = view(records, columns.offset(count - 1))
@@ -42,7 +45,7 @@ export function assertLastRecord(columns: Columns, count: number, records: Uint8
 /** Larger records are not checked, to avoid an extra checksum on every large put. */
 const MAX_COMPARED_BYTES = 32 * 1024
 
-/** Asserts that segments are ordered and do not exceed the store's revision. */
+/** Asserts that the segments are in order and contain no change newer than `revision`. */
 export function* assertLog({ segments, end }: LogView, revision: number): Task<void> {
   let sequence = 0
   let main = 0

@@ -12,8 +12,9 @@ interface Pin {
 }
 
 /**
- * Tracks segments in use by readers. Pins refer to segments because a flush can move a segment to
- * another file. Files are resolved only when some are obsolete, so pinning is usually O(1).
+ * Prevents the deletion of files that readers are using. Readers pin segments rather than files,
+ * because a flush can move a segment to another file. A segment's file is looked up only when files
+ * are awaiting deletion, so pinning is usually O(1).
  */
 export class Pins {
   readonly #pins = new Set<Pin>()
@@ -47,7 +48,10 @@ export class Pins {
     }
   }
 
-  /** Extends existing pins to newly obsolete files. Must be called before deleting them. */
+  /**
+   * Pins every obsolete file that contains a pinned segment. Must be called before obsolete files
+   * are deleted.
+   */
   *pinObsolete(): Task<void> {
     for (const pin of Array.from(this.#pins)) yield* this.#pinFiles(pin)
   }

@@ -87,7 +87,10 @@ export class RecordBytes {
     this.#memory ??= bytes
   }
 
-  /** Records that the first `extent.length` bytes are durable, replacing any previous extent. */
+  /**
+   * Sets the on-disk location of the records, after the first `extent.length` bytes have been
+   * persisted.
+   */
   storedAt(extent: FileExtent): void {
     assert(extent.length <= this.length, 'a file has no more records than its segment')
     this.#extent = extent

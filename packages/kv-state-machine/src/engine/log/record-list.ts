@@ -4,7 +4,10 @@ import type { Segment } from './segment.ts'
 
 /** A read plan: the list of records to fetch, built without disk I/O. */
 export class RecordList {
-  /** Parallel arrays avoid allocating an object for each of up to millions of records. */
+  /**
+   * Segments and slots are stored in parallel arrays to avoid allocating one object per record. A
+   * list can hold millions of records.
+   */
   readonly segments: Segment[] = []
   readonly #slots: number[] = []
   /** The size of all records. */
@@ -40,7 +43,10 @@ export class RecordList {
     return this.segment(at).refAt(this.slot(at))
   }
 
-  /** Returns the batch starting at `from`: roughly `maxBytes` of records, and at least one. */
+  /**
+   * Returns a batch of records starting at index `from`. The batch holds at least one record, and
+   * up to about `maxBytes` bytes.
+   */
   batchFrom(from: number, maxBytes: number = FETCH_BYTES): RecordList {
     const batch = new RecordList()
     const end = Math.min(this.length, from + BATCH_SIZE)

@@ -82,7 +82,7 @@ export function isIntact(record: Uint8Array): boolean {
   return true
 }
 
-/** Safe to share, because all reads are synchronous. */
+/** All functions can share one reader, because decoding is synchronous. */
 const reader = new VarintReader()
 
 /** Decodes the key-value pair from a put record. */

@@ -12,7 +12,7 @@ import type { Columns } from './columns.ts'
 import { assertColumns, assertLastRecord } from './invariants.ts'
 import type { Segment } from './segment.ts'
 
-/** The first `count` records of a segment, as visible in a frozen view. */
+/** The first `count` records of a segment. */
 export interface SegmentSlice {
   readonly segment: Segment
   readonly count: number

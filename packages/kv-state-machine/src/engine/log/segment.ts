@@ -8,8 +8,8 @@ import { type Change, isIntact, maxRecordBytes, sealRecord, view, writeRecord } 
 const FIRST_BYTES = 4096
 
 /**
- * A run of consecutive changes packed into one buffer. Separate objects would double the memory
- * used by small values. Append-only, so key and value views and frozen logs remain valid.
+ * Consecutive changes packed into one buffer. One object per change would double the memory used by
+ * small values. The buffer is append-only, so existing views into it remain valid.
  */
 export class Segment {
   readonly owner: object
@@ -45,7 +45,10 @@ export class Segment {
     return segment
   }
 
-  /** Merges the live records of neighbouring segments in memory; null if there are none. */
+  /**
+   * Merges the live records of adjacent in-memory segments into a new segment. Returns null if no
+   * records are live.
+   */
   static merged(segments: readonly Segment[], owner: object): Segment | null {
     const live = segments.filter(({ liveCount }) => liveCount > 0)
     const first = live[0]
@@ -62,14 +65,17 @@ export class Segment {
   }
 
   /**
-   * Returns a copy with shared records and its own dead bitmap. The original must not be appended
-   * to afterwards.
+   * Returns a copy that shares the record data but has its own bitmap of compacted records. Do not
+   * append to the original afterwards.
    */
   copyFor(owner: object): Segment {
     return this.#copyWith(owner)
   }
 
-  /** Returns a copy without version links, for use once all earlier versions are compacted. */
+  /**
+   * Returns a copy that omits the links to older key versions. Use it only after those versions
+   * have been compacted.
+   */
   withoutLinks(owner: object): Segment {
     return this.#copyWith(owner, this.columns.withoutLinks())
   }
@@ -124,17 +130,25 @@ export class Segment {
     this.columns.append({ sequence, main, tombstone, ancestry, end })
   }
 
-  /** The slot of a change, or -1 if the segment does not contain it. */
+  /**
+   * Returns the index of the record with this sequence number, or -1 if there is no such record.
+   */
   slotOf(sequence: Sequence): number {
     return this.columns.slotOf(sequence)
   }
 
-  /** The first slot at or after `sequence`; `count` if there is none. */
+  /**
+   * Returns the index of the first record whose sequence number is >= `sequence`, or `count` if
+   * there is no such record.
+   */
   slotFrom(sequence: Sequence): number {
     return this.columns.slotFrom(sequence)
   }
 
-  /** The first slot of a revision above `main`; `count` if there is none. */
+  /**
+   * Returns the index of the first record whose revision is > `main`, or `count` if there is no
+   * such record.
+   */
   slotAfterRevision(main: number): number {
     return this.columns.slotAfterRevision(main)
   }

@@ -34,8 +34,8 @@ export class Counts implements KvCounts {
   #counted = 0
 
   /**
-   * Marks the end of an etcd-style storage transaction, covering all operations since the last
-   * call.
+   * Ends a group of operations. As in etcd's metrics, the group counts as a transaction if more
+   * than one operation ran since the previous call.
    */
   endTxn(): void {
     const counted = this.puts + this.deletes + this.ranges

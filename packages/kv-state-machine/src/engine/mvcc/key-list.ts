@@ -16,18 +16,24 @@ interface Run {
   readonly page: Page
   readonly from: number
   to: number
-  /** For a single-entry run, a historical version to return instead of the latest. */
+  /**
+   * A historical version to return instead of the latest version. Set only if the range contains a
+   * single entry.
+   */
   readonly older: Newest | null
 }
 
-/** A group of runs encoded together, with upper bounds on entry count and total key size. */
+/**
+ * A group of index entry ranges that are encoded together. `entries` and `keyBytes` are upper
+ * bounds.
+ */
 interface Batch {
   readonly runs: Run[]
   entries: number
   keyBytes: number
 }
 
-/** The live store or a frozen view of it. */
+/** The store itself, or an immutable view of the store. */
 export interface KeySource {
   readonly log: LogView
   /** The default revision for reads. */
@@ -39,11 +45,11 @@ const NO_VALUE = new Uint8Array(0)
 const pool = new BytePool()
 
 /**
- * The plan for a keys-only read. It stores runs of index entries, so a full page costs the same as
- * a single key.
+ * The keys selected by a keys-only read. The list stores ranges of index entries, so a whole index
+ * page takes no more memory than a single key.
  *
- * A list that is consumed synchronously can reference the live pages and avoid copy-on-write.
- * Otherwise, call {@link freeze} before the store changes.
+ * The list references the store's mutable pages to avoid copying them. Either consume it
+ * synchronously, or call {@link freeze} before the store changes.
  */
 export class KeyList {
   length = 0
@@ -54,7 +60,9 @@ export class KeyList {
    */
   readonly #revisionBytes: number
   readonly #batches: Batch[] = []
-  /** Cleared on freeze, so that unrelated pages can be garbage-collected. */
+  /**
+   * Set to null by {@link freeze}, so that index pages outside this list can be garbage-collected.
+   */
   #source: KeySource | null
 
   constructor(source: KeySource) {
@@ -75,8 +83,8 @@ export class KeyList {
   /** Adds the live keys in slots [from, to). */
   addNewest(page: Page, from: number, to: number): void {
     this.length += page.liveBetween(from, to)
-    // Split the run by key size, because prefix-compressed keys can expand far beyond the page
-    // size.
+    // Use smaller ranges for long keys, because prefix-compressed keys can expand to far more than
+    // the page size.
     const step = Math.min(BATCH_SIZE, Math.ceil(FETCH_BYTES / (page.keyLength(from) + 1)))
     for (let at = from; at < to; at += step)
       this.#add({ page, from: at, to: Math.min(at + step, to), older: null })
@@ -89,8 +97,8 @@ export class KeyList {
   }
 
   *pairs(): Task<KeyValue[]> {
-    // Freeze before yielding, since the index may change. Tombstones can spread even a short list
-    // over several batches.
+    // The index may change while this task yields between batches, so isolate the list from writes
+    // first. Even a short list can have several batches if its range contains many tombstones.
     if (this.batchCount > 1) this.freeze()
     const pairs: KeyValue[] = []
     for (let at = 0; at < this.batchCount; at++) {
@@ -169,8 +177,8 @@ export class KeyList {
   }
 
   /**
-   * Returns the mod revision, which the index does not store. Skips the cache-unfriendly log lookup
-   * for a key's first version.
+   * Returns a key's mod revision, which the index does not store. For version 1 it equals the
+   * create revision, so the slower log lookup is skipped.
    */
   #revisionOf({ ref, version, createRevision }: Newest): number {
     if (version === 1) return createRevision

@@ -40,7 +40,7 @@ function writePadded(target: Uint8Array, start: number, end: number, value: numb
   }
 }
 
-/** Maximum size of a keys-only element, excluding the key. */
+/** Maximum encoded size of one entry in a keys-only response, excluding the key itself. */
 export const MAX_KEY_OVERHEAD_BYTES = 50
 
 /** The size of an element that a {@link KeyEncoder} writes. */

@@ -13,7 +13,7 @@ import { encodeRecords } from './pair-encoding.ts'
 import type { Selection } from './selection.ts'
 import type { Store } from './store.ts'
 
-/** The state machine dependencies of a lazily read result. */
+/** The parts of the state machine that are needed to load a result lazily. */
 export interface ReadSource {
   /** The current store, used to find records that have been relocated. */
   readonly store: Store
@@ -81,7 +81,10 @@ abstract class View<Plan extends Selection | KeyList> implements ReadView {
     return this.#plan === null
   }
 
-  /** Do not hold the plan across a yield, or expiry could not free its memory. */
+  /**
+   * Callers must not keep this value across a yield. The reference would prevent its memory from
+   * being freed when the view expires.
+   */
   protected get plan(): Plan {
     if (this.#plan === null) throw expired()
     return this.#plan
@@ -186,7 +189,8 @@ class ViewOfRecords extends View<Selection> {
       const found = isGone(segment)
         ? this.source.store.locate(list.ref(at))
         : { segment, slot: list.slot(at) }
-      // Do not read relocated dead records, which may have been copied without verification.
+      // Treat a record as missing if it was both moved and compacted, because it may have been
+      // copied without checksum verification.
       const isDead =
         found === null || (found.segment !== segment && found.segment.isDead(found.slot))
       if (isDead || this.isExpired) throw expired()

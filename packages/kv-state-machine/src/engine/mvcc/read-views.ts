@@ -4,9 +4,8 @@ import { type ReadSource, type ReadView, readView } from './read-view.ts'
 import type { Selection } from './selection.ts'
 
 /**
- * Tracks open read views and bounds the compacted data they retain. A view expires once the store
- * has released more than the limit since the view was opened, so slow readers cannot exhaust
- * memory.
+ * Tracks open read views, so that slow readers cannot exhaust memory by retaining compacted data. A
+ * view expires if the store releases more than `maxBytes` of buffers while the view is open.
  */
 export class ReadViews {
   readonly #maxBytes: number

@@ -1,6 +1,6 @@
 /**
- * Plans reads against the store or a frozen view, using only in-memory metadata. Ranges can contain
- * millions of keys, so they are scanned in batches.
+ * Determines which records a read needs, using only in-memory metadata. Ranges can contain millions
+ * of keys, so they are scanned in batches.
  */
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
@@ -100,7 +100,8 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
   if (revision === null || revision >= of.readRevision) return countNewest(root, bounds)
   const end = endOfRevision(log, revision)
   let total = 0
-  // Use a page's stored count unless it had keys created or deleted after the revision.
+  // Use the page's current key count if no key in the page was created or deleted after the
+  // requested revision.
   yield* scannedPages(root, bounds, (page, from, to) => {
     if (isStable(page, end) && to - from === page.count) {
       total += page.live

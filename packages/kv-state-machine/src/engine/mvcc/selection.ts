@@ -12,8 +12,9 @@ import { isLive, type Ref, type Sequence } from '../ref.ts'
 import type { KeyList } from './key-list.ts'
 
 /**
- * A list of key versions, optionally with their index entries. The entries provide everything but
- * the value without disk I/O, and are valid only while the index is unchanged or frozen.
+ * A list of key versions, optionally with their index entries. An index entry provides the key and
+ * its metadata without disk I/O. Writes invalidate the entries, unless they come from an immutable
+ * view of the index.
  */
 export class Selection extends RecordList {
   readonly pins: Pins
