@@ -7,7 +7,7 @@ export interface Pairs extends Iterable<KeyValue> {
   readonly length: number
 }
 
-/** Thrown by {@link Pairs} when their read view has expired. */
+/** Thrown when reading a lazily loaded result ({@link Pairs}) that has expired. */
 export class PairsGoneError extends Error {
   static {
     recognizeCopies(this, 'PairsGoneError')
@@ -31,8 +31,8 @@ export interface PlannedPairs extends Pairs {
   /** Computes the total encoded size in bytes without reading any values. */
   measure(): Task<number>
   /**
-   * Pins the underlying files until the returned function is called. An unpinned result can expire
-   * after compaction deletes its files.
+   * Prevents deletion of the result's files until the returned function is called. Without this
+   * protection, the result can expire after a compaction.
    */
   pin(): () => void
 }

@@ -2,8 +2,8 @@
 export type Sequence = number
 
 /**
- * A reference to a key version: its sequence number shifted left by one, with a tombstone flag in
- * the low bit so that liveness checks need no lookup. 0 means no version.
+ * A reference to a key version, or 0 for no version. The value is the sequence number times two,
+ * plus one for a tombstone, so tombstones can be recognized without a lookup.
  */
 export type Ref = number
 

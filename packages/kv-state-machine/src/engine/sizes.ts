@@ -1,8 +1,8 @@
 /** Storage engine size constants, in bytes unless stated otherwise. */
 
 /**
- * Small enough to rewrite without a noticeable pause, and large enough to keep the segment count
- * low.
+ * Target segment size. It is small enough to rewrite a segment without a noticeable pause, and
+ * large enough to keep the segment count low.
  */
 export const SEGMENT_BYTES: number = 256 * 1024
 /** The maximum number of records in a segment. */
@@ -13,5 +13,8 @@ export const PAGE_BYTES = 4096
 export const FILE_BYTES: number = 8 << 20
 /** Writes stall when unflushed data reaches this multiple of the file size. */
 export const MAX_UNFLUSHED_FILES = 8
-/** Largest store that is fully hashed at compaction. Larger stores hash only recent changes. */
+/**
+ * Stores up to this size are hashed in full at each compaction. For larger stores, only the changes
+ * since the previous compaction are hashed.
+ */
 export const MAX_HASHED_BYTES: number = 64 << 20

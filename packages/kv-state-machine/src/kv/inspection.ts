@@ -23,8 +23,8 @@ export interface KvUsage {
 export interface KvUsageByChild {
   readonly total: KvUsage
   /**
-   * Usage per child, largest first. A child is a key, or a prefix up to the next `/` (ignoring a
-   * leading `/`).
+   * Usage for each direct child of the prefix, largest first. Keys are grouped like file paths, by
+   * the next `/` after the prefix. A `/` at the start of a key is not a separator.
    */
   readonly children: readonly (KvUsage & { readonly key: Uint8Array })[]
 }
@@ -68,7 +68,7 @@ export function inspect(view: KeysView, scheduler: IoScheduler): KvInspection {
   }
 }
 
-/** Includes deleted keys that have not been compacted. */
+/** Whether any key starts with `prefix`. Deleted keys count until they are compacted. */
 export function hasPrefix({ root }: Pick<KeysView, 'root'>, prefix: Key): boolean {
   let isFound = false
   scan(root, { from: prefix, to: null }, (page, slot) => {
@@ -143,8 +143,8 @@ function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersi
 }
 
 /**
- * Finds an uncompacted record. Checks the revision too, because the background sweep may be
- * lagging.
+ * Finds a record, or returns null if it was compacted. Compaction removes records in the
+ * background, so the revision must be checked as well.
  */
 function retained(view: KeysView, ref: Ref): Located | null {
   const at = ref === NO_REF ? null : locate(view.log, ref)

@@ -6,8 +6,8 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { readsToPlan } from './range.ts'
 
 /**
- * Whether a command can yield between writes, either because it spans multiple batches or because
- * it may need a disk read.
+ * Whether a command's partial writes must be hidden from readers. Readers can run in the middle of
+ * a command that takes several batches or waits for a disk read.
  */
 export function needsIsolation(store: Store, command: KvCommand): boolean {
   // Count tombstones too, because the scan visits them.

@@ -7,8 +7,8 @@ import { type IoTask, tryWithoutYielding } from '../tasks/task.ts'
 import { checkRevision } from './range.ts'
 
 /**
- * A read at a revision, of either a list of keys or the first `limit` keys in a range. Keys are
- * latin1 strings.
+ * A request to read either a list of keys or the first `limit` keys of a range, at a given
+ * revision. Keys are latin1 strings.
  *
  * @internal
  */

@@ -7,7 +7,10 @@ import { Selection } from '../engine/mvcc/selection.ts'
 import { leastIndexes } from '../tasks/sorting.ts'
 import { type IoTask, mapped } from '../tasks/task.ts'
 
-/** The error for a read at `revision`, or null. 0 or less means the latest revision. */
+/**
+ * Returns an error code if `revision` cannot be read, or null if it can. A revision of 0 or less
+ * means the latest revision.
+ */
 export function checkRevision(of: Readable, revision: number): KvErrorCode | null {
   if (revision <= 0) return null
   if (revision > of.readRevision) return 'FUTURE_REVISION'
@@ -41,8 +44,9 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   // Ordering by key needs no sort, because the index can be scanned in either direction.
   const isInOrder = sortTarget === 'key'
   const descends = isInOrder && sortOrder === 'descend'
-  // With no sort order or filters, etcd reads only `limit + 1` keys. Match that behaviour: a sort
-  // target alone sorts just those keys, not the entire range.
+  // If a request has no sort order and no filters, etcd reads only the first `limit + 1` keys. A
+  // sort target then applies to those keys instead of the entire range. This code matches that
+  // behaviour.
   const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
   const isLatest = revision === null || revision === of.readRevision
   if (keysOnly && isLatest && isInOrder && !descends && !needsAll) {

@@ -12,9 +12,9 @@ type Returning = PutResult | DeleteRangeResult | RangeResult
 const PROPERTY = { put: 'prevKv', 'delete-range': 'prevKvs', range: 'kvs' } as const
 
 /**
- * Loads key-value pairs that are needed only for a command's response. They do not affect
- * execution, so they are fetched afterwards: before the next command or, in deferred mode, only on
- * the responding member.
+ * Loads key-value pairs that are needed only for a command's response, such as `prevKv`. By
+ * default, they are loaded after the command runs and before the next command. With `deferValues`,
+ * only the member that responds to the client loads them.
  */
 export class ReturnedPairs {
   /** Creates lazy results. Null unless `deferValues` is enabled. */
@@ -52,8 +52,8 @@ export class ReturnedPairs {
   }
 
   /**
-   * Takes ownership of the current pins. Release them after response handlers have had a chance to
-   * pin their results.
+   * Returns a function that unpins the files of all results so far. Call it only after response
+   * handlers have had a chance to pin the results they need.
    */
   takePins(): Unpin {
     const unpins = this.#unpins.splice(0)

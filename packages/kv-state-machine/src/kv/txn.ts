@@ -122,8 +122,8 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
 }
 
 /**
- * Inside a transaction, only 0 means the latest revision. Standalone ranges also accept negative
- * values.
+ * Validates the revision of a range read inside a transaction. Unlike in a standalone read,
+ * negative revisions are compared with the compacted revision, and can fail with COMPACTED.
  */
 function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
   if (revision === 0) return null

@@ -26,7 +26,10 @@ export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | nul
   return checkLease(store, request.lease)
 }
 
-/** LEASE_NOT_FOUND if the lease does not exist, or null. 0n means no lease. */
+/**
+ * Returns LEASE_NOT_FOUND if the lease does not exist, and null otherwise. The id 0n (no lease) is
+ * always valid.
+ */
 function checkLease(store: Store, lease: bigint): KvErrorCode | null {
   return lease === 0n || store.leases.has(lease) ? null : 'LEASE_NOT_FOUND'
 }

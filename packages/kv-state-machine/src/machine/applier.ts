@@ -43,7 +43,10 @@ import type { WatchHub } from '../watch/watch-hub.ts'
 import type { Reads } from './reads.ts'
 import type { WorkObservers } from './work-observers.ts'
 
-/** Files store the compacted revision plus one, which must also be a safe integer. */
+/**
+ * The highest allowed revision. Files store the compacted revision plus one, and that sum must
+ * still be a safe integer.
+ */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
 const LONG_COMMAND_BYTES = 1 << 20
 const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
@@ -149,8 +152,9 @@ export class Applier {
       setCluster: (cluster) => {
         this.#state.cluster = cluster
       },
-      // Unknown codes are not fatal here, because the data may have been reassembled from different
-      // requests.
+      // Do not stop the node if this nested command is unrecognized. Its bytes may have been
+      // reassembled from chunks of different requests, so they do not prove that a newer release
+      // wrote them.
       apply: (data) => this.#apply({ ...command, data }),
     }
   }

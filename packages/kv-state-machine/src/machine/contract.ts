@@ -68,7 +68,10 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   members(): readonly MemberAttributes[]
   /** The published attributes of a member, or null. */
   member(id: string): MemberAttributes | null
-  /** The active alarms, ordered by member. They cause some commands to be rejected. */
+  /**
+   * Returns the active alarms, ordered by member. Some commands are rejected while an alarm is
+   * active.
+   */
   alarms(): readonly Alarm[]
   /** The target version of the current downgrade, or an empty string if there is none. */
   readonly downgradeTarget: string
@@ -85,7 +88,7 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   keysOfLease(id: bigint): readonly Uint8Array[]
   /** Subscribes to lease changes. Returns an unsubscribe function. */
   followLeases(observer: LeaseObserver): () => void
-  /** Returns the number of watch streams, watchers and unsynced watchers. */
+  /** Returns the number of watch streams, watchers, and watchers that are catching up. */
   watchCounts(): WatchCounts
   /** Users and roles. */
   readonly auth: Auth
@@ -119,11 +122,14 @@ export interface KvStateMachine extends StateMachine<KvResult> {
  */
 export interface KvStateMachineOptions {
   /**
-   * Number of changes a compaction sweeps before returning. The rest are swept incrementally.
-   * Default 10,000.
+   * Number of changes that a compact command processes before it returns. The remaining changes are
+   * compacted incrementally. Default 10,000.
    */
   readonly sweepAtOnce?: number
-  /** Number of compacted changes swept after each command. At least 1. Default 16. */
+  /**
+   * Number of changes that an unfinished compaction processes after each command. At least 1.
+   * Default 16.
+   */
   readonly sweepPerCommand?: number
   /**
    * Maximum historical changes replayed per event-loop iteration, across all watchers. Default
@@ -143,8 +149,8 @@ export interface KvStateMachineOptions {
   /** Size of a history segment in bytes, the unit of allocation and rewriting. Default 256 KiB. */
   readonly segmentBytes?: number
   /**
-   * Event loop on which all reads and background work share one task queue. Defaults to the loop
-   * passed to `cooperative`.
+   * The event loop that runs reads and background work, through one shared task queue. Defaults to
+   * the loop passed to `cooperative`.
    */
   readonly eventLoop?: EventLoop
   /**

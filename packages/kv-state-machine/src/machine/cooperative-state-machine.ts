@@ -39,9 +39,9 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   hash(cancellable?: Cancellable): MaybePromise<number>
   hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /**
-   * Like {@link hashKv}, but returns the hash saved at compaction time for the last ten compacted
-   * revisions, as etcd does. This allows comparing members whether or not they have compacted yet.
-   * Stores over 64 MiB keep only the most recent hash.
+   * Like {@link hashKv}, but also works for the last ten compacted revisions, using hashes saved at
+   * compaction time as etcd does. Members can therefore be compared even if only some have
+   * compacted. Stores over 64 MiB keep only the most recent hash.
    */
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /** Returns a point-in-time view of the entire state, for export to other formats. */
@@ -49,7 +49,7 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   /** Returns a point-in-time view for inspecting space usage, versions and deletions. */
   readonly inspect?: () => KvInspection
   /**
-   * Resolves when this member has finished sweeping and hashing compacted data, like etcd's
+   * Resolves when this member has finished hashing and removing the compacted data, like etcd's
    * `physical` option.
    */
   finishCompaction?(): Promise<void>

@@ -93,7 +93,8 @@ export class DurableSnapshots {
         await this.#removeUnused(run)
         throw error
       })
-    // Do not clean up if this fails, because the checkpoint may already be durable.
+    // Do not delete the received files if this write fails, because the checkpoint may already be
+    // durable.
     await checkpoints.write(meta, received, run)
     this.#received = received
   }

@@ -1,7 +1,12 @@
-/** Releases pins automatically for public APIs that do not require an explicit close. */
+/**
+ * Releases a reader's files automatically, for public APIs that do not require an explicit close.
+ */
 import type { Unpin } from '../engine/log/pins.ts'
 
-/** Fallback for callers that abandon a reader. The server always releases its pins explicitly. */
+/**
+ * Releases the files of readers that are garbage-collected without being closed. The server always
+ * closes its readers and does not rely on this fallback.
+ */
 const dropped = new FinalizationRegistry<Unpin>((unpin) => unpin())
 
 /** Wraps `unpin` so that it also runs if `reader` is garbage-collected. */
@@ -14,7 +19,8 @@ export function unpinIfDropped(reader: object, unpin: Unpin): Unpin {
 }
 
 /**
- * Wraps a single-use iterable to release its pin when iteration completes, fails or is abandoned.
+ * Wraps a single-use iterable so that `unpinItems` is called when iteration completes, fails or is
+ * abandoned.
  */
 export function pinnedUntilRead<Item>(
   items: AsyncIterable<Item>,

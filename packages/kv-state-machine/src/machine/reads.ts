@@ -52,7 +52,7 @@ interface Machine extends ReadSource {
   readonly state: KvState
   readonly counts: Counts
   readonly auth: AuthStore
-  /** Like `state.cluster`, but without the token records. */
+  /** The cluster metadata. Unlike `state.cluster`, it does not include auth tokens. */
   readonly cluster: ClusterState
 }
 
@@ -62,7 +62,10 @@ export class Reads {
   readonly #workObservers: WorkObservers
   readonly views: ReadViews
   readonly compactionHashes: CompactionHashes
-  /** The pre-command state that readers see while a large command runs in batches. */
+  /**
+   * While a large command runs in batches, readers see this view of the state from before the
+   * command.
+   */
   #isolatedView: (StoreView & KeysView) | null = null
 
   constructor(
@@ -99,7 +102,10 @@ export class Reads {
     this.views.expireOldest(this.#machine.store.releasedBytes)
   }
 
-  /** Expires all results and compaction hashes. Called when the state is replaced. */
+  /**
+   * Expires all open read results and discards the hashes saved at compaction. Called when the
+   * state is replaced.
+   */
   expireAll(): void {
     this.views.expireOldest(Infinity)
     this.compactionHashes.clear()
@@ -125,8 +131,8 @@ export class Reads {
   }
 
   /**
-   * Executes a range read. Tries the live store first, and restarts on a frozen view if planning
-   * takes more than one batch.
+   * Executes a range read. If selecting the keys takes more than one batch, the read restarts on an
+   * immutable view, so that concurrent writes cannot affect it.
    */
   *range<Kvs>(init: RangeInit, answer: PairLoader<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
     const request = completeRange(init)
@@ -170,7 +176,8 @@ export class Reads {
       this.#machine.counts.ranges += counted.ranges
       this.#machine.counts.endTxn()
       if (plan.type === 'failure') return plan
-      // Freeze or pin every result first, because the store may change during a disk read.
+      // Protect every result from concurrent changes first, because the store may change during a
+      // disk read.
       for (const { found } of plan.results.length > 1 ? plan.results : []) {
         if (found instanceof KeyList) found.freeze()
         else unpins.push(found.pins.pin(found.segments))
@@ -221,13 +228,15 @@ export class Reads {
   }
 
   /**
-   * Starts a compaction, then hashes the pre-compaction state in the background. This order ensures
-   * that corruption in a record being compacted is not treated as fatal.
+   * Starts a compaction, then hashes the earlier state in the background. The compaction must start
+   * first, so that a corrupt record found during hashing is not fatal if the compaction discards
+   * it.
    */
   beginCompaction(revision: number): void {
     const { store, scheduler } = this.#machine
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
-    // This compaction removes the data needed to complete earlier partial hashes.
+    // Large stores save only partial hashes and complete them on demand. This compaction removes
+    // the data needed to complete the saved hashes, so discard them.
     if (isLarge) this.compactionHashes.clear()
     const view = store.freezeHistory()
     store.beginCompaction(revision)

@@ -56,7 +56,7 @@ export function checkInteger(options: Readonly<Record<string, number>>, least: n
   }
 }
 
-/** Size of a background sweep batch, as a multiple of `sweepPerCommand`. */
+/** Batch size for background compaction, as a multiple of `sweepPerCommand`. */
 const SWEEPS_PER_BATCH = 32
 
 const pool = new BytePool()
@@ -176,8 +176,8 @@ export class KvMachine implements KvStateMachine {
   }
 
   /**
-   * Takes ownership of the pins on deferred results. They are released at the next `apply` or after
-   * the next checkpoint.
+   * Returns a function that unpins the files used by lazily loaded command results. The function is
+   * called at the next `apply` or after the next checkpoint.
    */
   takeResultPins(): Unpin {
     return this.#returned.takePins()
@@ -227,7 +227,7 @@ export class KvMachine implements KvStateMachine {
     await this.#reads.compactionHashes.computed()
   }
 
-  /** Runs the compaction sweep to completion, interleaved with commands. */
+  /** Finishes the pending compaction work. Commands can run between batches. */
   async finishSweep({ scheduler = this.scheduler, signal }: Partial<Run> = {}): Promise<void> {
     while (this.#store.isSweeping) {
       await (this.commandInProgress ?? scheduler.run(pause()))

@@ -4,8 +4,9 @@ import type { KvCommand } from '../commands/types.ts'
 export type KvWork = KvCommand | { readonly type: 'range' }
 
 /**
- * Called when an operation starts. Returns a callback that is invoked on completion with a success
- * flag. Neither may throw. The state machine has no clock, so observers do their own timing.
+ * Called when an operation starts. Returns a callback that is invoked with a success flag when the
+ * operation ends. Neither function may throw. Observers must measure durations themselves, because
+ * the state machine has no clock.
  */
 export type WorkObserver = (work: KvWork) => (succeeded: boolean) => void
 

@@ -25,7 +25,8 @@ export interface CompactorOptions {
 /** Check interval in revision mode, as in etcd. */
 const REVISION_INTERVAL_MS = 300_000
 /**
- * Wait two retention periods before acting on a timestamp, to tolerate one period of clock skew.
+ * Number of retention periods to wait before compacting up to a timestamped revision. Another
+ * member may have written the timestamp, so the second period allows for clock skew.
  */
 const RETENTIONS_PER_NOTE = 2
 
@@ -48,18 +49,20 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
     isRunning = false
   }
   const ended = new AbortController()
-  // Also check on election, because the term may end before the next interval.
+  // Also check whenever this member becomes leader, because it may lose leadership before the next
+  // periodic check.
   const checkInEachTerm = async (): Promise<void> => {
     let checkedTerm = 0
     for await (const { role, term } of node.watch({ signal: ended.signal })) {
       if (role !== 'leader' || term === checkedTerm) continue
       checkedTerm = term
-      // Use a read barrier so that the previous leader's timestamp has been applied (§8).
+      // Perform a linearizable read first, so that any compaction timestamp written by the previous
+      // leader has been applied (§8).
       const [barrier] = await Promise.allSettled([node.read()])
       if (barrier.status === 'fulfilled') await check({ isNewLeader: true })
     }
   }
-  // This rejects only on disposal or node failure, which is reported elsewhere.
+  // The loop rejects only on disposal or node failure, and the node reports its own failures.
   checkInEachTerm().catch(() => {})
   const stop = environment.every(target.intervalMs, () => {
     check({ isNewLeader: false }).catch(() => {})
@@ -87,8 +90,9 @@ function planCompaction(
 }
 
 /**
- * Fallback for a recently started leader: compacts up to the recorded revision if its timestamp is
- * old enough, then records a new timestamp.
+ * Plans compaction when the leader's uptime is shorter than the retention period. If the replicated
+ * (revision, timestamp) pair is old enough, the returned commands compact up to that revision and
+ * store a new pair.
  */
 function planByNote(
   state: KvStateMachine,

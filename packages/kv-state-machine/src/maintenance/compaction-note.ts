@@ -1,7 +1,8 @@
 /**
- * A replicated (revision, timestamp) pair that survives restarts and leader changes. It is stored
- * as the attributes of a pseudo-member, so every release applies it identically. A 0.3.0 leader
- * deletes it, which only delays compaction.
+ * Records which revision was current at a given time, so that time-based compaction survives
+ * restarts and leader changes. For compatibility with all releases, it is stored as member
+ * attributes under a reserved id. A leader running 0.3.0 deletes the record, which only delays
+ * compaction.
  */
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'

@@ -13,7 +13,10 @@ export type AutoCompaction =
     }
   | { readonly mode: 'revision'; readonly retention: number }
 
-/** Frequent small compactions affect request latency less than occasional large ones. */
+/**
+ * Number of compaction checks per retention period. Frequent small compactions affect request
+ * latency less than occasional large compactions.
+ */
 export const CHECKS_PER_RETENTION = 10
 
 /** Throws a TypeError for an unknown mode, and a RangeError for an invalid retention. */

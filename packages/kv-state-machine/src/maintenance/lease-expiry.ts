@@ -39,8 +39,9 @@ const REVOKES_IN_FLIGHT = 16
 const REVOKES_PER_CHECK = (REVOKES_PER_SECOND * CHECK_INTERVAL_MS) / 1_000
 const CHECKPOINTS_PER_CHECK = 1_000
 /**
- * Bounds on the checkpoint interval, which is otherwise half the remaining TTL. Most leases are
- * renewed before they need a checkpoint.
+ * A lease's remaining TTL is checkpointed when half of it has elapsed, or after the maximum
+ * interval. Intervals below the minimum are skipped. Most leases are renewed before they need a
+ * checkpoint.
  */
 const MIN_CHECKPOINT_MS = 5_000
 const MAX_CHECKPOINT_MS = 300_000
@@ -55,7 +56,10 @@ export function leaseExpiry(options: LeaseExpiryOptions, deadlines: LeaseDeadlin
   return new LeaderExpiry(options, deadlines)
 }
 
-/** A lease's next checkpoint time, and the renewal it was computed from. */
+/**
+ * The time of a lease's next TTL checkpoint. The time is valid only while the lease's `renewal`
+ * number is unchanged.
+ */
 interface Schedule {
   readonly renewal: number
   readonly checkpointAt: number
@@ -88,7 +92,8 @@ class LeaderExpiry implements LeaseExpiry {
     this.#undo = [
       environment.every(CHECK_INTERVAL_MS, () => this.#check()),
       stateMachine.followLeases({
-        // Leases that are already queued are rescheduled lazily when they come due.
+        // Only new leases need scheduling. A lease that is already queued is rescheduled when its
+        // old due time arrives.
         renewed: ({ id }) => {
           if (this.#term !== null && !this.#schedules.has(id)) this.#schedule(id)
         },
@@ -103,14 +108,16 @@ class LeaderExpiry implements LeaseExpiry {
 
   #check(): void {
     const now = this.#options.environment.now()
-    // Set a lower bound so that timer jitter is not mistaken for a process pause.
+    // Require a gap of at least two check intervals, so that timer jitter is not mistaken for a
+    // process pause.
     const pauseMs = Math.max(this.#options.electionTimeoutMs, 2 * CHECK_INTERVAL_MS)
     const wasPaused = now - this.#lastCheck > pauseMs
     this.#lastCheck = now
     const { node, stateMachine } = this.#options
     const { role, term } = node.status()
     if (role !== 'leader') return this.#stopLeading()
-    // An abandoned migration does not renew its held leases, so they need a grace period.
+    // Copied leases cannot expire during a migration. If the migration is abandoned, they may
+    // already be overdue, so give clients a grace period to renew them.
     const isMigrating = migrationOf(stateMachine).phase !== 'none'
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
@@ -236,8 +243,9 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   /**
-   * Proposes a command, returning null on failure so that a later check can retry. The proposal is
-   * never forwarded, because a new leader extends all leases.
+   * Proposes a command. Returns null on failure, and a later check retries. The proposal must not
+   * be forwarded to a new leader, because that leader extends all leases and the proposal would be
+   * out of date.
    */
   async #propose(command: KvCommand, term: Term): Promise<KvResult | null> {
     const isWanted = (): boolean => this.#leads(term)

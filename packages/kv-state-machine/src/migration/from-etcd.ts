@@ -1,6 +1,6 @@
 /**
- * A replicated flag that marks a cluster as restored from etcd data. Like the migration state, it
- * is stored as the attributes of a pseudo-member.
+ * A replicated flag that marks a cluster as restored from etcd data. It is stored as member
+ * attributes under a reserved id.
  */
 import type { MemberAttributes } from '../commands/types.ts'
 

@@ -33,7 +33,8 @@ export interface MigrationTransition {
 }
 
 /**
- * A batch of changes replicated from the source cluster, applied in field order.
+ * A batch of changes replicated from the source cluster. Lease grants are applied first, then the
+ * revisions, then lease removals.
  *
  * @internal
  */

@@ -70,7 +70,8 @@ function* transition(
     copiedRenewal,
   }
   machine.setCluster(withMigration(machine.cluster(), after))
-  // Renew all held leases, since the source may have renewed them just before it stopped.
+  // Renew the leases copied from the source cluster, because clients may have renewed them there
+  // just before it stopped.
   if (phase === 'finished') {
     const held = [...store.leases.all()].filter((lease) => isLeaseHeld(before, lease))
     yield* forEach(yield* inOrder(held), ({ id }) => {
@@ -81,8 +82,8 @@ function* transition(
 }
 
 /**
- * Applies changes from the source. Lease-only batches are also accepted after cutover, because
- * leases without keys do not appear in any revision.
+ * Applies changes from the source cluster. Batches that change only leases are still accepted after
+ * cutover, because replicating all revisions does not cover leases that have no keys.
  */
 function* replay(
   machine: MigratingMachine,

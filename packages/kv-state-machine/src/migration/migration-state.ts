@@ -1,6 +1,6 @@
 /**
- * Replicated state of an inbound migration. It is stored as pseudo-member attributes to keep
- * snapshots backward compatible.
+ * Replicated state of a migration into this cluster. It is stored as member attributes under
+ * reserved ids, so that older releases can still read snapshots.
  */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
 import type { Lease, MemberAttributes } from '../commands/types.ts'
@@ -40,8 +40,8 @@ export interface Migration {
 }
 
 /**
- * Pseudo-member ids that store the migration state. They cannot collide with real member ids, which
- * are hexadecimal.
+ * Reserved member ids under which the migration state is stored. They cannot collide with real
+ * member ids, which are hexadecimal.
  *
  * @internal
  */

@@ -1,7 +1,7 @@
 /**
- * Handles unrecoverable values. Their keys keep a placeholder during log replay, so that deletes,
- * versions and revisions match the acknowledged results. Keys that were not overwritten are removed
- * afterwards.
+ * Handles values that cannot be recovered. During log replay, each affected key holds a placeholder
+ * value, so that commands produce the same deletes, versions and revisions as they did originally.
+ * Keys that still hold the placeholder afterwards are removed.
  */
 import { CodecError } from '@coracle/raft-core/codec'
 import { compareBytes } from '../bytes/compare.ts'
@@ -11,7 +11,10 @@ import { type Key, toKey } from '../engine/key.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { KvChange, KvContents } from '../snapshot/contents.ts'
 
-/** Placeholder for a lost value. A sentinel is used so that `ignoreValue` puts propagate it. */
+/**
+ * Placeholder for a lost value. It is stored like an ordinary value, so a put with `ignoreValue`
+ * preserves it.
+ */
 export const LOST_VALUE: Uint8Array = new TextEncoder().encode(
   '\0lost value 5f0c1d7e9ab3486f8e21c4d07b6a93e5',
 )
@@ -25,7 +28,10 @@ export function toDeletion(
   return { kv: { ...NO_PAIR, key, modRevision }, sub, isDeletion: true }
 }
 
-/** Whether a command compares a lost value, or a mod revision that is unknown (`undated`). */
+/**
+ * Whether a transaction's comparisons depend on lost data: either a lost value, or the unknown mod
+ * revision of a key in `undated`.
+ */
 export function comparesLost(
   command: Uint8Array,
   store: KvStateMachine,
@@ -40,8 +46,8 @@ export function comparesLost(
 }
 
 /**
- * Replaces lost values with tombstones. Also compacts any history in which an overwritten lost
- * value was visible.
+ * Replaces lost values with tombstones. If a lost value was later overwritten, the history is
+ * compacted up to the overwrite, so that historical reads cannot return wrong results.
  */
 export async function withoutLostValues(
   contents: KvContents,

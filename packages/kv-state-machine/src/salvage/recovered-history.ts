@@ -75,7 +75,8 @@ export async function* recoveredHistory(
     const { columns } = segment
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (isDead(segment, slot) || corrupt.has(columns.sequence(slot))) continue
-      // This record has no placeholder, so skipping it would resurrect an older version.
+      // The record was readable during verification, so it has no placeholder. Fail here, because
+      // skipping it would restore an older version of the key.
       if (record === null) throw segment.file.corrupted('became unreadable during recovery')
       addPlaceholdersBefore(columns.sequence(slot))
       add(
@@ -95,8 +96,8 @@ function decodePut(record: Uint8Array): KvChange {
 }
 
 /**
- * Converts a placeholder to a change. An unknown revision gets the lowest possible value, which
- * preserves ordering.
+ * Converts a placeholder to a change. If its revision is unknown, the lowest revision that keeps
+ * the history in order is used.
  */
 function toChange({ key, newest, revision, record }: Placeholder, last: KvChange | null): KvChange {
   if (record !== null) return decodePut(record)

@@ -28,8 +28,8 @@ export interface SalvagedLog {
   /** The log's index range, or null if the log is corrupt. */
   readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
   /**
-   * Yields batches of entries after `position`. Yields nothing if the log does not continue from
-   * there.
+   * Yields the entries after `position` in batches. Yields nothing if the log does not continue
+   * from that position.
    */
   entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
 }

@@ -39,8 +39,8 @@ function putAt(bytes: Uint8Array, start: number): Uint8Array | null {
     reader.at += 1
     const number = reader.next()
     if (tag % 8 === DELIMITED) reader.at += number
-    // Try the checksum at every possible end, because the next record's first byte may look like a
-    // tag.
+    // Test the checksum wherever the record could end, because the next record's first byte may
+    // look like another field tag.
     const record = bytes.subarray(start, reader.at)
     if (tag >= VERSION_TAG && isIntact(record)) return record
   }

@@ -16,7 +16,7 @@ import { isIntact } from '../engine/log/record.ts'
 import { readSegments, type StoredSegment } from '../engine/log/segment-file.ts'
 import { type Sequence, toSequence } from '../engine/ref.ts'
 
-/** A segment whose columns are intact. */
+/** A segment whose metadata is intact. */
 interface VerifiedSegment {
   readonly file: StoredFile
   readonly offset: number

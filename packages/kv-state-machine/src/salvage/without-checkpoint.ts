@@ -15,7 +15,10 @@ import type { KvContents } from '../snapshot/contents.ts'
 import { recoveredHistory, type Placeholder, findPlaceholders } from './recovered-history.ts'
 import { orphansIn, type Report, type Verification, tryRead } from './verify.ts'
 
-/** TTL for recreated leases. It gives an operator time to save keys that had longer leases. */
+/**
+ * TTL for leases whose original TTL was lost. One hour gives an operator time to save any keys that
+ * should live longer.
+ */
 const LEASE_TTL_SECONDS = 3_600
 
 /**

@@ -10,9 +10,7 @@ import type { KvChange } from './contents.ts'
 
 const BATCH_BYTES = 128 * 1024
 
-/**
- * Streams a frozen view's uncompacted changes in order, yielding to the event loop between batches.
- */
+/** Streams a view's uncompacted changes in order, yielding to the event loop between batches. */
 export async function* streamChanges(
   view: HistoryView,
   scheduler: IoScheduler,

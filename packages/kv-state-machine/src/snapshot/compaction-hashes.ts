@@ -8,13 +8,13 @@ const MAX_HASHES = 10
 interface CompactionHash {
   readonly revision: number
   readonly hash: MaybePromise<KvHash | RecentHash | null>
-  /** Set on eviction to cancel the computation. */
+  /** Set to true when this entry is evicted, which cancels the hash computation. */
   cancelled: boolean
 }
 
 /**
- * Hashes saved at compaction time. They let the corruption check compare members at a revision that
- * some have already compacted.
+ * Hashes saved at compaction time. The corruption check uses them to compare members at a revision,
+ * even if some members have already compacted that revision.
  */
 export class CompactionHashes {
   readonly #onError: (error: unknown) => void
@@ -38,7 +38,7 @@ export class CompactionHashes {
     return this.#hashes.find((entry) => entry.revision === revision)?.hash ?? null
   }
 
-  /** Resolves when all hash computations have finished and released their pins. */
+  /** Resolves when all hash computations have finished and no longer need any files. */
   async computed(): Promise<void> {
     for (const { hash } of this.#hashes.slice()) await hash
   }

@@ -34,8 +34,8 @@ export interface KvContents {
    */
   changes(): AsyncIterable<readonly KvChange[]>
   /**
-   * Releases the underlying files, after which `changes` must not be called. Otherwise, they are
-   * released when this object is garbage-collected.
+   * Releases the underlying files. Do not call `changes` afterwards. If `close` is never called,
+   * the files are released when this object is garbage-collected.
    */
   close?(): void
 }

@@ -10,8 +10,9 @@ import { freezeState, toContents } from './frozen-state.ts'
 import { Loader } from './snapshot-codec.ts'
 
 /**
- * Decodes a snapshot's metadata eagerly and its history lazily, calling `read` again for each pass.
- * Either step fails with a CodecError if the snapshot is corrupt.
+ * Decodes a snapshot. The metadata is decoded immediately. The history is streamed on demand, and
+ * each iteration over it calls `read` again. Both steps fail with a CodecError if the snapshot is
+ * corrupt.
  *
  * @internal
  */

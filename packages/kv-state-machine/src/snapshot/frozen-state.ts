@@ -8,7 +8,7 @@ import { streamChanges } from './changes.ts'
 import type { KvContents } from './contents.ts'
 import { type KvState, readSnapshot, writeSnapshot } from './snapshot-codec.ts'
 
-/** A frozen view of the whole state. */
+/** An immutable view of the entire state. */
 export interface FrozenState {
   readonly view: StoreView
   readonly cluster: ClusterState
@@ -33,7 +33,7 @@ export function toContents(
   }
 }
 
-/** Encodes a frozen state as snapshot chunks. */
+/** Encodes a view of the state as snapshot chunks. */
 export function encodeState(state: FrozenState, scheduler: IoScheduler): AsyncIterable<Uint8Array> {
   const { cluster, view } = state
   const { renewals } = view.leases

@@ -52,8 +52,8 @@ export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash
 }
 
 /**
- * A partial {@link hashChanges} covering only changes since the previous compaction. The rest can
- * be computed later from the surviving versions.
+ * A partial HashKV result that covers only the changes since the previous compaction. The full hash
+ * can be computed later by adding the older versions that compaction kept.
  */
 export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
   readonly type: 'recent-hash'
@@ -67,7 +67,8 @@ export function* hashRecentChanges(
 ): IoTask<RecentHash | KvHash> {
   const { log, compactRevision } = view
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
-  // Shortcut: if live keys outnumber later changes, at least one key existed at this revision.
+  // Each change creates at most one key. If the store has more keys than there were changes after
+  // this revision, some key must have existed at this revision, and the scan can be skipped.
   const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
   if (!hasVisibleKey) return yield* hashChanges(view, revision)
   const recent = yield* hashLog(view, { from, to, continued: 0 })
@@ -75,8 +76,8 @@ export function* hashRecentChanges(
 }
 
 /**
- * Completes a partial hash using the surviving versions. Returns null if another compaction has run
- * since.
+ * Completes a partial hash by adding the older versions that compaction kept. Returns null if the
+ * store was compacted again in the meantime.
  */
 export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvHash | null> {
   const { compactRevision, hashRevision } = recent
@@ -89,7 +90,8 @@ export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvH
 type Filter = (segment: Segment, slot: number) => boolean
 
 /**
- * Returns a predicate for versions visible before sequence number `end`, or null if there are none.
+ * Returns a predicate that tests whether a record was its key's current value just before sequence
+ * number `end`. Returns null if no keys existed at that point.
  */
 function* visibleBefore(
   { log, sweep, compactRevision }: HistoryView,

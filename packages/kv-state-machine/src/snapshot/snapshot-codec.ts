@@ -289,7 +289,7 @@ export class Loader {
   readonly #store: Store
   readonly #history: Pick<Store, 'load'>
 
-  /** If `history` is given, changes are passed to it instead of the store. */
+  /** If `history` is given, decoded changes are loaded into `history` instead of `store`. */
   constructor(store: Store, history: Pick<Store, 'load'> = store) {
     this.#store = store
     this.#history = history

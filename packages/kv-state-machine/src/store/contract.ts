@@ -54,8 +54,8 @@ export interface KvStore extends Closable {
   ): AsyncIterableIterator<KvEvent>
   readonly leases: {
     /**
-     * Creates a lease. The TTL must be a positive integer, and is raised to at least 1.5 election
-     * timeouts.
+     * Creates a lease. `ttlSeconds` must be a positive integer. A TTL shorter than 1.5 election
+     * timeouts is increased to that minimum.
      */
     grant(ttlSeconds: number, options?: Waiting): Promise<KvLease>
     /** Renews a lease and returns its TTL. Rejects with `LEASE_NOT_FOUND` if it has expired. */
@@ -95,7 +95,10 @@ export interface KvRangeOptions extends Waiting {
   readonly limit?: number | undefined
   /** Returns only keys after this key. For pagination, pass the last key of the previous page. */
   readonly after?: KvBytes | undefined
-  /** Reads at a past revision, at least 1. Rejects with `COMPACTED` or `FUTURE_REVISION`. */
+  /**
+   * The revision to read at, which must be at least 1. If it is unavailable, the read rejects with
+   * `COMPACTED` or `FUTURE_REVISION`.
+   */
   readonly revision?: number | undefined
 }
 

@@ -35,8 +35,8 @@ import { Watches } from './watches.ts'
 
 const DEFAULT_COMPACTION: AutoCompaction = { mode: 'periodic', retentionMs: 300_000 }
 /**
- * Proposal slots reserved for lease expiry and compaction, so that write overload cannot starve
- * them.
+ * Extra pending proposals allowed for lease expiry and compaction, so that client writes cannot
+ * starve these tasks.
  */
 const MAINTENANCE_PROPOSALS = 32
 
@@ -143,7 +143,7 @@ function createStore(resolved: ResolvedOptions): KvStore {
       const request = toTxn(txn)
       const { succeeded, results, revision } = await execute({ type: 'txn', request }, options)
       const pairs: KvPair[][] = []
-      // Not abortable, because the transaction has been applied.
+      // Ignore the abort signal while loading results, because the transaction was already applied.
       for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
         pairs.push(await fetchPairs(kvs, environment, {}))
       return { succeeded, results: pairs, revision }
@@ -226,7 +226,8 @@ function startMaintenance(options: ResolvedOptions): readonly Disposable[] {
   if (autoCompaction === false) return tasks
   const compactorOptions = {
     ...options,
-    // Without a wall clock, use a constant. Monotonic time is not comparable across processes.
+    // Fall back to 0 if there is no wall clock. The monotonic clock cannot be used, because its
+    // values are not comparable across processes.
     timeOfDay: () => environment.timeOfDay?.() ?? 0,
     propose: (command: Uint8Array) => node.propose(command),
   }

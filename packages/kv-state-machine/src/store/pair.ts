@@ -47,7 +47,7 @@ export async function fetchPairs(
   }
 }
 
-/** Own enumerable properties, so that `{ ...pair }` includes them. */
+/** These getters are defined as own enumerable properties, so that `{ ...pair }` includes them. */
 const TEXT_GETTERS: PropertyDescriptorMap & ThisType<KeyValue> = {
   keyText: {
     enumerable: true,

@@ -8,7 +8,8 @@ import { KvError } from './kv-error.ts'
 import { toPair } from './pair.ts'
 
 /**
- * Buffer size at which a watch pauses. It catches up from history later. Revisions are never split.
+ * A watch pauses when it has buffered this many bytes, and catches up from history later. The
+ * buffer can exceed the limit, because a revision is always delivered in full.
  */
 const MAX_BUFFERED_BYTES = 256 << 10
 const EVENT_OVERHEAD_BYTES = 256

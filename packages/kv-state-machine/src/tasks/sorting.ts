@@ -34,7 +34,9 @@ export function* sortedIndexes(
   return from
 }
 
-/** Largest limit for which top-k selection uses single-pass insertion instead of a full sort. */
+/**
+ * Up to this limit, the smallest items are found in a single pass. Larger limits use a full sort.
+ */
 const MAX_INSERTED = 16
 
 /** Returns the first `limit` indexes in {@link sortedIndexes} order. */

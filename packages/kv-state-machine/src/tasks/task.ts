@@ -125,8 +125,9 @@ export function* filtered<Item>(
 export interface Cancellable {
   readonly cancelled: boolean
   /**
-   * Registers a one-time listener for when the caller is done with the result. If provided, a large
-   * result's files stay pinned until then.
+   * Registers a listener that is called once, when the caller no longer needs the result. If this
+   * method is provided, the files that hold a large result are not deleted before the listener is
+   * called.
    */
   onceOver?(listener: () => void): void
 }

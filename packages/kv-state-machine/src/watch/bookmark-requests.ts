@@ -1,7 +1,8 @@
 import type { Stream } from './watcher.ts'
 
 /**
- * A stream's coalesced bookmark requests, with the store revisions at the first and last request.
+ * A stream's pending progress requests, merged into one entry. `first` and `last` are the store
+ * revisions at the time of the first and last request.
  */
 interface Requests {
   first: number
@@ -10,8 +11,9 @@ interface Requests {
 }
 
 /**
- * Bookmark (progress notification) requests deferred while publishing lags behind the store. Under
- * load the lag may never clear, so each request waits only for the revision at which it was made.
+ * Progress requests that are waiting for watch events to be delivered. Under load, delivery may
+ * never catch up with the store, so each request waits only for the revision that was current when
+ * it arrived.
  */
 export class BookmarkRequests {
   readonly #byStream = new Map<Stream, Requests>()
@@ -25,7 +27,10 @@ export class BookmarkRequests {
     this.#byStream.delete(stream)
   }
 
-  /** Completes pending requests after a revision is published. `newest` is the store's revision. */
+  /**
+   * Sends the progress notifications that are due after revision `published` was delivered.
+   * `newest` is the store's current revision.
+   */
   answer(published: number, newest: number): void {
     if (this.#byStream.size === 0) return
     for (const [stream, requests] of Array.from(this.#byStream)) {
@@ -44,8 +49,8 @@ export class BookmarkRequests {
 }
 
 /**
- * Returns the lowest safe bookmark. Resuming from an earlier revision would deliver duplicate or
- * unrequested events.
+ * Returns the lowest revision that a progress notification may report. A client that resumed from
+ * an earlier revision would receive duplicate or unrequested events.
  */
 function leastBookmark({ watches, behind }: Stream): number {
   if (watches.size === 0 || behind.size > 0) return Infinity

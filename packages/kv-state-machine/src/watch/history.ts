@@ -1,4 +1,4 @@
-/** Reads bounded windows of history and converts them to watch events. */
+/** Reads the history in bounded batches and converts the changes to watch events. */
 import { scan } from '../engine/index/tree.ts'
 import { type Bounds, type Key, toKey } from '../engine/key.ts'
 import { forEachChange, type Located, newestBefore } from '../engine/log/change-log.ts'
@@ -13,8 +13,8 @@ import type { IoTask } from '../tasks/task.ts'
 import type { WatchEvent } from './watch.ts'
 
 /**
- * A range of changes [from, to), with limits on how much one window may read. At least one change
- * is always read.
+ * A range of changes [from, to), with limits on how much to read at a time. At least one change is
+ * always read.
  */
 export interface Span {
   readonly from: Sequence
@@ -26,7 +26,9 @@ export interface Span {
 /** The maximum number of revisions in a batch, as in etcd. */
 const MAX_REVISIONS = 1000
 
-/** The prefix of a span that fits within its limits. */
+/**
+ * The changes to fetch in one read: the first changes of a range, up to the count and size limits.
+ */
 export class HistoryWindow extends RecordList {
   /** True if the window was truncated by a limit. */
   isTruncated = false
@@ -72,8 +74,8 @@ export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
 }
 
 /**
- * Plans a read of a key range's changes, using the index and version links. `window` is null if
- * that would visit too many keys and changes. `steps` is the number visited.
+ * Uses the index to find the changes in a key range. Returns a null `window` if the search would
+ * visit too many keys and changes. `steps` counts the keys and changes that were visited.
  */
 export function planInterval(
   store: Store,
@@ -112,8 +114,8 @@ export interface FetchedChange {
 }
 
 /**
- * Fetches a window's changes. Previous versions count towards the size limit and may truncate the
- * window.
+ * Fetches the changes in `window`, plus the previous key versions where requested. Stops early if
+ * the previous versions reach the size limit.
  */
 export function* fetchChanges(
   store: Store,
@@ -167,7 +169,8 @@ export function toEvent(
  */
 function locatePrevious(store: Store, segment: Segment, slot: number): Located | null {
   const main = segment.main(slot)
-  // Ignore compacted versions, so that the result does not depend on local sweep progress.
+  // Ignore compacted versions even if they are still stored, so that the result does not depend on
+  // this member's compaction progress.
   if (main - 1 < store.compactRevision) return null
   for (let ref = segment.previous(slot); ref !== NO_REF;) {
     const found = store.locate(ref)

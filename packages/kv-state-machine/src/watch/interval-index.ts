@@ -1,6 +1,9 @@
 import type { Bounds, Key } from '../engine/key.ts'
 
-/** Most intervals have a single member, which is stored directly to save the 200 bytes of a Set. */
+/**
+ * The items registered for one interval. Most intervals have a single item, which is stored without
+ * a Set to save about 200 bytes.
+ */
 type Members<Member> = Member | Set<Member>
 
 interface IntervalNode<Member> {
@@ -16,9 +19,9 @@ interface IntervalNode<Member> {
 }
 
 /**
- * An interval tree: finds all watchers of a key. Single keys are in a hash map; intervals are in an
- * AVL tree ordered by their starts, augmented with the greatest end of each subtree, so that a
- * search takes logarithmic time per result.
+ * Finds all watchers of a key. Watchers of a single key are stored in a hash map. Watchers of a
+ * range are stored in an interval tree (an augmented AVL tree), so a search takes logarithmic time
+ * per result.
  */
 export class IntervalIndex<Member extends object> {
   readonly #singles = new Map<Key, Members<Member>>()
@@ -196,7 +199,7 @@ function joined<Member extends object>(members: Members<Member>, member: Member)
   return members instanceof Set ? members.add(member) : new Set([members, member])
 }
 
-/** Removes the member. Returns true if none remains. */
+/** Removes a member and returns true if it was the last member. */
 function isLast<Member extends object>(members: Members<Member>, member: Member): boolean {
   if (!(members instanceof Set)) return members === member
   members.delete(member)

@@ -4,7 +4,7 @@ import { IntervalIndex } from './interval-index.ts'
 import type { WatchEvent } from './watch.ts'
 import type { Watch } from './watcher.ts'
 
-/** Maximum events collected from one window, across all watchers. */
+/** Maximum number of events collected from one history read, across all watchers. */
 const MAX_EVENTS = 16_000
 
 /** Historical events collected for a group of watchers but not yet delivered. */
@@ -42,7 +42,8 @@ export class ReplayBatch {
       let full: WatchEvent | null = null
       this.#byKey.forEach(change.key, (watch) => {
         visits += 1
-        // A shared window may start before this watcher's next revision.
+        // Several watchers share this batch, so it may include revisions that this watcher does not
+        // need.
         if (change.main < watch.next || watch.excludes(change.isDelete)) return
         this.#events
           .get(watch)
@@ -61,9 +62,11 @@ export class ReplayBatch {
     for (const [watch, events] of this.#events) {
       // A watcher notified earlier in this loop may have paused the stream.
       if (!watch.isReading) continue
-      // Do not rewind a watcher that is already past this window.
+      // Skip a watcher that is already past this batch, so that its position does not move
+      // backwards.
       if (watch.next > revision + 1) continue
-      // Update the state before calling the sink, which may pause, cancel or request a bookmark.
+      // Update the watcher before delivering events, because the callback may pause the stream,
+      // cancel the watcher or request a progress notification.
       watch.next = revision + 1
       if (isSynced) watch.catchUp()
       if (events.length > 0) watch.deliver({ revision, events })

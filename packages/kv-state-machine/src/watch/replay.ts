@@ -16,7 +16,7 @@ import { RoundRobin } from './round-robin.ts'
 import type { TaskSource } from './task-runner.ts'
 import type { Stream, Watch } from './watcher.ts'
 
-/** Limits on history replay for unsynced watchers. */
+/** Limits on how much history is read at a time for watchers that are catching up. */
 export interface ReplayLimits {
   /** Maximum changes read per event-loop iteration, across all watchers. */
   readonly changesPerTurn: number
@@ -24,30 +24,33 @@ export interface ReplayLimits {
   readonly batchBytes: number
 }
 
-/** The hub state that history replay depends on. */
+/** The parts of `WatchHub` that history replay needs. */
 export interface Published {
   readonly store: Store
-  /** The last published revision. */
+  /** The last revision delivered to up-to-date watchers. */
   readonly published: number
   /**
-   * True while a revision is partially collected. A watcher that synced now would miss some of its
-   * events.
+   * True while the events of a revision are being collected. A watcher must not switch to live
+   * events during that time, or it would miss part of the revision.
    */
   readonly isWithinRevision: boolean
 }
 
-/** Fixed cost per read, measured in changes, so that empty reads also consume the budget. */
+/**
+ * Each read counts as this many extra changes, so that empty reads also count towards
+ * `changesPerTurn`.
+ */
 const READ_COST = 8
-/** Number of index entries that cost as much to visit as reading one change. */
+/** Visiting this many index entries costs about as much as reading one change. */
 const STEPS_PER_CHANGE = 16
 
 /**
- * Replays history to unsynced watchers. Watchers on a single key or a low-traffic range use index
- * lookups. The rest scan the log and share each window that is read.
+ * Replays history to watchers that are catching up. Watchers of a single key or a rarely modified
+ * range use index lookups. All other watchers scan the log and share their reads.
  *
- * Scheduling alternates between two policies. Serving the scanner that is furthest behind lets
- * scans merge into a single pass. Round-robin across streams and their watchers prevents
- * starvation.
+ * The next watcher is chosen by two alternating policies. The first picks the log-scanning watcher
+ * that is furthest behind, so that separate scans merge into one. The second is round-robin across
+ * streams and their watchers, which prevents starvation.
  *
  * Only one batch is in flight at a time, and it always ends on a revision boundary. Watchers
  * advance only on delivery, so a batch can be safely discarded and read again.
@@ -55,7 +58,7 @@ const STEPS_PER_CHANGE = 16
 export class Replay implements TaskSource {
   readonly #hub: Published
   readonly #pace: ReplayLimits
-  /** Unpaused streams that have unsynced watchers. */
+  /** Streams that are not paused and have watchers that need to catch up. */
   readonly #ready = new RoundRobin<Stream>()
   /** Watchers that scan the log. Modified only between batches. */
   readonly #scanners = new Set<Watch>()
@@ -71,7 +74,10 @@ export class Replay implements TaskSource {
     return (this.#ready.size > 0 || this.#scanners.size > 0) && !this.#hub.isWithinRevision
   }
 
-  /** Updates a stream's membership in the ready queue. */
+  /**
+   * Adds the stream to the ready queue if it can receive historical events, and removes it
+   * otherwise.
+   */
   refresh(stream: Stream): void {
     if (stream.isPaused || stream.behind.size === 0) this.#ready.delete(stream)
     else this.#ready.add(stream)
@@ -96,7 +102,10 @@ export class Replay implements TaskSource {
     return watch
   }
 
-  /** Returns the scanner that is furthest behind, and prunes inactive scanners. */
+  /**
+   * Returns the log-scanning watcher that is furthest behind. Also removes watchers that are no
+   * longer reading history.
+   */
   #slowestScanner(): Watch | undefined {
     let last: Watch | undefined
     for (const watch of this.#scanners) {
@@ -108,7 +117,7 @@ export class Replay implements TaskSource {
     return last
   }
 
-  /** Reads a batch for a watcher, and returns the cost. */
+  /** Reads and delivers one batch for a watcher. Returns the work done, measured in changes. */
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
     assert(watch.isReading, 'only unsynced, unpaused watchers replay history')
     const { store, published } = this.#hub
@@ -127,7 +136,8 @@ export class Replay implements TaskSource {
       maxBytes: this.#pace.batchBytes,
     }
     if (this.#scanners.has(watch)) {
-      // Exclude scanners that are behind this window's start, or they would miss changes.
+      // Do not share this read with watchers that need earlier revisions, because they would miss
+      // changes.
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
@@ -149,7 +159,8 @@ export class Replay implements TaskSource {
   }
 
   /**
-   * Reads a window, extends it to a revision boundary and delivers the events. Returns the cost.
+   * Reads a batch of changes, continues to the end of its last revision, and delivers the events.
+   * Returns the work done, measured in changes.
    */
   *#read(leader: Watch, batch: ReplayBatch, first: HistoryWindow): IoTask<number> {
     const { store } = this.#hub
@@ -158,7 +169,8 @@ export class Replay implements TaskSource {
     // Discard the batch after a compaction, so that prevKv is consistent within a revision.
     const isValid = (): boolean =>
       this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
-    // An untruncated window, even an empty one, brings its watchers up to the published revision.
+    // Unless a limit truncates the batch, the watchers advance to the latest published revision,
+    // even if the batch is empty.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
@@ -181,11 +193,12 @@ export class Replay implements TaskSource {
       if (!isValid()) return changesPerTurn
       window = this.#planRest(leader, { ...rest, maxChanges: changesPerTurn, maxBytes: batchBytes })
     }
-    // If the hub advanced during the disk read, these watchers remain unsynced for another batch.
+    // If more revisions were published during the disk read, these watchers need another batch to
+    // catch up.
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
-    // A full window consumes the entire budget. Otherwise, charge by change count or size,
-    // whichever is higher.
+    // A full batch uses up the work limit for this event-loop iteration. A smaller batch uses a
+    // share based on its change count or byte size, whichever share is larger.
     if (!isAll || first.isTruncated) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }

@@ -10,7 +10,9 @@ export interface TaskSource {
 
 /** Runs tasks sequentially, one batch per event-loop iteration, until no work remains. */
 export class TaskRunner {
-  /** Suspends scheduled execution. Call {@link wake} after clearing it. */
+  /**
+   * While true, scheduled batches do not run. Call {@link wake} after resetting the flag to false.
+   */
   isSuspended = false
   readonly #work: TaskSource
   readonly #schedule: (turn: () => void) => void
@@ -20,7 +22,8 @@ export class TaskRunner {
 
   constructor(work: TaskSource, schedule: (turn: () => void) => void) {
     this.#work = work
-    // Bind the async context so that shared work does not inherit it from whoever calls `wake`.
+    // The work is shared between requests, so it must not inherit the async context of the request
+    // that calls `wake`.
     this.#schedule = bindContext(schedule)
   }
 

@@ -48,16 +48,21 @@ export class WatchHub implements Hub, Published, TaskSource {
   readonly #replay: Replay
   readonly #replaying: TaskRunner
   readonly #publishing: TaskRunner
-  /** The most recently used stream's scheduler. It remains usable after that stream closes. */
+  /**
+   * The scheduling function of the most recently used stream. The function still works after that
+   * stream closes.
+   */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
-  /** The last published revision. */
+  /** The last revision delivered to up-to-date watchers. */
   #published: number
-  /** The revision being collected. Equals `#published` between revisions. */
+  /**
+   * The revision whose events are being collected, or `#published` if no revision is in progress.
+   */
   #collecting: number
   /** Log position of the next change to collect. */
   #position: Sequence
-  /** The compacted revision when collection started. */
+  /** The store's compacted revision when event collection last started. */
   #compacted: number
   /** Streams with pending events in the current revision. */
   readonly #matched: Stream[] = []
@@ -156,7 +161,10 @@ export class WatchHub implements Hub, Published, TaskSource {
     }
   }
 
-  /** Switches to a restored store. Its history must match the old store's wherever they overlap. */
+  /**
+   * Switches to a store restored from a snapshot. Revisions that exist in both stores must be
+   * identical.
+   */
   replaceStore(store: Store): void {
     const published = this.#published
     this.#discardCollected()
@@ -172,16 +180,16 @@ export class WatchHub implements Hub, Published, TaskSource {
 
   add(watch: Watch): void {
     if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
-    // A command that is still being published is invisible to readers, so treat it as a future
-    // revision.
+    // Readers cannot see a command until its events are delivered, so a new watcher must still
+    // receive that command's revision.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
     if (watch.prevKv) this.#withPrevKv.add(watch.bounds, watch)
     // Invalidate the in-flight fetch, which may not include prevKv for this watcher's keys.
     if (watch.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
-    // Use replay if collection has already reached the start revision, so that no events are
-    // missed.
+    // If live delivery has already reached the start revision, the watcher must catch up from
+    // history to avoid missing events.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
   }
 
@@ -210,7 +218,7 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#position = this.#store.end
   }
 
-  /** Restarts collection at the first unpublished revision. */
+  /** Discards the collected events and starts again at the first undelivered revision. */
   #restartCollecting(): void {
     this.#discardCollected()
     this.#collecting = this.#published
@@ -239,14 +247,18 @@ export class WatchHub implements Hub, Published, TaskSource {
     }
   }
 
-  /** Publishes the next window: collects events, and delivers each revision when it is complete. */
+  /**
+   * Reads the next batch of changes and collects their events. Each revision is delivered as soon
+   * as all of its events are collected.
+   */
   *start(): IoTask<void> {
     const store = this.#store
     const { compactRevision, revision } = store
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
     // Restart after a compaction, so that prevKv is consistent within a revision.
     if (compactRevision !== this.#compacted) this.#restartCollecting()
-    // State can change during the fetch or a sink callback, so revalidate the window after each.
+    // The state can change during the disk read or a watcher callback, so check afterwards that the
+    // batch is still valid.
     const epoch = this.#epoch
     let from = this.#position
     const isValid = (): boolean =>
@@ -261,7 +273,8 @@ export class WatchHub implements Hub, Published, TaskSource {
         (key) => isValid() && this.#withPrevKv.covers(key),
       )
     } catch {
-      // Fall back to replay, so that only watchers that need the unreadable record fail.
+      // Let each watcher catch up from history instead. The read error then affects only the
+      // watchers that need the unreadable record.
       if (isValid()) this.#leaveToReplay()
       return
     }
@@ -284,8 +297,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Marks watchers as unsynced when unpublished revisions are compacted or unreadable. Replay then
-   * cancels the affected watchers.
+   * Switches watchers from live events to history replay, because undelivered revisions were
+   * compacted or are unreadable. The replay cancels the watchers that need the missing data.
    */
   #leaveToReplay(): void {
     const next = this.#published + 1
@@ -331,7 +344,8 @@ export class WatchHub implements Hub, Published, TaskSource {
     assert(revision >= this.#published, 'revisions are published in order')
     this.#published = revision
     this.#collecting = revision
-    // Suppress bookmarks during delivery, so that they cannot overtake undelivered events.
+    // Suppress progress notifications during delivery, so that they cannot overtake undelivered
+    // events.
     this.#isPublishing = true
     let batch: WatchBatch = { revision, events: [] }
     for (const stream of this.#matched) {

@@ -59,31 +59,33 @@ export interface WatchSink {
 
 export interface Watcher {
   /**
-   * The revision through which all events have been delivered, as in an etcd progress notification.
-   * Null if the watcher is unsynced, starts in the future or is cancelled.
+   * The revision to report in a progress notification: all events up to this revision have been
+   * delivered. Null if the watcher is catching up, starts at a future revision or is cancelled.
    */
   readonly bookmark: number | null
-  /** The next revision to replay from history, or null if the watcher is synced. */
+  /** The next revision to replay from history, or null if the watcher is up to date. */
   readonly behindFrom?: number | null
-  /** Cancels the watcher: its sink is not called again. Idempotent. */
+  /** Cancels the watcher, so that it receives no more callbacks. Idempotent. */
   cancel(): void
 }
 
 /**
- * A group of watchers that share a connection and its backpressure. Disposing the stream cancels
- * them all.
+ * A group of watchers that share a connection, and are paused and resumed together. Disposing the
+ * stream cancels all of its watchers.
  */
 export interface WatchStream extends Disposable {
   /**
-   * The {@link Watcher.bookmark} shared by all watchers. Null if the stream is empty or any watcher
-   * has no bookmark.
+   * The revision to report in a progress notification for the whole stream. Null if the stream has
+   * no watchers, or if {@link Watcher.bookmark} is null for any watcher.
    */
   readonly bookmark: number | null
   /**
-   * Requests a progress notification at or after the current revision. `listener` is called
-   * immediately, or after pending events are delivered. It is not called if a watcher is unsynced
-   * at that point or starts in the future. Concurrent requests may be coalesced into one call of
-   * the latest listener. Always present on streams from this package.
+   * Requests a progress notification for the current revision or a later revision. `listener` is
+   * called as soon as all pending events are delivered. The request is dropped if a watcher is
+   * still catching up at that point, or starts at a future revision.
+   *
+   * Concurrent requests may be merged, in which case only the latest listener is called. Streams
+   * created by this package always have this method.
    */
   requestBookmark?(listener: (revision: number) => void): void
   /** Starts a watcher. Only `key` is required. The sink is never called synchronously. */

@@ -13,11 +13,16 @@ import type {
   WatchStream,
 } from './watch.ts'
 
-/** The hub interface used by streams and watchers. */
+/** The parts of `WatchHub` that streams and watchers use. */
 export interface Hub {
-  /** The current revision if it has been published, or null if publishing is lagging. */
+  /**
+   * The store's current revision, or null if some of the events up to that revision are still
+   * undelivered.
+   */
   readonly bookmark: number | null
-  /** Defers a bookmark request until publishing reaches the current revision. */
+  /**
+   * Delays a progress notification until the events of the current revision have been delivered.
+   */
   deferBookmark(stream: Stream, listener: (revision: number) => void): void
   add(watch: Watch): void
   remove(watch: Watch): void
@@ -30,7 +35,7 @@ export class Stream implements WatchStream {
   readonly hub: Hub
   readonly schedule: (turn: () => void) => void
   readonly watches: Set<Watch> = new Set()
-  /** This stream's unsynced watchers. */
+  /** The watchers in this stream that are catching up from history. */
   readonly behind: RoundRobin<Watch> = new RoundRobin()
   /**
    * Head of the list of watchers with pending events. An intrusive linked list avoids a costly
@@ -112,19 +117,20 @@ function completeWatch(request: Init<WatchRequest, 'key'>): WatchRequest {
 }
 
 /**
- * A watcher receives events from the hub while synced and from replay while unsynced, never both.
- * It switches only at revision boundaries, using `next` as the cursor.
+ * A watcher receives live events when it is up to date, and historical events when it is catching
+ * up. It switches between the two modes only at revision boundaries, and `next` tracks its
+ * position.
  */
 export class Watch implements Watcher {
   readonly stream: Stream
   readonly sink: WatchSink
   readonly bounds: Bounds
   readonly prevKv: boolean
-  /** The requested start revision, or 0. Bookmarks are never lower than this. */
+  /** The requested start revision, or 0. Progress notifications never report a lower revision. */
   start: number
   /**
-   * The lowest revision this watcher still needs. It is the replay cursor while unsynced, and is
-   * not advanced while synced.
+   * The watcher ignores revisions below this value. The value advances during history replay, but
+   * not during live delivery.
    */
   next: number = 0
   /** True if the watcher is unsynced and must replay history from `next`. */
@@ -162,7 +168,7 @@ export class Watch implements Watcher {
     return this.isBehind ? this.next : null
   }
 
-  /** Whether the watcher is unsynced and its stream is not paused. */
+  /** Whether the watcher needs historical events and its stream is not paused. */
   get isReading(): boolean {
     return this.isBehind && !this.stream.isPaused
   }
@@ -186,15 +192,19 @@ export class Watch implements Watcher {
     return next
   }
 
-  /** Skips events before the unpublished `revision`, because the watcher already received them. */
+  /**
+   * Makes the watcher wait for the future revision `revision`. Earlier events are skipped, because
+   * the watcher already received them.
+   */
   waitFor(revision: number): void {
     this.catchUp()
     this.next = Math.max(this.next, revision)
-    // Prevent bookmarks from going backwards, which would cause duplicate events on resume.
+    // Progress notifications must not go backwards, or a client that resumes would receive
+    // duplicate events.
     this.start = Math.max(this.start, revision - 1)
   }
 
-  /** Marks the watcher as unsynced, to be replayed from revision `next`. */
+  /** Switches the watcher from live events to history replay, starting at revision `next`. */
   fallBehind(next: number): void {
     this.next = next
     this.isBehind = true

@@ -21,8 +21,8 @@ import type { Readable } from './reading.ts'
 import { removedBy, type Sweep } from './superseded.ts'
 
 /**
- * Number of changes a compaction sweeps up front (`atOnce`) and after each later command
- * (`perCommand`).
+ * Limits for incremental compaction. The compact command itself processes up to `atOnce` changes,
+ * and each later command processes up to `perCommand` more.
  */
 export interface SweepLimits {
   readonly atOnce: number
@@ -33,8 +33,8 @@ export interface SweepLimits {
 const KEY_OVERHEAD_BYTES = 40
 
 /**
- * Sweeps use smaller batches, because with large values every change may copy a segment's dead
- * bitmap.
+ * Compaction uses smaller batches than other tasks. With large values, every change can be in a
+ * different segment, and may require copying that segment's bitmap.
  */
 const SWEEP_BATCH = Math.ceil(BATCH_SIZE / 4)
 
@@ -55,8 +55,9 @@ export interface Put {
 /** Store metadata persisted alongside the index and the log. */
 export interface KeysInfo {
   /**
-   * Identifies the sequence numbering. Members with the same value assign the same sequence number
-   * to each change. Initially 0; changes when loading a snapshot renumbers the log.
+   * Identifies how the log's changes are numbered. Members with the same value assign the same
+   * sequence number to each change. The value starts at 0, and changes if loading a snapshot
+   * renumbers the log.
    */
   readonly numbering: number
   /** The sequence number of the next change. */
@@ -66,16 +67,19 @@ export interface KeysInfo {
   readonly keyBytes: number
 }
 
-/** A frozen view of the log only, which avoids copy-on-write of index pages. */
+/**
+ * An immutable view of the log. It omits the index, so that later writes do not have to copy index
+ * pages.
+ */
 export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
   readonly revision: number
   readonly keyCount: number
 }
 
-/** A frozen, copy-on-write view of the index and the log. */
+/** An immutable view of the index and the log. */
 export interface KeysView extends HistoryView, Readable {}
 
-/** A frozen view of the log and leases, used to write snapshots. */
+/** An immutable view of the log and the leases, used to write snapshots. */
 export interface StoreView extends HistoryView {
   readonly leases: LeasesView
 }
@@ -239,8 +243,8 @@ export class Store implements Readable {
   }
 
   /**
-   * Discards history before `revision`. Keeps each key's latest version at or below `revision`,
-   * unless it is a tombstone from an earlier revision.
+   * Discards the history before `revision`. The version of each key that was current at `revision`
+   * is kept. Tombstones older than `revision` are removed.
    */
   *compact(revision: number): Task<void> {
     yield* this.finishSweep()
@@ -248,16 +252,20 @@ export class Store implements Readable {
     yield* this.sweepAtOnce()
   }
 
-  /** Advances the compacted revision and starts a sweep. The previous sweep must be complete. */
+  /**
+   * Advances the compacted revision and starts removing old versions incrementally. The previous
+   * compaction must have finished.
+   */
   beginCompaction(revision: number): void {
-    // Start at the previous compacted revision, whose tombstones the last sweep kept.
+    // Start at the previous compacted revision, because the previous compaction kept that
+    // revision's tombstones.
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
     if (this.entries > this.keyCount) this.#purgeFrom = ''
   }
 
-  /** Runs the initial part of the sweep, before the compaction returns. */
+  /** Does the part of the compaction work that runs before the compact command returns. */
   *sweepAtOnce(): Task<void> {
     for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
       this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
@@ -266,7 +274,7 @@ export class Store implements Readable {
     }
   }
 
-  /** Advances the compaction sweep incrementally. Called after each command. */
+  /** Does a small amount of pending compaction work. Called after each command. */
   sweepSome(commands: number = 1): void {
     if (this.isSweeping) this.#sweepUpTo(commands * this.#pace.perCommand)
   }
@@ -281,14 +289,17 @@ export class Store implements Readable {
     )
   }
 
-  /** Increases the revision, and compacts everything before it. */
+  /** Increases the revision by `by` and compacts all earlier history. */
   skipAhead(by: number): void {
     this.#revision += by
     finish(this.compact(this.#revision))
     finish(this.finishSweep())
   }
 
-  /** Runs one step of the compaction sweep or, once that is done, of defragmentation. */
+  /**
+   * Runs one compaction step, or one defragmentation step if no compaction is pending. Returns
+   * false when no work remains.
+   */
   tidySome(): boolean {
     if (this.isSweeping) {
       this.#sweepUpTo(SWEEP_BATCH)
@@ -302,7 +313,7 @@ export class Store implements Readable {
     return { ...this.freezeHistory(), leases: this.leases.freeze() }
   }
 
-  /** Returns a frozen view of the index and log in constant time. */
+  /** Returns an immutable view of the index and the log in constant time. */
   freezeKeys(): KeysView {
     return { ...this.freezeHistory(), root: this.#tree.freeze() }
   }
@@ -332,7 +343,7 @@ export class Store implements Readable {
     return this.#log.locate(ref)
   }
 
-  /** Whether a change is compacted, even if the sweep has not reached it yet. Can be slow. */
+  /** Whether compaction has removed a change or is about to remove it. This check can be slow. */
   isCompacted(sequence: Sequence): boolean {
     const found = this.locate(2 * sequence)
     if (found === null) return sequence < this.#log.end
@@ -340,7 +351,7 @@ export class Store implements Readable {
     return segment.isDead(slot) || finish(removedBy(this.#sweep, this.#log)).has(segment, slot)
   }
 
-  /** The first change of a key at or after a position, found without scanning the log. */
+  /** Finds a key's first change with a sequence number >= `from`, without scanning the log. */
   oldestChange(key: Key, from: Sequence): Located | null {
     return this.#log.oldestFrom(this.#tree.get(key)?.ref ?? NO_REF, from)
   }
@@ -360,7 +371,7 @@ export class Store implements Readable {
     this.#removeKey(key)
   }
 
-  /** Appends a change and returns a ref to the key's previous version. */
+  /** Appends a change and returns a reference to the key's previous version. */
   #set(change: Change): Ref {
     let previous = NO_REF
     this.#tree.set(change.key, (before) => {
@@ -426,7 +437,10 @@ export class Store implements Readable {
     for (const key of keys) this.#removeKey(key)
   }
 
-  /** Frees version links, except at the compacted revision, where watchers can still start. */
+  /**
+   * Frees the links to older key versions. Links at the compacted revision are kept, because a
+   * watch can still start at that revision.
+   */
   #dropLinks(from: Sequence, to: Sequence): void {
     this.#log.dropLinks(from, Math.min(to, this.endOfRevision(this.#compactRevision - 1)))
   }

@@ -9,8 +9,8 @@ import type { Segment } from '../log/segment.ts'
 import { NO_REF, type Sequence } from '../ref.ts'
 
 /**
- * Progress of a compaction sweep, with changes [next, end) remaining. Sweeping is spread over later
- * commands to avoid a long pause.
+ * Progress of an incremental compaction, which still has to process the changes in [next, end). The
+ * work is spread over later commands to avoid a long pause.
  */
 export interface Sweep {
   readonly next: Sequence
@@ -18,7 +18,9 @@ export interface Sweep {
   readonly revision: number
 }
 
-/** A bitmap-backed set of records in a frozen log. Scales to millions of records. */
+/**
+ * A set of log records, stored as one bitmap per segment so that it scales to millions of records.
+ */
 export class RecordSet {
   readonly #bits = new Map<Segment, Uint8Array>()
 
@@ -34,7 +36,7 @@ export class RecordSet {
   }
 }
 
-/** The records that a sweep has yet to remove. */
+/** Returns the records that an unfinished compaction still has to remove. */
 export function* removedBy(sweep: Sweep, log: LogView): Task<RecordSet> {
   const removed = new RecordSet()
   for (let from = sweep.next; from < sweep.end; from += BATCH_SIZE) {

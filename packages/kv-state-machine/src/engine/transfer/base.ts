@@ -32,15 +32,16 @@ export function decodeBase(bytes: Uint8Array): Base | null {
 }
 
 /**
- * Returns the first sequence number to send. The receiver already has all live changes before it.
+ * Returns the first sequence number to send. The receiver already has every earlier change that it
+ * needs.
  */
 export function sharedEnd(
   { numbering, log, sweep, compactRevision }: HistoryView,
   base: Base,
 ): Sequence {
   if (base.numbering !== numbering || base.compactRevision > compactRevision) return 0
-  // Resend unswept changes. The receiver needs them to resume this sweep, but may have already
-  // removed its own copies.
+  // Resend the changes that the current compaction has not processed yet. The receiver needs them
+  // to resume the compaction, but may have removed its own copies.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
   const end = sweepsAgain ? Math.min(base.end, sweep.next) : base.end
   return log.firsts[segmentIndex(log.firsts, end)] ?? 0

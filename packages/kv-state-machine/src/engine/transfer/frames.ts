@@ -11,11 +11,16 @@ export const TRANSFER_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x54,
 
 /** Frame types, in stream order. */
 export const FRAME = {
-  /** Non-key state, and the end position of the shared history. */
+  /**
+   * All state other than keys, plus the position up to which the receiver already has the history.
+   */
   state: 1,
-  /** Sequence numbers of the live changes in the shared history. */
+  /** Sequence numbers of the changes that the receiver already has and must keep. */
   survivors: 2,
-  /** A segment that the receiver lacks: columns, then records in on-disk format. */
+  /**
+   * A segment that the receiver does not have: its metadata, followed by its records in on-disk
+   * format.
+   */
   segment: 3,
   /** Index pages. */
   pages: 4,
@@ -52,8 +57,8 @@ export class FrameReader {
   }
 
   /**
-   * Consumes the header and returns null. If the header does not match, returns the entire stream
-   * instead.
+   * Consumes the checkpoint transfer header and returns null. If the stream has a different header,
+   * returns the whole stream so that the caller can decode it as another format.
    */
   async open(): Promise<AsyncIterable<Uint8Array> | null> {
     const header = await this.#take(TRANSFER_HEADER.length)

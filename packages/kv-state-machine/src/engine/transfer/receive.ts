@@ -66,8 +66,8 @@ async function receiveCheckpoint<State extends HasStore>(
   next = await frames.next()
 
   for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
-  // Missing changes are expected if the sender is mid-sweep, because it still lists compacted
-  // changes.
+  // Missing changes are acceptable if the sender has an unfinished compaction. Its list can then
+  // include changes that this member already removed.
   if (!shared.isComplete && keys.sweep.next >= keys.sweep.end)
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())
@@ -80,7 +80,10 @@ async function receiveCheckpoint<State extends HasStore>(
   return state
 }
 
-/** Receives segments, overlapping network reads with the previous file's write. */
+/**
+ * Receives segments and writes them to files. The next segments are received while the previous
+ * file is being written.
+ */
 async function receiveSegments(
   frames: AsyncIterable<Reader>,
   checkpoints: Checkpoints,

@@ -61,7 +61,7 @@ export async function sendCheckpoint(
   return { meta, bytes: await scheduler.run(size()), chunks: chunks() }
 }
 
-/** Streams segments, prefetching one ahead. */
+/** Streams segments, reading the next segment while the current segment is being sent. */
 async function* segmentChunks(
   parts: readonly SegmentSlice[],
   scheduler: IoScheduler,
@@ -83,10 +83,15 @@ async function* segmentChunks(
   }
 }
 
-/** Number of `survivors` frames sent between yields. They are small and need no disk I/O. */
+/**
+ * Number of `survivors` frames to send before yielding to the event loop. These frames are small
+ * and need no disk I/O.
+ */
 const SURVIVOR_FRAMES_PER_YIELD = 16
 
-/** Encodes a segment's live sequence numbers as deltas, starting from 0. */
+/**
+ * Builds a frame that lists the delta-encoded sequence numbers of a segment's uncompacted records.
+ */
 function survivorsFrame({ segment, count }: SegmentSlice): Uint8Array {
   const distances = new Uint8Array(8 * count)
   let length = 0

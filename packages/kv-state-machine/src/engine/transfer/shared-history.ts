@@ -21,7 +21,7 @@ export class SharedHistory {
     this.#log = log
   }
 
-  /** Marks the changes listed in a `survivors` frame as live. */
+  /** Marks the changes that the sender listed, so that they are kept. */
   keep(distances: Uint8Array): void {
     const reader = new VarintReader()
     reader.bytes = distances
@@ -33,7 +33,10 @@ export class SharedHistory {
     }
   }
 
-  /** Builds segments backed by the existing files, with all unlisted changes marked dead. */
+  /**
+   * Builds segments from the receiver's existing files. Changes that the sender did not list are
+   * marked as compacted.
+   */
   *segments(): Task<Segment[]> {
     const parts = yield* listSlices(this.#log)
     const segments: Segment[] = []
