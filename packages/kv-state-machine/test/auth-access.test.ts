@@ -112,7 +112,8 @@ describe('permission merging', () => {
             (each) => each.type === wanted || each.type === 'readwrite',
           )
           const asked = points.filter((point) => holds(from, to, point))
-          // An unbounded range extends past the sampled keys, so it needs an unbounded permission.
+          // Checking sample keys is not enough for an unbounded range. One of the permissions must
+          // also be unbounded.
           const isOpen = to !== '\0' || granted.some((each) => each.end === '\0')
           const isAllowed =
             isOpen &&

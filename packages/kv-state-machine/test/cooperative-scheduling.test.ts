@@ -36,7 +36,7 @@ class Loop {
   readonly machine: KvStateMachine
   readonly turns: (() => void)[] = []
   readonly schedule = (turn: () => void): void => void this.turns.push(turn)
-  /** Fake clock that advances fast enough for each batch to use up a time slice. */
+  /** A fake clock that advances so fast that the scheduler yields after every batch. */
   #nowMs = 0
   readonly cooperative: CooperativeKvStateMachine
 
@@ -157,7 +157,8 @@ describe('cooperative scheduling', () => {
     await loop.apply({ type: 'compact', request: { revision: 8 } })
     applyPut(loop.machine, 'k1', 'later')
     expect(await loop.until(loop.cooperative.hashKvBefore(8))).toEqual({ ...then, revision: 11 })
-    // For backward compatibility, hashKv still hashes the post-compaction state.
+    // Unlike hashKvBefore, hashKv hashes the state after the compaction, for backward
+    // compatibility.
     expect(await loop.until(loop.cooperative.hashKv(8))).toMatchObject({ compactRevision: 8 })
     expect(await loop.until(loop.cooperative.hashKvBefore(0))).toEqual(loop.machine.hashKv(0))
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })

@@ -35,7 +35,7 @@ test('HashKV excludes versions that survived compaction but were later overwritt
   expect(machine.hashKv(0)).toMatchObject({ hash: 1_107_643_163, revision: 4 })
   applyDelete(machine, 'b')
   expect(machine.hashKv(0)).toMatchObject({ hash: 1_468_967_122 })
-  // etcd skips the filter if there are no live keys.
+  // If the store has no live keys, etcd includes the overwritten versions in the hash.
   applyDelete(machine, 'a')
   expect(machine.hashKv(0)).toMatchObject({ hash: 2_073_092_960 })
   expect(machine.hashKv(-1)).toMatchObject({ hash: 1_084_519_789, hashRevision: -1 })

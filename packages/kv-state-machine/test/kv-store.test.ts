@@ -17,7 +17,10 @@ import {
 const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
 const SHORT_HISTORY = { autoCompaction: { mode: 'periodic', retentionMs: 1_000 } } as const
 
-/** Three members on virtual time, with an election timeout of 2 s. `kv` belongs to a follower. */
+/**
+ * Starts three members with a simulated clock and a 2 s election timeout. The returned `kv` is a
+ * follower's store.
+ */
 async function startCluster(
   options: Partial<KvStoreOptions> = {},
   create: () => KvStateMachine = kvStateMachine,

@@ -159,8 +159,8 @@ export class Model {
   }
 
   /**
-   * Whether a version survives compaction at `revision`. Newer versions are kept, as is each key's
-   * latest version at that revision, unless it is an older tombstone.
+   * Whether compaction at `revision` keeps a version. It keeps all newer versions, and the version
+   * of each key that was current at `revision`. Tombstones older than `revision` are removed.
    */
   #survives(version: Version, revision: number): boolean {
     if (version.modRevision > revision) return true

@@ -26,7 +26,9 @@ export function text(of: Uint8Array): string {
   return String.fromCharCode(...of)
 }
 
-/** A range request for one key, or for [key, end); `'\0'` is unbounded. */
+/**
+ * Builds a range request for one key, or for [key, end). An `end` of `'\0'` means no upper bound.
+ */
 export function range(
   key: string,
   end: string = '',

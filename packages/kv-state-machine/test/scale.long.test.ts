@@ -7,8 +7,8 @@ import { applyCompact, applyDelete, applyPut, pairs, read } from './requests.ts'
 const KEYS = 4_000
 const name = (at: number): string => `key/${String(at).padStart(6, '0')}`
 
-// Large enough for a three-level tree and many segments, which compactions rewrite while snapshots
-// still reference them.
+// The store is large enough to have a three-level index and many segments. Compactions rewrite the
+// segments while snapshots still reference them.
 test('a large store serves correct historical reads across compactions and snapshots', async () => {
   const next = seededRandom(7)
   const machine = kvStateMachine({ sweepAtOnce: 500, sweepPerCommand: 3 })

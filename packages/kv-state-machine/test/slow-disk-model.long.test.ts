@@ -100,8 +100,8 @@ test('matches the model without blocking reads, using a slow disk and very large
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // Let unsynced watchers catch up, since compaction may legitimately cancel them. Watchers
-        // delayed only by disk reads must survive it.
+        // Wait for watchers that are replaying history, because compaction is allowed to cancel
+        // them. It must not cancel watchers that are only waiting for a disk read.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)

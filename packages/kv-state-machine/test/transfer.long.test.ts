@@ -39,7 +39,7 @@ function expectSame(machine: KvStateMachine, model: KvStateMachine): void {
   expect(machine.hash()).toBe(model.hash())
   for (const { id } of model.leases())
     expect(machine.keysOfLease(id)).toEqual(model.keysOfLease(id))
-  // The hash covers the values, but not the index.
+  // The hash does not cover the index, so compare range reads as well.
   for (const revision of [0, model.compactRevision, model.revision - 2]) {
     const request = { ...range('\0', '\0'), revision, keysOnly: true }
     expect(machine.range(request)).toEqual(model.range(request))

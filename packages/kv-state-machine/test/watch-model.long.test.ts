@@ -69,7 +69,7 @@ const step = fc.oneof(
       type: fc.constant('watch'),
       stream,
       request,
-      /** Number of batches after which the sink pauses the stream. 0 disables pausing. */
+      /** The watcher pauses the stream after receiving this many batches. 0 disables pausing. */
       pauseAfter: fc.nat(3),
     }),
   },
@@ -282,13 +282,13 @@ function isIn(of: Uint8Array, { key: first, rangeEnd }: KeyInterval): boolean {
 function check(one: Watched, run: Run): void {
   const asked = run.everything.past.filter((past) => isAsked(one, past))
   const got = received(one)
-  // Ordered, Unique, Reliable and Filter guarantees: received events are a prefix of the expected
-  // events.
+  // The received events must be a prefix of the expected events. This checks ordering and
+  // filtering, and rules out duplicates and gaps.
   const upTo = asked.slice(0, got.length)
   expect(got.map(({ type, kv }) => ({ type, kv }))).toEqual(
     upTo.map(({ type, kv }) => ({ type, kv })),
   )
-  // Atomic and Resumable guarantees: each batch ends at a revision boundary.
+  // Each batch must end at a revision boundary (etcd's "atomic" and "resumable" guarantees).
   let last = one.start - 1
   for (const { revision, events } of one.batches) {
     expect(events.length).toBeGreaterThan(0)
@@ -301,7 +301,8 @@ function check(one: Watched, run: Run): void {
     const expected = one.request.prevKv && !isGone ? upTo[at]!.prevKv : null
     expect(prevKv).toEqual(expected)
   }
-  // Bookmarkable guarantee: all events up to a bookmark were delivered before it.
+  // A progress notification must arrive after all events up to its revision (etcd's "bookmarkable"
+  // guarantee).
   for (const { revision, received: count } of one.bookmarks) {
     expect(asked.filter((past) => past.revision <= revision).length).toBe(count)
     expect(revision).toBeGreaterThanOrEqual(one.request.startRevision)

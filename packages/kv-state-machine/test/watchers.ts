@@ -1,4 +1,4 @@
-/** Watchers on an event loop that the test controls, with sinks that record all events. */
+/** Test helpers that run watchers on a manually controlled event loop and record their events. */
 import type {
   KvStateMachine,
   WatchBatch,
@@ -12,7 +12,7 @@ import { bytes, text } from './requests.ts'
 export interface WatchRecord {
   readonly watcher: Watcher
   readonly batches: readonly WatchBatch[]
-  /** The compacted revision that cancelled the watcher, or null. */
+  /** If compaction cancelled the watcher, the compacted revision. Otherwise null. */
   readonly compacted: number | null
   /** Events formatted as `revision key=value` or `revision -key`, plus `(was value)` for prevKv. */
   readonly events: readonly string[]
@@ -56,7 +56,7 @@ export function watchRequest(
 }
 
 /**
- * Starts a watcher and records its events; `onEvents` may pause or resume the stream, like a sink.
+ * Starts a watcher and records its events. The `onEvents` callback may pause or resume the stream.
  */
 export function watch(
   stream: WatchStream,
