@@ -46,7 +46,7 @@ test.each<[string, string, unknown]>([
   ],
   ['auth', 'must be a string', { type: 'role-add', role: 7 }],
   ['auth', 'must be one of', { type: 'add-role', role: 'r' }],
-])('encodeCommand rejects a malformed %s: %s', (type, message, request) => {
+])('encodeCommand rejects a malformed %s command with the error "%s"', (type, message, request) => {
   const encode = (): unknown => encodeCommand({ type, request } as never)
   expect(encode).toThrow(TypeError)
   expect(encode).toThrow(message)
@@ -111,7 +111,7 @@ test('range and watch requests require only a key', () => {
 })
 
 test.each([ownCommand, attributeCommand, decodeCommand])(
-  '%o rejects input that is not a Uint8Array',
+  'the function %o rejects input that is not a Uint8Array',
   (call) => {
     expect(() => call(key.buffer as never, { user: 'u', revision: 1 })).toThrow(
       'must be a Uint8Array',
@@ -137,7 +137,7 @@ test.each<[string, unknown]>([
   ['onFault must be a function', { onFault: console }],
   ['onCorruption must be a function', { onCorruption: 'exit' }],
   ['throttle must be a function', { throttle: 100 }],
-])('options are validated at construction: %s', (message, options) => {
+])('an invalid option is rejected at construction with the error "%s"', (message, options) => {
   expect(() => durableKvStateMachine(memoryStateFiles(), options as never)).toThrow(message)
 })
 

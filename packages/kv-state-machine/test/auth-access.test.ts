@@ -30,8 +30,8 @@ function ann(machine: KvStateMachine) {
   return machine.accessOf({ user: 'ann', revision: machine.auth.revision })
 }
 
-describe('command identity', () => {
-  test('is ignored until authentication is enabled', () => {
+describe('the user attached to a command', () => {
+  test('the user is not checked until authentication is enabled', () => {
     const machine = kvStateMachine()
     expect(putAs(machine, '', 'k')).toBeNull()
     expect(putAs(machine, 'stranger', 'k')).toBeNull()
@@ -44,7 +44,7 @@ describe('command identity', () => {
     ])
   })
 
-  test('must be an existing user, authenticated at the current auth revision', () => {
+  test('the user must exist and be authenticated at the current auth revision', () => {
     const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     const command: KvCommand = { type: 'put', request: put('k') }
@@ -59,7 +59,7 @@ describe('command identity', () => {
     expect(code('root')).toBeNull()
   })
 
-  test('is checked against the auth state at apply time', () => {
+  test('permissions are checked when the command is applied', () => {
     const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-revoke-role', user: 'ann', role: 'r' })
@@ -186,22 +186,25 @@ describe('required permissions', () => {
     'delete beyond': { success: [op.del('w', '\0')] },
   }
 
-  test.each(Object.entries(denied))('a transaction is denied for a forbidden %s', (_, part) => {
-    apply(machine, { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
-    applyAs(machine, 'root', { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
-    expect(putAs(machine, 'root', 'z', '', { lease: 9n })).toBeNull()
-    const asked = [
-      part,
-      { success: [op.txn(part)] },
-      { failure: [op.txn({ failure: [op.txn(part)] })] },
-    ]
-    for (const each of asked) {
-      const request = txn(each)
-      expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBe(DENIED)
-      expect(ann(machine).txn(request)).toBe(DENIED)
-      expect(codeOf(applyAs(machine, 'root', { type: 'txn', request }))).toBeNull()
-    }
-  })
+  test.each(Object.entries(denied))(
+    'a transaction is denied if any part lacks permission (case: %s)',
+    (_, part) => {
+      apply(machine, { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
+      applyAs(machine, 'root', { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
+      expect(putAs(machine, 'root', 'z', '', { lease: 9n })).toBeNull()
+      const asked = [
+        part,
+        { success: [op.txn(part)] },
+        { failure: [op.txn({ failure: [op.txn(part)] })] },
+      ]
+      for (const each of asked) {
+        const request = txn(each)
+        expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBe(DENIED)
+        expect(ann(machine).txn(request)).toBe(DENIED)
+        expect(codeOf(applyAs(machine, 'root', { type: 'txn', request }))).toBeNull()
+      }
+    },
+  )
 
   test('a transaction succeeds if all its operations are permitted', () => {
     const request = txn({
@@ -212,7 +215,7 @@ describe('required permissions', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBeNull()
   })
 
-  test('any user can grant a lease, but using it requires permission on all attached keys', () => {
+  test('any user can create a lease, but using a lease requires permission on all of its keys', () => {
     const leases = storeWithAuth(['readwrite', 'k'], ['write', 'w'])
     const grantAs = (user: string, id: bigint): string | null =>
       codeOf(applyAs(leases, user, { type: 'lease-grant', request: { id, ttl: 60 } }))

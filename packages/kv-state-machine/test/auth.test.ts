@@ -26,7 +26,7 @@ function authenticate(user: string, revision: number): AuthRequest {
 }
 
 describe('users and roles, as in etcd', () => {
-  test('the auth revision starts at 1, and every change except enabling increases it', () => {
+  test('the auth revision starts at 1 and increases with every change except enabling authentication', () => {
     const machine = kvStateMachine()
     expect(machine.auth).toMatchObject({ enabled: false, revision: 1 })
     const requests: readonly (readonly [AuthRequest, number])[] = [
@@ -125,7 +125,7 @@ describe('users and roles, as in etcd', () => {
       expect(manage(machine, grant('r', 'read', key!, end))).toBeNull()
   })
 
-  test('permissions are sorted by key, and regranting a range replaces its type', () => {
+  test('permissions are sorted by key, and granting the same range again replaces the permission', () => {
     const machine = kvStateMachine()
     manageAll(
       machine,
@@ -181,7 +181,7 @@ describe('users and roles, as in etcd', () => {
 })
 
 describe('tokens', () => {
-  test('consist of the secret and the log index, and are reported to observers', () => {
+  test('a token consists of the secret and the log index, and is reported to observers', () => {
     const machine = storeWithAuth()
     const received: unknown[] = []
     const stop = machine.followAuth({
@@ -200,14 +200,14 @@ describe('tokens', () => {
     expect(received).toHaveLength(4)
   })
 
-  test('are not issued for a password verified at an older auth revision', () => {
+  test('no token is issued if the auth revision changed after the password was verified', () => {
     const machine = storeWithAuth()
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-change-password', user: 'ann', passwordHash: 'x' })
     expect(manage(machine, authenticate('ann', revision), '')).toBe('AUTH_REVISION_OLD')
   })
 
-  test('are not issued to unknown users, to users without a password, or with authentication disabled', () => {
+  test('no token is issued for an unknown or passwordless user, or while authentication is disabled', () => {
     const machine = storeWithAuth()
     manageAll(machine, userAdd('cn', true))
     const ask = (user: string): string | null =>
@@ -218,7 +218,7 @@ describe('tokens', () => {
     expect(ask('ann')).toBe('AUTH_NOT_ENABLED')
   })
 
-  test('are all invalidated when a snapshot is restored', async () => {
+  test('restoring a snapshot notifies observers to discard their tokens', async () => {
     const machine = storeWithAuth()
     let resets = 0
     machine.followAuth({
@@ -244,7 +244,7 @@ describe('snapshots and hashes', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBeNull()
   })
 
-  test('a multi-block auth snapshot is isolated from later changes', async () => {
+  test('a snapshot with several blocks of auth data is not affected by later changes', async () => {
     const machine = storeWithAuth(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))
@@ -270,7 +270,7 @@ describe('snapshots and hashes', () => {
     expect(machine.leases()).toHaveLength(1)
   })
 
-  test("the full hash includes users and roles, and etcd's HashKV does not", () => {
+  test('hash() covers users and roles, but hashKv() does not', () => {
     const one = storeWithAuth()
     const two = storeWithAuth()
     manageAll(two, userAdd('bob'))
@@ -282,7 +282,7 @@ describe('snapshots and hashes', () => {
 describe('auth command encoding', () => {
   const command: KvCommand = { type: 'put', request: put('k', 'v', { lease: 7n }) }
 
-  test('preserves the attached identity', () => {
+  test('encoding and decoding a command preserves the user identity', () => {
     const identity = { user: 'Ännchen', revision: 12 }
     const data = attributeCommand(encodeCommand(command), identity)
     expect(identityOf(data)).toEqual(identity)

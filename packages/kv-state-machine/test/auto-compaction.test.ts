@@ -84,7 +84,7 @@ function startMember(policy: AutoCompaction): TestMember {
 describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
-  test('compacts expired history within 10% of the retention period, and never early', async () => {
+  test('compacts history after the retention period, with a delay of at most a tenth of that period', async () => {
     using member = startMember(policy)
     member.put()
     const old = member.stateMachine.revision
@@ -115,7 +115,7 @@ describe('periodic mode', () => {
     { lifeMs: HOUR_MS / 2, downMs: 0 },
     { lifeMs: 0, downMs: HOUR_MS / 2 },
   ])(
-    'frequent restarts neither prevent compaction nor drop recent history (%o)',
+    'compaction follows the retention period despite frequent restarts (timing: %o)',
     async ({ lifeMs, downMs }) => {
       using member = startMember(policy)
       const { stateMachine } = member
@@ -131,7 +131,7 @@ describe('periodic mode', () => {
     },
   )
 
-  test('a forward clock jump of one retention period does not drop recent history', async () => {
+  test('recent history is kept when the clock jumps forward by one retention period', async () => {
     using member = startMember(policy)
     member.put()
     await member.restart(0)

@@ -28,7 +28,7 @@ describe('single requests', () => {
     expect(checkPut(put('a', '', { ignoreValue: true, ignoreLease: true }))).toBeNull()
   })
 
-  test('an inverted range is accepted', () => {
+  test('a range whose end is before its start is accepted', () => {
     expect(checkRange(range('b', 'a'))).toBeNull()
     expect(checkDeleteRange(del('b', 'a'))).toBeNull()
   })
@@ -47,7 +47,7 @@ describe('transaction structure', () => {
     expect(check({ ...most, failure: ranges(4) }, 3)).toBe('TOO_MANY_OPS')
   })
 
-  test("a nested transaction is limited to its parent's remaining operation budget", () => {
+  test('a nested transaction shares the operation limit with its parent', () => {
     const nested = (count: number): Operation => op.txn({ success: ranges(count) })
     expect(check({ success: [nested(2)] }, 3)).toBeNull()
     expect(check({ success: [nested(3)] }, 3)).toBe('TOO_MANY_OPS')
@@ -114,7 +114,7 @@ describe('duplicate keys', () => {
     )
   })
 
-  test('a nested put before a nested delete of its key is accepted, as in etcd', () => {
+  test('a nested transaction may delete a key that an earlier nested transaction put, as in etcd', () => {
     const puts = op.txn({ success: [op.put('a')] })
     expect(duplicate(puts, op.txn({ success: [op.del('a')] }))).toBe(false)
   })
@@ -123,7 +123,7 @@ describe('duplicate keys', () => {
     expect(duplicate(op.del('a', '\0'), op.put('b'))).toBe(false)
   })
 
-  test('allows overlapping deletes and reads of written keys', () => {
+  test('a transaction may delete a key twice, or read a key that it writes', () => {
     expect(duplicate(op.del('a', 'c'), op.del('b', 'd'))).toBe(false)
     expect(duplicate(op.put('a'), op.range('a'), op.range('a', 'z'))).toBe(false)
     expect(duplicate(op.txn({ success: [op.put('a')], failure: [op.del('a')] }))).toBe(false)

@@ -46,7 +46,7 @@ async function restored(from: KvStateMachine): Promise<KvStateMachine> {
 }
 
 describe('alarms', () => {
-  test('raising and clearing are idempotent and do not advance the revision', () => {
+  test('raising or clearing an alarm is idempotent and does not advance the revision', () => {
     const machine = kvStateMachine()
     expect(raise(machine, FULL)).toEqual({ type: 'alarm', changed: [FULL], revision: 1 })
     expect(raise(machine, FULL)).toMatchObject({ changed: [] })
@@ -61,7 +61,7 @@ describe('alarms', () => {
     expect(machine.revision).toBe(1)
   })
 
-  test('a NOSPACE alarm rejects commands that need space, and permits those that free it', () => {
+  test('a NOSPACE alarm rejects commands that need space, but allows commands that free space', () => {
     const machine = kvStateMachine()
     applyPut(machine, 'a', '1')
     apply(machine, { type: 'lease-grant', request: { id: 7n, ttl: 60 } })
@@ -189,7 +189,7 @@ describe('new-cluster command', () => {
     expect(copy.hash()).toBe(machine.hash())
   })
 
-  test('rejects a bump that overflows the safe integer range', () => {
+  test('rejects a revision increase that would exceed the safe integer range', () => {
     const machine = filled()
     const request = { bumpRevision: Number.MAX_SAFE_INTEGER }
     expect(apply(machine, { type: 'new-cluster', request })).toMatchObject({ type: 'failure' })

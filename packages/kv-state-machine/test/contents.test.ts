@@ -67,7 +67,7 @@ test('contents() captures the full history and is isolated from later writes', a
   expect((await restored(frozen)).hashKv(0)).toEqual(before)
 })
 
-test('superseded changes up to the compacted revision are ignored', async () => {
+test('importing ignores old key versions that compaction would have removed', async () => {
   const changes = [
     change('a', 2),
     change('gone', 3),

@@ -85,7 +85,7 @@ function whole(result: RangeReading | KvResult): unknown {
 const ALL = range('\0', '\0')
 
 describe('cooperative scheduling', () => {
-  test('commands are isolated, and a read sees a single revision under concurrent commands', async () => {
+  test('a read sees one consistent revision while commands run concurrently', async () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ command }) },
       { weight: 2, arbitrary: fc.record({ range: anyRange }) },
@@ -164,7 +164,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('hashing revision 0 returns the latest hash even after compacting at revision 0', async () => {
+  test('revision 0 still means "latest" in a hash request after a compaction at revision 0', async () => {
     const loop = new Loop()
     applyPut(loop.machine, 'k1', 'before')
     await loop.apply({ type: 'compact', request: { revision: 0 } })
@@ -172,7 +172,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(0))).toEqual(loop.machine.hashKv(0))
   })
 
-  test('a snapshot taken mid-command excludes that command', async () => {
+  test("a snapshot taken while a command is running excludes that command's changes", async () => {
     const loop = new Loop()
     for (const key of 'abcdefgh') applyPut(loop.machine, key)
     const hash = loop.machine.hash()
@@ -187,7 +187,7 @@ describe('cooperative scheduling', () => {
     expect(restored.machine.hash()).toBe(hash)
   })
 
-  test('a long run of small commands yields between batches', async () => {
+  test('applying many small commands periodically yields to the event loop', async () => {
     const loop = new Loop()
     const commands = Array.from({ length: 10 }, (_, at) => ({
       index: at + 1,
@@ -199,7 +199,7 @@ describe('cooperative scheduling', () => {
     expect(new Set(seen)).toEqual(new Set([2, 4, 6, 8]))
   })
 
-  test('a multi-batch command is delivered to watchers atomically and exactly once', async () => {
+  test("watchers receive a large command's events atomically and exactly once", async () => {
     const loop = new Loop()
     for (const key of 'abcdefgh') applyPut(loop.machine, key)
     const received: string[][] = []
@@ -236,33 +236,36 @@ describe('cooperative scheduling', () => {
       return loop
     }
 
-    test.each([1, 3])('are collected in batches for %i watchers', async (count) => {
-      const loop = filled()
-      const before = loop.machine.revision
-      const received: WatchRecord[] = []
-      for (let at = 0; at < count; at++) {
-        const stream = loop.machine.watchStream(loop)
-        received.push(watch(stream, watchRequest('\0', '\0', { prevKv: at === 1 })))
-      }
-      const made: number[] = []
-      let last = eventsMade
-      const result = await loop.apply(everything, () => {
-        made.push(eventsMade - last)
-        last = eventsMade
-        // The delete stays invisible to readers until watchers are notified.
-        expect(received.flatMap(({ batches }) => batches)).toEqual([])
-        expect(loop.machine.revision).toBe(before)
-        expect(loop.machine.range(ALL)).toMatchObject({ count: keys.length, revision: before })
-      })
-      expect(result).toMatchObject({ type: 'delete-range', deleted: keys.length })
-      expect(Math.max(...made)).toBeLessThanOrEqual(2)
-      expect(made.filter((events) => events > 0).length).toBeGreaterThanOrEqual(9)
-      for (const { batches } of received) expect(batches).toHaveLength(1)
-      for (const { events } of received)
-        expect(events.map((event) => event.replace(/ \(was .\)/, ''))).toEqual(deleted)
-    })
+    test.each([1, 3])(
+      'events are collected in batches when there are %i watchers',
+      async (count) => {
+        const loop = filled()
+        const before = loop.machine.revision
+        const received: WatchRecord[] = []
+        for (let at = 0; at < count; at++) {
+          const stream = loop.machine.watchStream(loop)
+          received.push(watch(stream, watchRequest('\0', '\0', { prevKv: at === 1 })))
+        }
+        const made: number[] = []
+        let last = eventsMade
+        const result = await loop.apply(everything, () => {
+          made.push(eventsMade - last)
+          last = eventsMade
+          // The delete stays invisible to readers until watchers are notified.
+          expect(received.flatMap(({ batches }) => batches)).toEqual([])
+          expect(loop.machine.revision).toBe(before)
+          expect(loop.machine.range(ALL)).toMatchObject({ count: keys.length, revision: before })
+        })
+        expect(result).toMatchObject({ type: 'delete-range', deleted: keys.length })
+        expect(Math.max(...made)).toBeLessThanOrEqual(2)
+        expect(made.filter((events) => events > 0).length).toBeGreaterThanOrEqual(9)
+        for (const { batches } of received) expect(batches).toHaveLength(1)
+        for (const { events } of received)
+          expect(events.map((event) => event.replace(/ \(was .\)/, ''))).toEqual(deleted)
+      },
+    )
 
-    test('are replayed in batches but delivered atomically', async () => {
+    test('historical events are read in batches but delivered atomically', async () => {
       const loop = filled()
       await loop.apply(everything)
       applyPut(loop.machine, 'z', 'later')
@@ -281,7 +284,7 @@ describe('cooperative scheduling', () => {
       }
     })
 
-    test('are not delivered to a watcher cancelled during replay', async () => {
+    test('a watcher that is cancelled while catching up receives no events', async () => {
       const loop = filled()
       await loop.apply(everything)
       const stream = loop.machine.watchStream(loop)
@@ -294,7 +297,7 @@ describe('cooperative scheduling', () => {
       expect(staying.events).toEqual(deleted)
     })
 
-    test('are delivered exactly once despite concurrent watch, pause and cancel calls', async () => {
+    test('events are delivered exactly once despite concurrent watch, pause and cancel calls', async () => {
       for (let moment = 0; moment < 30; moment++) {
         const loop = filled()
         const stream = loop.machine.watchStream(loop)
@@ -325,7 +328,7 @@ describe('cooperative scheduling', () => {
       }
     })
 
-    test('are not lost if a compaction immediately follows', async () => {
+    test('no events are lost if a compaction immediately follows the delete', async () => {
       const loop = filled()
       const received = watch(loop.machine.watchStream(loop), watchRequest('\0', '\0'))
       const next: KvCommand[] = [
@@ -340,7 +343,7 @@ describe('cooperative scheduling', () => {
     })
   })
 
-  test("a slow reader's result expires when it retains too much compacted data", async () => {
+  test('an unread result expires if it keeps too much compacted data in memory', async () => {
     const loop = new Loop()
     for (let at = 0; at < 9; at++) applyPut(loop.machine, `k${at}`, 'v'.repeat(300_000))
     const slow = (await loop.until(loop.cooperative.range(ALL))) as RangeReading

@@ -93,7 +93,7 @@ describe('counters for single requests', () => {
     expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({})
   })
 
-  test('counts incrementally compacted changes exactly once', () => {
+  test('counts each removed change once when a compaction runs in several steps', () => {
     machine = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
     for (let at = 0; at < 5; at++) applyPut(machine, 'a')
     applyCompact(machine, machine.revision)
@@ -106,7 +106,7 @@ describe('counters for single requests', () => {
 })
 
 describe('counters for transactions', () => {
-  test('increments txns only for two or more operations', () => {
+  test('counts a transaction only if it performs two or more operations', () => {
     expect(counterDeltas(() => applyTxn(machine, { success: [op.put('a')] }))).toEqual({
       puts: 1,
       putBytes: 1,
@@ -137,7 +137,7 @@ describe('counters for transactions', () => {
     })
   })
 
-  test('counts validation and execution as separate storage transactions', () => {
+  test("counts a transaction's validation and execution phases as two transactions", () => {
     const ignoring = op.put('a', '', { ignoreValue: true })
     expect(counterDeltas(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
       puts: 1,
@@ -171,7 +171,7 @@ describe('snapshots', () => {
   test.each([
     ['snapshots', () => machine.snapshot()],
     ['history exports', () => machine.contents().changes()],
-  ])('%s count as open only while being read', async (_, open) => {
+  ])('openSnapshots is non-zero only while data is being read (case: %s)', async (_, open) => {
     applyPut(machine, 'b')
     const chunks: AsyncIterable<unknown> = open()
     expect(machine.counts.openSnapshots).toBe(0)

@@ -34,7 +34,7 @@ async function watched() {
   }
 }
 
-test('a bookmark waits for earlier events but not for later events', async () => {
+test('a progress notification waits only for events that occurred before it was requested', async () => {
   const { seen, change, ask, completeRead } = await watched()
   for (const key of ['k0', 'k1']) {
     await change(key)
@@ -48,7 +48,7 @@ test('a bookmark waits for earlier events but not for later events', async () =>
   expect(seen).toEqual(['events 43', 'bookmark 43', 'events 44'])
 })
 
-test("a pending bookmark never precedes a newly created watcher's revision", async () => {
+test('a delayed progress notification does not report a revision from before a watcher was created', async () => {
   const { stream, seen, change, ask, completeRead } = await watched()
   await change('k0')
   ask()
@@ -60,7 +60,7 @@ test("a pending bookmark never precedes a newly created watcher's revision", asy
 })
 
 test.each(['pause', 'close'] as const)(
-  'a pending bookmark is dropped after %s, so that no events are skipped',
+  'stream.%s() drops a pending progress notification, so that the client does not skip events',
   async (end) => {
     const { stream, change, completeRead } = await watched()
     const listener = vi.fn()

@@ -35,7 +35,7 @@ test.each([
   { limit: 1, revision: KEYS + 2 },
   { keysOnly: true },
   { keysOnly: true, limit: 1 },
-])('skips pages that contain only tombstones (%o)', (options) => {
+])('a read with options %o skips index pages that contain only tombstones', (options) => {
   const machine = filled()
   applyDelete(machine, 'k', keyAt(KEYS - 1))
   applyPut(machine, 'later')

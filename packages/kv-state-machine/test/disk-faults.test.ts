@@ -80,7 +80,7 @@ describe('disk faults', () => {
     expect(await files.names()).toEqual(names)
   })
 
-  test('a read error fails the request, leaks no pins and is reported until the disk recovers', async () => {
+  test('a read error fails the request, releases its files and is reported until the disk recovers', async () => {
     const { files, faults, machine, cooperative, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)
     await expect(cooperative.range(range('a', 'z'))).rejects.toThrow(EIO)
@@ -102,7 +102,7 @@ describe('disk faults', () => {
     expect(await files.names()).not.toContain('segments-1')
   })
 
-  test('an unreadable record fails only the watchers that need it', async () => {
+  test('an unreadable record causes an error only for watchers that need that record', async () => {
     const { files, machine, cooperative } = await filled()
     files.delay = () => Promise.reject(EIO)
     const stream = machine.watchStream(loop)
@@ -127,7 +127,7 @@ describe('disk faults', () => {
   })
 
   test.each(['OLD', 'GONE'])(
-    'a corrupt dead record (%s) does not block compaction, transfer or garbage collection',
+    'corruption in the obsolete record "%s" does not block compaction, snapshot transfer or garbage collection',
     async (what) => {
       const { files, faults, machine, cooperative, corrupt } = await filled()
       corrupt(what)
@@ -149,7 +149,7 @@ describe('disk faults', () => {
     },
   )
 
-  test('a corrupt live record is fatal and is not masked by garbage collection', async () => {
+  test('garbage collection reports a corrupt current value as a fatal fault', async () => {
     const { faults, cooperative, corrupt, shrink } = await filled()
     corrupt('NEW')
     await expect(shrink()).rejects.toThrow('is corrupted')
@@ -158,7 +158,7 @@ describe('disk faults', () => {
   })
 })
 
-test('an obsolete file is deleted as soon as its last pin is released', async () => {
+test('an obsolete file is deleted as soon as its last reader finishes', async () => {
   const { files, machine, cooperative, shrink } = await filled()
   for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))
   await machine.persist(metaAt(2), { signal })

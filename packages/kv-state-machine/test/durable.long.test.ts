@@ -242,7 +242,7 @@ describe('durable store', () => {
     expect(again.hashKv(250)).toEqual(released.hashKv(250))
   })
 
-  test('a reader pins only the files it needs', async () => {
+  test('an open reader prevents deletion of only the files that it needs', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const overwrite = async (index: number): Promise<void> => {

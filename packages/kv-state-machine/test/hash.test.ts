@@ -61,7 +61,7 @@ test('the hash is independent of background compaction progress', () => {
   expect(slow.hash()).toBe(fast.hash())
 })
 
-test('the full hash is deterministic and includes member attributes', () => {
+test('hash() is deterministic and covers member attributes', () => {
   const publish = (name: string): number => {
     const machine = kvStateMachine()
     applyPut(machine, 'a')

@@ -16,7 +16,7 @@ async function usageOf(machine: KvStateMachine, prefix: string): Promise<string[
   )
 }
 
-test('usage separates live bytes from history and excludes compacted data', async () => {
+test('usage() reports current data and history separately, and excludes compacted data', async () => {
   const machine = kvStateMachine({ sweepAtOnce: 1, sweepPerCommand: 1 })
   for (const key of ['/a/1', '/a/1', '/a/1', '/a/x/2', '/a', '/\xff/1', '/\xff/2', '0'])
     applyPut(machine, key, VALUE)
@@ -27,7 +27,7 @@ test('usage separates live bytes from history and excludes compacted data', asyn
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
 })
 
-test('usage returns the largest children and ignores concurrent writes', async () => {
+test('usage() lists the largest entries under a prefix, unaffected by concurrent writes', async () => {
   const machine = kvStateMachine()
   for (let i = 0; i < 9_000; i++) applyPut(machine, `k${i}`, i === 17 ? VALUE : '')
   const usage = inspect(machine).usage(bytes(''), 1, WANTED)
@@ -35,7 +35,7 @@ test('usage returns the largest children and ignores concurrent writes', async (
   expect(await usage).toMatchObject({ total: { keys: 9_000 }, children: [{ key: bytes('k17') }] })
 })
 
-test('versions lists puts and deletes back to the compacted revision', () => {
+test("versions() lists a key's puts and deletes back to the compacted revision", () => {
   const machine = kvStateMachine({ sweepAtOnce: 1 })
   for (const key of ['a', 'a', 'b']) applyPut(machine, key)
   applyDelete(machine, 'a')
@@ -52,7 +52,7 @@ test('versions lists puts and deletes back to the compacted revision', () => {
   expect([upTo(6), upTo(3)]).toEqual([[6, -5, 3], []])
 })
 
-test('deletions excludes recreated keys and compacted revisions', async () => {
+test('deletions() omits recreated keys and compacted revisions', async () => {
   const machine = kvStateMachine()
   for (const key of ['a/1', 'a/2', 'a/3', 'b']) applyPut(machine, key)
   applyDelete(machine, 'a/', 'a0')

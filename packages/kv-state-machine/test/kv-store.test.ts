@@ -77,7 +77,7 @@ describe('reads and writes', () => {
     expect(await kv.get('ä')).toBeNull()
   })
 
-  test('a partitioned member serves a stale value only on request', async () => {
+  test('a partitioned member returns a stale value only if the read sets maxLagMs', async () => {
     const { kv, id, leader, isolate } = await startCluster()
     await kv.put('k', 'old')
     await kv.get('k')
@@ -98,7 +98,7 @@ describe('reads and writes', () => {
     }
   })
 
-  test('pagination stays within the prefix and at one revision', async () => {
+  test('paginated reads stay within the prefix and see the same revision', async () => {
     const { kv } = await startCluster()
     for (const key of ['a1', 'b1', 'b2', 'c1']) await kv.put(key, '')
     const first = await kv.range({ prefix: 'b' }, { limit: 1, after: 'a' })
@@ -167,14 +167,17 @@ describe('reads and writes', () => {
     ['txn', [{ compare: [{ key: 'k', version: undefined }], success }], 'version must be'],
     ['txn', [{ compare: [{ key: 'k', version: 0, value: '' }], success }], 'exactly one'],
     ['txn', [{ success: [...success, { delete: 'k' }] }], 'twice'],
-  ] as const)('%s rejects %o before proposing', async (method, args, message) => {
-    const { kv, node } = await startCluster()
-    const before = await node.read()
-    await expect(Reflect.apply(kv[method], kv, args)).rejects.toThrow(message)
-    expect(await node.read()).toBe(before)
-  })
+  ] as const)(
+    '%s() rejects the invalid arguments %o without proposing a command',
+    async (method, args, message) => {
+      const { kv, node } = await startCluster()
+      const before = await node.read()
+      await expect(Reflect.apply(kv[method], kv, args)).rejects.toThrow(message)
+      expect(await node.read()).toBe(before)
+    },
+  )
 
-  test('a pair can be spread and serialized without loss', async () => {
+  test('a key-value pair keeps all of its fields when spread or serialized', async () => {
     const { kv } = await startCluster()
     await kv.put('k', Uint8Array.of(255))
     const pair = await kv.get('k')
@@ -186,14 +189,14 @@ describe('reads and writes', () => {
     })
   })
 
-  test('commands are applied cooperatively', async () => {
+  test("the store does not use the state machine's blocking apply()", async () => {
     const { kv, stateMachine } = await startCluster()
     const blockingApply = vi.spyOn(stateMachine, 'apply')
     await kv.delete({ prefix: '' })
     expect(blockingApply).not.toHaveBeenCalled()
   })
 
-  test('overload rejects writes, but does not starve compaction', async () => {
+  test('compaction still runs while writes are being rejected due to overload', async () => {
     const { leader, network } = await startCluster({ ...SHORT_HISTORY, maxPendingProposals: 1 })
     network.delay({ minMs: 20, maxMs: 20 })
     for (let count = 0; count < 100; count++) {
@@ -206,7 +209,7 @@ describe('reads and writes', () => {
 })
 
 describe('leases', () => {
-  test('renewals keep a lease alive, and it still expires after a leader change', async () => {
+  test('a lease stays alive while it is renewed, and can still expire after a leader change', async () => {
     const { kv, leader } = await startCluster()
     const lease = await kv.leases.grant(1)
     await kv.put('k', '', { lease })
@@ -231,7 +234,7 @@ describe('leases', () => {
     expect(await kv.get('k')).toBeNull()
   })
 
-  test('a grant skips an id that is in use', async () => {
+  test('granting a lease skips ids that are already in use', async () => {
     const { kv, node } = await startCluster()
     const { id } = await kv.leases.grant(9)
     await node.propose(encodeCommand({ type: 'lease-grant', request: { id: id + 1n, ttl: 9 } }))
@@ -270,7 +273,7 @@ describe('watches', () => {
     expect(node.status().snapshotIndex).toBeGreaterThan(0)
   })
 
-  test('a slow consumer catches up from history, or fails if it was compacted', async () => {
+  test('a slow watcher catches up from history, or fails if the history was compacted', async () => {
     const { kv, stateMachine } = await startCluster(SHORT_HISTORY)
     const [slow, stalled] = [kv.watch({ prefix: '' }), kv.watch({ prefix: '' })]
     await Promise.all([slow.next(), stalled.next(), kv.put('first', '')])
@@ -282,7 +285,7 @@ describe('watches', () => {
     await expect(take(stalled, 20)).rejects.toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('return, abort and close each unblock a pending next()', async () => {
+  test('a pending next() settles when the iterator returns, the signal aborts or the store closes', async () => {
     const { kv, stateMachine } = await startCluster()
     const abort = new AbortController()
     const watches = [kv.watch('k'), kv.watch('k', { signal: abort.signal }), kv.watch('k')]
@@ -297,7 +300,7 @@ describe('watches', () => {
     await expect(kv.put('k', '')).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('a watch fails when its member is removed', async () => {
+  test('a watch fails when the local member is removed from the cluster', async () => {
     const { kv, id, leader } = await startCluster()
     const failure = kv
       .watch('k')

@@ -54,7 +54,7 @@ function leased(): KvStateMachine {
 }
 
 describe('lease grant', () => {
-  test('does not advance the revision', () => {
+  test('granting a lease does not advance the revision', () => {
     const machine = kvStateMachine()
     expect(grant(machine, 7n, 30)).toEqual({ type: 'lease-grant', revision: 1 })
     expect(machine.lease(7n)).toEqual({ id: 7n, ttl: 30, remainingTtl: 30, renewal: 1 })
@@ -93,7 +93,7 @@ describe('attaching keys to leases', () => {
     expect(read(machine, 'a', 'c').kvs).toMatchObject([{ lease: 1n }, { lease: 0n }])
   })
 
-  test('a deleted key stays detached when it is recreated', () => {
+  test('a deleted and recreated key is no longer attached to its old lease', () => {
     const machine = leased()
     applyDelete(machine, 'a')
     expect(keysOf(machine, 1n)).toEqual(['b'])
@@ -102,7 +102,7 @@ describe('attaching keys to leases', () => {
     expect(pairs(read(machine, 'a', 'z'))).toEqual(['a=new', 'c=1'])
   })
 
-  test('puts and deletes in transactions update attachments', () => {
+  test('puts and deletes in a transaction update the keys attached to a lease', () => {
     const machine = leased()
     applyTxn(machine, {
       success: [op.del('a'), op.put('b', '', { lease: 2n }), op.put('d', '', { lease: 1n })],
@@ -121,7 +121,7 @@ describe('attaching keys to leases', () => {
     expect(keysOf(machine, 1n)).toEqual(['a', 'b'])
   })
 
-  test('compaction does not affect attachments', () => {
+  test('compaction does not change which keys are attached to a lease', () => {
     const machine = leased()
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'b')
@@ -168,7 +168,7 @@ describe('lease revocation', () => {
     expect(revoke(machine, 1n, 3)).toMatchObject({ revoked: true })
   })
 
-  test('lease expiry has no effect on a new lease with the same id', () => {
+  test('expiry of an old lease does not revoke a new lease with the same id', () => {
     const machine = leased()
     revoke(machine, 1n)
     grant(machine, 1n)
@@ -190,7 +190,7 @@ describe('renewals and checkpoints', () => {
     expect(machine.lease(1n)?.renewal).toBe(4)
   })
 
-  test('a checkpoint can only reduce the remaining TTL, and renewal resets it', () => {
+  test('a lease checkpoint can only reduce the remaining TTL, and a renewal resets the TTL', () => {
     const machine = leased()
     checkpoint(machine, [1n, 1, 40], [9n, 1, 5])
     expect(machine.lease(1n)).toEqual({ id: 1n, ttl: 60, remainingTtl: 40, renewal: 1 })
@@ -209,7 +209,7 @@ describe('renewals and checkpoints', () => {
 })
 
 describe('observers', () => {
-  test('are notified of every change until they unsubscribe', () => {
+  test('observers are notified of every lease change until they unsubscribe', () => {
     const machine = kvStateMachine()
     const seen: string[] = []
     const of = ({ id, remainingTtl }: Lease): string => `${id} ${remainingTtl}`
@@ -234,7 +234,7 @@ describe('observers', () => {
 })
 
 describe('snapshots', () => {
-  test('include leases, remaining TTLs and attached keys', async () => {
+  test('a snapshot includes leases, remaining TTLs and attached keys', async () => {
     const original = leased()
     checkpoint(original, [2n, 2, 33])
     applyPut(original, 'a', '2')
@@ -258,7 +258,7 @@ describe('snapshots', () => {
     expect(machine.lease(1n)).toEqual(original.lease(1n))
   })
 
-  test('are not affected by later changes to leases', async () => {
+  test('a snapshot is not affected by later changes to leases', async () => {
     const machine = leased()
     const snapshot = machine.snapshot()
     renew(machine, 1n)
@@ -270,7 +270,7 @@ describe('snapshots', () => {
     expect(keysOf(copy, 2n)).toEqual(['c'])
   })
 
-  test('can contain more leases than fit in a block', async () => {
+  test('leases can span several snapshot blocks', async () => {
     const machine = kvStateMachine()
     for (let id = 1n; id <= 5_000n; id++) grant(machine, id)
     const copy = kvStateMachine()
@@ -278,14 +278,14 @@ describe('snapshots', () => {
     expect(copy.leases()).toEqual(machine.leases())
   })
 
-  test('are rejected if the format version is unsupported', async () => {
+  test('a snapshot with an unsupported format version is rejected', async () => {
     const chunks: Uint8Array[] = []
     for await (const chunk of leased().snapshot()) chunks.push(chunk)
     chunks[0] = Uint8Array.of(0x43, 0x4b, 0x56, 0x53, 1)
     await expect(kvStateMachine().restore(stream(chunks))).rejects.toThrow(CodecError)
   })
 
-  test('the full hash includes leases', () => {
+  test('hash() covers leases', () => {
     const machine = leased()
     const before = machine.hash()
     renew(machine, 1n)

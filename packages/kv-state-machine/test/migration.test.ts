@@ -47,7 +47,7 @@ const held = (machine: KvStateMachine): bigint[] =>
     .filter((lease) => isLeaseHeld(migrationOf(machine), lease))
     .map(({ id }) => id)
 
-test('a replay command applies multiple revisions exactly once', () => {
+test('a batch of revisions from the source cluster is applied exactly once', () => {
   const machine = following()
   const entries = replay({ revisions: [[op.put('a', '1'), op.put('b', '2')], [deletion('a')]] })
   expect([succeeds(machine, entries), succeeds(machine, entries)]).toEqual([true, false])
@@ -56,13 +56,13 @@ test('a replay command applies multiple revisions exactly once', () => {
   expect(pairs(read(machine, 'a', 'z'))).toEqual(['b=2'])
 })
 
-test('replay stops if a source revision is a no-op on the target', () => {
+test('replication stops if a revision from the source cluster changes nothing on the target', () => {
   const machine = following()
   expect(succeeds(machine, replay({ revisions: [[deletion('a')], [op.put('b')]] }))).toBe(false)
   expect(machine.revision).toBe(1)
 })
 
-test('applies a multi-entry revision atomically, even across a snapshot', async () => {
+test('a revision split across log entries is applied atomically, even with a snapshot in between', async () => {
   const machine = following()
   const puts = Array.from({ length: 3_000 }, (_, i) => op.put(`k${i}`, '\u00ef\u00bb\u00bf\0'))
   const entries = replay({ revisions: [puts] }, 10_000)
@@ -81,7 +81,7 @@ test('applies a multi-entry revision atomically, even across a snapshot', async 
   expect(restored.hash()).toBe(machine.hash())
 })
 
-test('cutover requires the current epoch and revision, and blocks further replay', () => {
+test('cutover requires the current epoch and revision, and stops replication from the source', () => {
   const machine = following()
   expect(succeeds(machine, enter('switched', 0))).toBe(false)
   expect(succeeds(machine, enter('switched', 1, 2))).toBe(false)
@@ -118,7 +118,7 @@ test('imported leases cannot expire until they are renewed locally or the migrat
   ])
 })
 
-test('a copied cluster suspends lease expiry until its first write', async () => {
+test('a cluster copied from a running source does not expire leases until the first write', async () => {
   const source = kvStateMachine()
   apply(source, { type: 'lease-grant', request: { id: 1n, ttl: 5 } })
   const contents = source.cooperative({ schedule: queueMicrotask, now: () => 0 }).contents()

@@ -44,7 +44,7 @@ describe('read amplification', () => {
     { keysOnly: true, revision: 3_000 },
     { keysOnly: true, minCreateRevision: 9, sortTarget: 'version', sortOrder: 'descend' },
     { countOnly: true, revision: 3_000 },
-  ] as const)('a range with %o needs no disk reads', async (options) => {
+  ] as const)('a range request with options %o needs no disk reads', async (options) => {
     expect(await fetched(await cooperative.range(range('k', 'l', options)))).toHaveProperty('count')
     expect(files.reads).toBe(0)
   })
@@ -57,7 +57,7 @@ describe('read amplification', () => {
     expect(files.readBytes).toBeLessThan(230)
   })
 
-  test('a full scan coalesces adjacent records and reads each once', async () => {
+  test('a full scan reads each record once, and combines reads of adjacent records', async () => {
     expect(await fetched(await cooperative.range(range('k', 'l')))).toHaveProperty(
       'kvs.length',
       KEYS,
@@ -87,7 +87,7 @@ describe('read amplification', () => {
     },
   )
 
-  test('planning a keys-only read visits pages rather than individual keys', async () => {
+  test('a keys-only read selects whole index pages without visiting each key', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const list = await cooperative.range(range('k', 'l', { keysOnly: true }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 10)
@@ -116,7 +116,7 @@ describe('read amplification', () => {
     expect(files.readBytes).toBeLessThan(3 * HISTORY_BYTES)
   })
 
-  test('deferred results cause no disk reads until they are fetched', async () => {
+  test('lazily loaded results cause no disk reads until they are fetched', async () => {
     const request = txn({
       compare: [compare('k', 'greater', { type: 'version', value: 0 }, 'l')],
       success: [

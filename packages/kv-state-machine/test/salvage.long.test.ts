@@ -158,7 +158,7 @@ test.each<[string, History, Corruption, { lost: string[]; left: string[]; compac
   expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
 })
 
-test('warns about a transaction that compares a lost value', async () => {
+test('recovery warns if a replayed transaction compares an unrecoverable value', async () => {
   const request = txn({
     compare: [compare('a', 'equal', { type: 'value', value: bytes('NEW') })],
     success: [op.put('c')],

@@ -114,7 +114,7 @@ describe('range', () => {
     expect(keys(read(machine, '\0'))).toBe('\0')
   })
 
-  test('limit truncates the result and sets the more flag without affecting count', () => {
+  test('`limit` truncates the result and sets `more`, but does not affect `count`', () => {
     const machine = filled('a', 'b', 'c')
     expect(read(machine, 'a', 'z', { limit: 2 })).toMatchObject({ more: true, count: 3 })
     expect(keys(read(machine, 'a', 'z', { limit: 2 }))).toBe('a b')
@@ -130,7 +130,7 @@ describe('range', () => {
     expect(read(machine, 'a', 'z', { limit: 1, revision: 3 }).count).toBe(2)
   })
 
-  test('countOnly returns no pairs and never sets the more flag', () => {
+  test('`countOnly` returns no key-value pairs and never sets `more`', () => {
     const machine = filled('a', 'b')
     expect(read(machine, 'a', 'z', { countOnly: true, limit: 1 })).toEqual({
       type: 'range',
@@ -165,7 +165,7 @@ describe('range', () => {
     expect(machine.range(range('a', '', { revision: 2 })).type).toBe('range')
   })
 
-  test('sorts by each target, ascending and descending', () => {
+  test('supports every sort target in ascending and descending order', () => {
     const machine = kvStateMachine()
     applyPut(machine, 'c', '1')
     applyPut(machine, 'a', '3')
@@ -190,7 +190,7 @@ describe('range', () => {
     expect(keys(read(machine, 'a', 'z', { sortOrder: 'descend', limit: 2 }))).toBe('c b')
   })
 
-  test('without a sort order, only the first limit + 1 keys are sorted by the target', () => {
+  test('a request with a sort target but no sort order sorts only the first `limit + 1` keys', () => {
     const machine = filled('c', 'b', 'a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create' }))).toBe('c b a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create', limit: 1 }))).toBe('b')
@@ -255,7 +255,7 @@ describe('transactions', () => {
     return result.type === 'txn' && result.succeeded
   }
 
-  test('comparisons are ANDed, and an empty list succeeds', () => {
+  test('all comparisons must be true, and an empty comparison list counts as true', () => {
     const machine = filled('a')
     const yes = compare('a', 'equal', { type: 'version', value: 1 })
     const no = compare('a', 'equal', { type: 'version', value: 2 })

@@ -36,7 +36,7 @@ function filled(options?: Parameters<typeof kvStateMachine>[0]): KvStateMachine 
 }
 
 describe('snapshots', () => {
-  test('include uncompacted history, the compacted revision and member attributes', async () => {
+  test('a snapshot includes uncompacted history, the compacted revision and member attributes', async () => {
     const original = filled()
     const machine = kvStateMachine()
     await machine.restore(original.snapshot())
@@ -52,7 +52,7 @@ describe('snapshots', () => {
     )
   })
 
-  test('are byte-identical regardless of background compaction progress', async () => {
+  test('snapshots are byte-identical regardless of background compaction progress', async () => {
     const slow = await collect(filled({ sweepAtOnce: 0, sweepPerCommand: 1 }).snapshot())
     const fast = await collect(filled().snapshot())
     expect(slow).toEqual(fast)
@@ -61,7 +61,7 @@ describe('snapshots', () => {
     expect(await collect(again.snapshot())).toEqual(fast)
   })
 
-  test('are not affected by later writes, deletes and compactions', async () => {
+  test('a snapshot is not affected by later writes, deletes and compactions', async () => {
     const machine = filled()
     const before = await collect(machine.snapshot())
     const snapshot = machine.snapshot()
@@ -71,7 +71,7 @@ describe('snapshots', () => {
     expect(await collect(snapshot)).toEqual(before)
   })
 
-  test('a restored tombstone at the compacted revision is removed by the next compaction', async () => {
+  test('after a restore, the next compaction removes tombstones that the previous compaction kept', async () => {
     const original = kvStateMachine()
     applyPut(original, 'a')
     applyDelete(original, 'a')
@@ -85,7 +85,7 @@ describe('snapshots', () => {
     expect(machine.size).toBeLessThan(10_000)
   })
 
-  test('can contain a value larger than a block', async () => {
+  test('a snapshot can contain a value larger than the block size', async () => {
     const original = kvStateMachine()
     applyPut(original, 'big', 'x'.repeat(600_000))
     applyPut(original, 'small', 'y')

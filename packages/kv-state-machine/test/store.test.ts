@@ -60,7 +60,7 @@ describe('the change log', () => {
     expect(changes(store, 5, 99)).toEqual([])
   })
 
-  test('keeps a tombstone exactly at the compacted revision until the next compaction', () => {
+  test('keeps a tombstone written at the compacted revision until the next compaction', () => {
     const store = new Store(PACE)
     put(store, 'a')
     del(store, 'a', '')

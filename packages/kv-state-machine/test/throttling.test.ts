@@ -23,7 +23,7 @@ async function send(machine: DurableKvStateMachine, client: () => unknown): Prom
 }
 
 describe('snapshot transfer', () => {
-  test('is throttled while clients are active', async () => {
+  test('a snapshot transfer is throttled while clients are active', async () => {
     const { machine, throttle } = await filled()
     let resume = (): void => {}
     throttle.mockReturnValueOnce(new Promise((resolve) => (resume = resolve)))
@@ -36,7 +36,7 @@ describe('snapshot transfer', () => {
     expect(throttle).toHaveBeenCalledTimes(client.mock.calls.length)
   })
 
-  test('prefetches the next segment and waits for that read before closing', async () => {
+  test('closing a snapshot transfer waits for the prefetch of the next segment', async () => {
     const files = memoryStateFiles()
     await (await filled(files)).machine[Symbol.asyncDispose]()
     const machine = await open(files)
@@ -58,13 +58,13 @@ describe('snapshot transfer', () => {
     await ending
   })
 
-  test('is not throttled when there is no client activity', async () => {
+  test('a snapshot transfer is not throttled when clients are idle', async () => {
     const { machine, throttle } = await filled()
     await send(machine, () => {})
     expect(throttle).not.toHaveBeenCalled()
   })
 
-  test('is not throttled unless it is far outpacing writes', async () => {
+  test('a snapshot transfer is throttled only if it is much faster than client writes', async () => {
     const { machine, throttle } = await filled()
     await send(machine, () => applyPut(machine, 'more', 'v'.repeat(20)))
     expect(throttle).not.toHaveBeenCalled()

@@ -54,7 +54,7 @@ beforeEach(() => {
 })
 
 describe('replicated tokens', () => {
-  test('are revoked when their user is deleted or changes password', () => {
+  test("a user's tokens are revoked when the user is deleted or the password changes", () => {
     asRoot(userAdd('eve'))
     expect(kept()).toEqual(['ann', 'bob'])
     asRoot({ type: 'user-change-password', user: 'ann', passwordHash: 'y' })
@@ -63,7 +63,7 @@ describe('replicated tokens', () => {
     expect(kept()).toEqual([])
   })
 
-  test('are revoked when auth is disabled or the data is restored into a new cluster', () => {
+  test('tokens are revoked when auth is disabled or the data is restored into a new cluster', () => {
     asRoot({ type: 'disable' })
     expect(kept()).toEqual([])
     manageAll(machine, { type: 'enable' })
@@ -73,21 +73,21 @@ describe('replicated tokens', () => {
     expect(kept()).toEqual([])
   })
 
-  test('are deleted on expiry, and their lifetime is never shortened', () => {
+  test('tokens are deleted on expiry, and their lifetime is never shortened', () => {
     keep([tokenOf('ann', 2_000)])
     keep([tokenOf('ann', 500)], { now: 1_000 })
     expect(machine.auth.keptToken('of ann')).toEqual(tokenOf('ann', 2_000))
     expect(kept()).toEqual(['ann'])
   })
 
-  test('are rejected if proposed at a stale auth revision', () => {
+  test('tokens proposed at a stale auth revision are rejected', () => {
     const { revision } = machine.auth
     asRoot({ type: 'user-change-password', user: 'ann', passwordHash: 'y' })
     expect(keep([tokenOf('ann')], { revision })).toBe('AUTH_REVISION_OLD')
     expect(kept()).toEqual(['bob'])
   })
 
-  test('cannot be stored by a regular user', () => {
+  test('a non-root user cannot store tokens', () => {
     const request = {
       type: 'keep-tokens',
       revision: machine.auth.revision,
@@ -98,7 +98,7 @@ describe('replicated tokens', () => {
     expect(codeOf(answer)).toBe('PERMISSION_DENIED')
   })
 
-  test('are evicted deterministically, earliest expiry first, when over the limit', async () => {
+  test('the tokens closest to expiry are evicted deterministically when there are too many', async () => {
     const other = await restored(machine)
     const many = Array.from({ length: 10_001 }, (_, i) => ({
       digest: `${i}`,
@@ -117,7 +117,7 @@ describe('replicated tokens', () => {
 })
 
 describe('a snapshot', () => {
-  test('includes tokens without exposing them as members', async () => {
+  test('a snapshot includes tokens, and they do not appear in the member list', async () => {
     const copy = await restored(await restored(machine))
     expect(kept(copy)).toEqual(['ann', 'bob'])
     expect(copy.auth.keptToken('of ann')).toEqual(tokenOf('ann'))
@@ -125,7 +125,7 @@ describe('a snapshot', () => {
     expect(copy.hash()).toBe(machine.hash())
   })
 
-  test('has format version 4, which the previous release can read', async () => {
+  test('a snapshot uses format version 4, which the previous release can read', async () => {
     for await (const [, , , , version] of machine.snapshot()) return expect(version).toBe(4)
   })
 })

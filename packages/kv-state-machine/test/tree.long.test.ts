@@ -59,7 +59,7 @@ describe('B+tree index', () => {
     expect([...walkPages(loaded.root)].every((page) => pages.has(page))).toBe(true)
   })
 
-  test('matches a sorted map under random writes, and frozen views stay unchanged', () => {
+  test('matches a sorted map under random writes, which do not affect earlier views', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         const tree = new Tree()

@@ -19,7 +19,7 @@ describe('stopAtUnknownCommand', () => {
     ['flag, in a long command', longPut.with(2, 0x80)],
     ['kind of auth request', enable.with(2, 200)],
     ['kind of migration command', Uint8Array.of(4, 200)],
-  ])('throws on an unknown %s instead of skipping the command', (_, data) => {
+  ])('throws instead of skipping a command from a newer release (case: unknown %s)', (_, data) => {
     expect(() => apply(data)).toThrow(/entry 7 .* later release .* upgrade this member/)
     expect(apply(data, false)).toEqual(skipped)
   })

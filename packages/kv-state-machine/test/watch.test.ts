@@ -14,7 +14,7 @@ function filled(options: KvStateMachineOptions = {}): KvStateMachine {
 }
 
 describe('watch events', () => {
-  test('are delivered synchronously, and only for the watched key', () => {
+  test('events are delivered synchronously, and only for the watched key', () => {
     const machine = kvStateMachine()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
@@ -30,7 +30,7 @@ describe('watch events', () => {
     ['a half-open range', 'a', 'c', ['2 a=1', '3 b=1', '4 a=2', '5 -a']],
     ['an unbounded range', 'aa', '\0', ['3 b=1', '6 c=1']],
     ['an empty range', 'a', 'a', []],
-  ])('are the same whether live or replayed, for %s', (_, key, end, expected) => {
+  ])('live and historical events are identical when watching %s', (_, key, end, expected) => {
     const live = kvStateMachine()
     const { stream, turns } = opened(live)
     const received = watch(stream, watchRequest(key, end))
@@ -45,7 +45,7 @@ describe('watch events', () => {
     expect(late.events).toEqual(expected)
   })
 
-  test('are delivered atomically and in order for a transaction', () => {
+  test("a transaction's events are delivered atomically and in order", () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const all = watch(stream, watchRequest('\0', '\0'))
@@ -57,7 +57,7 @@ describe('watch events', () => {
     expect(late.batches).toEqual(all.batches)
   })
 
-  test('are grouped by stream regardless of watcher creation order', () => {
+  test('events are delivered one stream at a time, regardless of watcher creation order', () => {
     const machine = kvStateMachine()
     const [x, y] = [opened(machine).stream, opened(machine).stream]
     const order: string[] = []
@@ -71,7 +71,7 @@ describe('watch events', () => {
     expect(order).toEqual([2, 3].flatMap((revision) => each.map((name) => `${revision} ${name}`)))
   })
 
-  test('can be filtered with noPut and noDelete', () => {
+  test('noPut and noDelete filter events by type', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const noPut = watch(stream, watchRequest('\0', '\0', { startRevision: 1, noPut: true }))
@@ -85,7 +85,7 @@ describe('watch events', () => {
     expect(neither.events).toEqual([])
   })
 
-  test('include prev_kv on request, except for new keys', () => {
+  test('events include prev_kv if requested, except for new keys', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const live = watch(stream, watchRequest('\0', '\0', { prevKv: true }))
@@ -99,7 +99,7 @@ describe('watch events', () => {
     expect(late.events).toEqual(['2 a=1', '3 b=1', '4 a=2 (was 1)', '5 -a (was 2)', ...since])
   })
 
-  test('omit prev_kv if the previous revision is compacted', () => {
+  test('events omit prev_kv if the previous revision is compacted', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
       applyCompact(machine, 4)
@@ -112,7 +112,7 @@ describe('watch events', () => {
 })
 
 describe('start revision', () => {
-  test('revision 0 watches from the next revision', () => {
+  test('a start revision of 0 starts the watch at the next revision', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const received = watch(stream, watchRequest('a'))
@@ -122,7 +122,7 @@ describe('start revision', () => {
     expect(received.events).toEqual(['6 a=3'])
   })
 
-  test('a watcher gets no events or bookmarks until its future start revision', () => {
+  test('a watcher receives no events or progress notifications before its start revision', () => {
     const machine = filled()
     const { stream } = opened(machine)
     const received = watch(stream, watchRequest('a', '', { startRevision: 7 }))
@@ -134,7 +134,7 @@ describe('start revision', () => {
     expect([received.watcher.bookmark, stream.bookmark]).toEqual([7, 7])
   })
 
-  test('starting before the compacted revision cancels the watcher and reports that revision', () => {
+  test('a watch that starts in compacted history is cancelled and receives the compacted revision', () => {
     const machine = filled()
     applyCompact(machine, 4)
     const { stream, turns } = opened(machine)
@@ -147,7 +147,7 @@ describe('start revision', () => {
   })
 
   // Regression test for etcd issues #18089 and #19179.
-  test('a watch can start at the compacted revision, even if it is a delete', () => {
+  test('a watch can start at the compacted revision, even if that revision deleted a key', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
       applyPut(machine, 'b', '2')
@@ -184,7 +184,7 @@ describe('a paused stream', () => {
     expect(a.events).toEqual(['6 a=3', '7 a=4', '8 a=5'])
   })
 
-  test("defers the remaining watchers' events if paused during delivery", () => {
+  test('if one watcher pauses the stream, the other watchers receive their events after it resumes', () => {
     const machine = kvStateMachine()
     const { stream, turns } = opened(machine)
     const first = watch(stream, watchRequest('\0', '\0'), () => stream.pause())
@@ -303,7 +303,7 @@ describe('snapshot restore', () => {
     expect(stream.bookmark).toBe(7)
   })
 
-  test('watchers are cancelled if the snapshot has compacted their next revision', async () => {
+  test('a watcher is cancelled if the revision it needs is compacted in the restored snapshot', async () => {
     const ahead = filled()
     applyCompact(ahead, 4)
     const machine = kvStateMachine()
