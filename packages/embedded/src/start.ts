@@ -155,39 +155,37 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const page = new MetricsPage(log, systemEnvironment())
   const metrics = page.ofServer
   try {
-    const server = await startClusteredServer(
-      {
-        listen: listenClients,
-        corsOrigins,
-        ...(browserHosts === undefined ? {} : { browserHosts }),
-        limits: {
-          quotaBackendBytes: QUOTA_BYTES,
-          maxTxnOps: MAX_TXN_OPS,
-          ...limits,
-          maxRequestBytes,
-        },
-        auth,
-        audit,
-        slowRequests,
-        logRedaction,
-        logRedactionSecret,
-        ...(autoCompaction === null ? {} : { autoCompaction }),
-        cluster: (parts) =>
-          startMember({
-            maxCommandBytes: maxRequestBytes,
-            ...member,
-            ...parts,
-            location,
-            space,
-            wrapNetwork: forwarding.wrapNetwork,
-            wrapStorage: (storage) => metrics.measureStorage(storage),
-            trace(event) {
-              parts.trace?.(event)
-              member.trace?.(event)
-            },
-          }),
+    const server = await startClusteredServer({
+      listen: listenClients,
+      corsOrigins,
+      ...(browserHosts === undefined ? {} : { browserHosts }),
+      limits: {
+        quotaBackendBytes: QUOTA_BYTES,
+        maxTxnOps: MAX_TXN_OPS,
+        ...limits,
+        maxRequestBytes,
       },
-      {
+      auth,
+      audit,
+      slowRequests,
+      logRedaction,
+      logRedactionSecret,
+      ...(autoCompaction === null ? {} : { autoCompaction }),
+      cluster: (parts) =>
+        startMember({
+          maxCommandBytes: maxRequestBytes,
+          ...member,
+          ...parts,
+          location,
+          space,
+          wrapNetwork: forwarding.wrapNetwork,
+          wrapStorage: (storage) => metrics.measureStorage(storage),
+          trace(event) {
+            parts.trace?.(event)
+            member.trace?.(event)
+          },
+        }),
+      parts: {
         name: member.address,
         stateMachine: keys.stateMachine,
         forward: forwarding.forward,
@@ -197,7 +195,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },
-    )
+    })
     forwarding.server = server
     page.add(() => formatMetrics(server.member.health()))
     const embedded = toEmbedded(server, keys, startBackup?.(server))

@@ -47,23 +47,23 @@ export interface ClusteredServerOptions<Started extends StartedMember>
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
   ) => Promise<Started>
-}
-
-/**
- * The member components that `@coracle/embedded` supplies. That package disposes the state machine
- * after closing the server.
- */
-type MemberParts = Pick<
-  EtcdServerOptions,
-  'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
-> & {
-  /** The name shown in the member list. Default: the member id. */
-  readonly name: string | undefined
   /**
-   * If false, startup does not wait until a quorum has committed this member's name to the member
-   * list.
+   * Components supplied by `@coracle/embedded`, which disposes the state machine after the server.
+   *
+   * @internal
    */
-  readonly waitForMajority: boolean
+  readonly parts?: Pick<
+    EtcdServerOptions,
+    'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
+  > & {
+    /** The name shown in the member list. Default: the member id. */
+    readonly name: string | undefined
+    /**
+     * If false, startup does not wait until a quorum has committed this member's name to the member
+     * list.
+     */
+    readonly waitForMajority: boolean
+  }
 }
 
 /**
@@ -85,10 +85,9 @@ export interface ClusteredServer<Started extends StartedMember>
  */
 export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
-  parts?: MemberParts,
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
-  const { cluster, listen = [], ...others } = options
+  const { cluster, listen = [], parts, ...others } = options
   checkFunction('cluster', cluster)
   if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
   const { environment = systemEnvironment() } = options
