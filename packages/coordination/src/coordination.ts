@@ -51,9 +51,9 @@ export interface Coordination {
   /** Returns the current leader or lock holder, or null if there is none. */
   readonly leader: (name: string, options?: LockOptions) => Promise<Leader | null>
   /**
-   * Runs the job on the elected leader at each scheduled time, one run at a time. Job errors are
-   * passed to `onError` and are not retried. Resolves when the signal aborts or the schedule has no
-   * more ticks.
+   * Runs the job on the elected leader at each scheduled time, one run at a time. If the job
+   * throws, the error is passed to `onError` and the run is not retried. Resolves when the signal
+   * aborts or the schedule has no more runs.
    */
   readonly schedule: (
     name: string,

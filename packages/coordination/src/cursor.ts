@@ -12,7 +12,10 @@ export class Cursor {
   readonly #lock: Lock
   readonly #key: string
   readonly #grant: Grant
-  /** Last observed revision of the key. Prevents a delayed write from overwriting a newer write. */
+  /**
+   * The last observed revision of the cursor key. Writes are conditional on this revision, so that
+   * a delayed write cannot overwrite a newer value.
+   */
   #modRevision = 0
 
   constructor(lock: Lock, grant: Grant) {
@@ -23,7 +26,7 @@ export class Cursor {
     this.#grant = grant
   }
 
-  /** Returns null for a new schedule. */
+  /** Reads the schedule's stored progress. Returns null for a new schedule. */
   async read(): Promise<Position | null> {
     const { signal } = this.#grant
     const pair = await retry(
@@ -41,12 +44,16 @@ export class Cursor {
     return position
   }
 
-  /** Returns false if leadership was lost or the key changed since the last read. */
+  /**
+   * Stores the schedule's progress. Returns false if leadership was lost or the cursor key changed
+   * since the last read.
+   */
   async move(position: Position): Promise<boolean> {
     const { held, signal } = this.#grant
     const { isWritten } = await this.#write(position, [held], signal)
     if (isWritten) return true
-    // If leadership was lost, the signal will abort during this delay.
+    // The write may have failed because leadership was lost. Wait briefly to give the signal time
+    // to abort.
     await pause(this.#lock.clock, RETRY_MS, signal)
     return false
   }
@@ -54,8 +61,9 @@ export class Cursor {
   /**
    * Marks a run as complete, even during shutdown or after losing leadership.
    *
-   * The write applies even if the new leader is already retrying the tick. Otherwise, two processes
-   * whose runs outlast their leases would keep retrying it until `maxAttempts` is reached.
+   * The write succeeds even if the new leader is already retrying the run. Otherwise, if the job
+   * always outlasted the leader's lease, leaders would take turns retrying the run until they
+   * reached `maxAttempts`.
    */
   async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)

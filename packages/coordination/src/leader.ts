@@ -4,7 +4,7 @@ import { checkOptions, type Lock, locksOf, type ObserveOptions } from './options
 import { hasCode, isAbortOf, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 export interface Leader {
-  /** The `value` option that the leader campaigned with. */
+  /** The value that the leader published with the `value` option. */
   readonly value: string
   readonly token: number
 }
@@ -24,8 +24,9 @@ interface Head {
  * Yields the current leader or lock holder, and yields again whenever the leader or its value
  * changes. Yields null when there is no leader. A slow consumer may miss short-lived leaders.
  *
- * Retries indefinitely during outages, when the last value may be stale. Stops when the loop exits
- * or the signal aborts. Throws the client's error if the cluster rejects a request.
+ * During an outage, the iterator retries indefinitely and the last value may be stale. Iteration
+ * stops when the loop exits or the signal aborts. Throws the client's error if the cluster rejects
+ * a request.
  *
  * @example
  * ```ts
@@ -78,7 +79,8 @@ async function mayHaveChanged(lock: Lock, head: Head, signal: AbortSignal): Prom
       return true
     return false
   } catch (error) {
-    // The history was compacted, or the cluster was restored or replaced.
+    // OUT_OF_RANGE means that the history was compacted. ABORTED means that the cluster was
+    // restored or replaced. In both cases, the caller reads the leader again.
     if (!hasCode(error, Code.OUT_OF_RANGE, Code.ABORTED) && !isTransient(error)) throw error
     await pause(lock.clock, RETRY_MS, signal)
     return true

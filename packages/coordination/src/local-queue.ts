@@ -1,6 +1,7 @@
 /**
- * In-process wait queue for each client and lock. Only the first waiter joins the cluster's queue,
- * because each entry there needs a lease, keep-alives and two watches, and slows down queue reads.
+ * An in-process wait queue for each client and lock. Only the first local waiter joins the lock's
+ * queue in the cluster. Entries in the cluster are expensive: each entry needs a lease, keep-alives
+ * and two watches, and makes the queue slower to read.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
@@ -11,8 +12,8 @@ const MAX_WAITERS = 100_000
 
 interface Call {
   /**
-   * Identifies the request parameters. A call can reuse an aborted call's request if their
-   * signatures match.
+   * The request parameters as a string. When a call is aborted, the next call can reuse the
+   * in-flight lock request if both calls have the same signature.
    */
   readonly signature: string
   readonly signal?: AbortSignal | undefined
@@ -26,7 +27,7 @@ interface PendingRequest {
 
 interface Waiter {
   readonly signature: string
-  /** Arrival sequence number. */
+  /** The waiter's sequence number, assigned in order of arrival. */
   readonly number: number
   admit(inherited: PendingRequest | null): void
   reject(reason: unknown): void
@@ -41,11 +42,11 @@ export function isRequested({ etcd, name }: Lock): boolean {
 }
 
 /**
- * Sends the request after all earlier requests settle. The signal cancels the wait.
+ * Sends the lock request after all earlier requests settle. The signal cancels the wait.
  *
- * An aborted call passes its in-flight request to the next waiter if their parameters match.
- * Otherwise, every timeout would send the process to the back of the cluster's queue, which could
- * starve it.
+ * If a call is aborted, the next waiter with the same parameters takes over the in-flight request.
+ * Otherwise, every timeout would send the process to the back of the cluster's queue, and the
+ * process could starve.
  */
 export async function requestInOrder<Result>(
   { etcd, name }: Lock,

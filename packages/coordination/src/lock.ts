@@ -9,8 +9,8 @@ import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 /** Waits until the lock is acquired, and returns the holder's queue entry. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   return enqueue(lock, 'wait', options, async (ticket, signal) => {
-    // Re-read the queue after each deletion, because the predecessor may have been a cancelled
-    // waiter.
+    // Re-read the queue whenever the preceding key is deleted. The key may have belonged to a
+    // cancelled waiter, in which case another process still holds the lock.
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
       if (predecessor === null) return ticket
@@ -22,7 +22,7 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   })
 }
 
-/** Returns null if the lock is already held or has waiters. */
+/** Acquires the lock without waiting. Returns null if the lock is already held or has waiters. */
 export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
   options.signal?.throwIfAborted()
   if (isRequested(lock)) return null
@@ -61,8 +61,8 @@ async function runConfirmed<Result>(
   try {
     result = await callback(ticket.grant)
   } catch (error) {
-    // If the lock was lost, throw that error instead of the callback's error. Losing the lock is
-    // often the reason that the callback failed.
+    // If the lock was lost, throw the LockLostError instead of the callback's error. Losing the
+    // lock is often the reason that the callback failed.
     await confirm().catch((loss: LockLostError) => {
       throw isAbortOf(ticket.ended, error)
         ? loss
@@ -75,7 +75,8 @@ async function runConfirmed<Result>(
 }
 
 /**
- * Joins the lock's wait queue. Joins again if the queue entry is lost before `advance` resolves.
+ * Joins the lock's wait queue and runs the `advance` callback. Starts again if the queue entry
+ * expires or is deleted before the callback resolves.
  */
 function enqueue<Result>(
   lock: Lock,

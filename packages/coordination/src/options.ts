@@ -8,7 +8,7 @@ export interface CoordinationOptions {
    * its lock after this time. Servers enforce a minimum, usually 2. Default 10.
    */
   readonly ttl?: number
-  /** Key prefix for all names, such as `billing/`. Default: none. */
+  /** Key prefix for all locks, elections and schedules, such as `billing/`. Default: no prefix. */
   readonly prefix?: string
   /**
    * Called for background errors, such as a failed campaign, lost leadership, a failed lock release
@@ -37,7 +37,7 @@ export interface LeadOptions {
 }
 
 export interface ObserveOptions {
-  /** The `prefix` used by the candidates. Default: none. */
+  /** The key prefix that the election candidates use. Default: no prefix. */
   readonly prefix?: string
   /** Stops the iteration without throwing. */
   readonly signal?: AbortSignal
@@ -50,7 +50,7 @@ export interface Lock {
   /** The full name, including the prefix. */
   readonly name: string
   readonly ttl: number
-  /** Reports an error and its consequence to `onError`. */
+  /** Reports an error to `onError`. `consequence` describes the effect on the application. */
   readonly report: (consequence: string, cause: unknown) => void
 }
 

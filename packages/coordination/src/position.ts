@@ -1,10 +1,15 @@
 /**
- * A schedule's position, serialised as `TIME pending|passed DIGITS`.
+ * Serialises a schedule's progress as `TIME pending|passed DIGITS`.
  *
- * Version 0.2.0 rejects any other format, and users may lack permission to write a second key. That
- * version writes its token as DIGITS and ignores them on read, so newer fields are packed there: a
- * leading 0 (which no token has), a 10-digit timetable fingerprint, a 6-digit attempt count and the
- * token.
+ * The format cannot change, because version 0.2.0 rejects any other format. A second key is not an
+ * option, because users may lack permission to write that key.
+ *
+ * Version 0.2.0 writes its fencing token as DIGITS but never reads the value back. Later versions
+ * therefore store their extra fields in DIGITS, in this order:
+ * - a leading 0, as a marker (tokens never start with 0)
+ * - the schedule hash (10 digits)
+ * - the attempt count (6 digits)
+ * - the fencing token
  */
 
 export interface Position {
@@ -13,7 +18,7 @@ export interface Position {
    * when the schedule started.
    */
   readonly tick: number
-  /** Number of times that the run was started, or 0 if the run needs no retry. */
+  /** Number of attempts at the most recent run, or 0 if that run does not need to be retried. */
   readonly attempts: number
   /** Hash of the cron expression and time zone, or null if no hash was stored. */
   readonly timetable: number | null

@@ -13,20 +13,20 @@ export interface Run extends Grant {
 
 /** The argument passed to a scheduled job. */
 export interface ScheduledRun extends Run {
-  /** The attempt number for this tick, starting at 1. */
+  /** The attempt number for this scheduled run, starting at 1. */
   readonly attempt: number
 }
 
 /**
- * `finished-if-held` means that the run counts as complete only if this process is still leader.
- * Otherwise, the job's writes may have been rejected.
+ * `finished-if-held` means that the run counts as complete only if this process is still leader. If
+ * leadership was lost, the job's writes may have been rejected.
  */
 type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
- * Runs the job and tracks whether it reads `signal`, `held` or `token`. Such a job may return
- * without finishing its work after an abort or leadership loss, so returning does not prove
- * success.
+ * Runs the job and tracks whether the job reads `signal`, `held` or `token`. A job that uses these
+ * fields may return early after an abort or leadership loss, so a normal return does not prove that
+ * the work was done.
  */
 export async function runJob(
   lock: Lock,

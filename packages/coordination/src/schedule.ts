@@ -14,8 +14,9 @@ export type ScheduleOptions = Timetable &
      * `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
      * retried.
      *
-     * A job that returns is considered complete, with two exceptions: it read `signal` and the
-     * signal aborted, or it read `held` or `token` and leadership was lost.
+     * A run is complete when the job returns, except in these cases:
+     * - The job accessed `signal`, and the signal aborted.
+     * - The job accessed `held` or `token`, and leadership was lost.
      */
     readonly runs: 'at-most-once' | 'at-least-once'
     /** The catch-up policy for missed runs. Default `latest`. */

@@ -11,7 +11,7 @@ export interface Rules {
 }
 
 export type Step =
-  /** Updates the cursor without running the job. */
+  /** Updates the schedule's stored progress without running the job. */
   | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
   /** Runs the job. `timetable` is the hash of the schedule that this run belongs to. */
   | {

@@ -12,8 +12,9 @@ const MAX_RELEASE_MS = 10_000
 const SHORT_RELEASE_MS = 1_000
 
 /**
- * Each ticket has its own lease. With a shared lease, two requests would share a key and both
- * acquire the lock. Releasing revokes the lease, which also invalidates any in-flight `join`.
+ * A lock request in the wait queue. Each request has its own lease, because requests that shared a
+ * lease would share a key and acquire the lock together. Releasing the lock revokes the lease, so a
+ * delayed `join` cannot create the key afterwards.
  */
 export class Ticket {
   readonly #lock: Lock
@@ -34,7 +35,7 @@ export class Ticket {
   }
 
   /**
-   * Aborts when the ticket is released or lost. If it is lost, the reason is a
+   * Aborts when this queue entry is released or lost. For a lost entry, the abort reason is a
    * {@link LockLostError}.
    */
   get ended(): AbortSignal {
@@ -50,7 +51,7 @@ export class Ticket {
     return { key, token, held: { key, createRevision: token }, signal: this.ended }
   }
 
-  /** Appends this ticket to the queue. */
+  /** Adds this request to the end of the lock's wait queue. */
   async join(value: string, signal: AbortSignal): Promise<void> {
     const { etcd } = this.#lock
     const key = this.#key
@@ -77,7 +78,7 @@ export class Ticket {
     }
   }
 
-  /** Returns the preceding key in the queue, or null if this ticket holds the lock. */
+  /** Returns the preceding key in the wait queue, or null if this request holds the lock. */
   async predecessor(signal: AbortSignal): Promise<SeenKey | null> {
     const { etcd, name } = this.#lock
     const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
@@ -94,8 +95,9 @@ export class Ticket {
   }
 
   /**
-   * Verifies that the key still exists, and rejects with a {@link LockLostError} otherwise. This
-   * needs a read, because the watch and the lease state can be stale after a process pause.
+   * Reads the lock key, and rejects with a {@link LockLostError} if the key no longer exists. The
+   * watch and the local lease state are not sufficient, because both can be stale after a process
+   * pause.
    */
   async confirm(): Promise<void> {
     const signal = this.ended
@@ -110,8 +112,8 @@ export class Ticket {
   }
 
   /**
-   * Releases the lock. If the lock was lost or the signal aborted, waits only briefly and finishes
-   * in the background.
+   * Releases the lock. If the lock was lost or the signal aborted, this method returns after a
+   * short wait and the release continues in the background.
    */
   async release(signal: AbortSignal | undefined): Promise<void> {
     const released = this.#revoke()

@@ -1,4 +1,4 @@
-/** Computes a schedule's run times ("ticks"), in milliseconds since the epoch. */
+/** Computes a schedule's run times, in milliseconds since the epoch. */
 import { crc32 } from 'node:zlib'
 import { Cron } from 'croner'
 import { checkType } from './options.ts'
@@ -49,8 +49,8 @@ export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
 }
 
 /**
- * Returns a 32-bit hash of the cron expression and time zone. All custom functions hash to the same
- * value.
+ * Returns a 32-bit hash of the cron expression and time zone. All schedules that use a custom
+ * `next` function have the same hash.
  */
 export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number {
   return crc32([...cron.trim().split(/\s+/), timeZone].join(' ').toLowerCase())
@@ -65,7 +65,7 @@ export function dueTick(
   if (first > now || missed === 'all') return first
   if (missed === 'skip') return ticks(now)
   if (ticks(first) > now) return first
-  // Use binary search, since millions of ticks may have passed.
+  // Use binary search, because millions of runs may have been missed.
   // Invariant: ticks(low) <= now < ticks(high).
   let [low, high] = [first, now]
   while (high - low > 1) {
@@ -78,10 +78,12 @@ export function dueTick(
 
 function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date | null {
   checkType('cron', expression, 'string')
-  // Throw a RangeError for an unknown time zone now. Croner would not fail until the first tick.
+  // Throw a RangeError for an unknown time zone now. The cron library would not fail until it
+  // computed the first run time.
   const timezone = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   try {
-    // Without this rule, `30 2,14 * * *` would repeat or skip the 2:30 run at a DST transition.
+    // Without `fixedTimeRule`, `30 2,14 * * *` would repeat or skip the 2:30 run at a DST
+    // transition.
     const cron = new Cron(expression, { timezone, fixedTimeRule: 'no-wildcard' })
     if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it')
     return (after) => cron.nextRun(after)

@@ -1,4 +1,4 @@
-/** Abortable sleep and retry helpers. All reject with the abort reason. */
+/** Abortable sleep and retry helpers. When aborted, they reject with the signal's reason. */
 import { setMaxListeners } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
@@ -6,13 +6,16 @@ import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 /** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
 export const RETRY_MS = 250
 
-/** Retry delay when the database is full, which requires compaction or operator action. */
+/**
+ * Retry delay when the database is full. The delay is longer because freeing space requires
+ * compaction or operator action.
+ */
 const FULL_RETRY_MS = 1_000
 
 /** Whether the request may succeed if retried. */
 export function isTransient(error: unknown): boolean {
-  // The status code is ambiguous, so check the message. The database-full and client-closed errors
-  // share these codes but are not transient.
+  // Check the message as well as the status code. Errors for a full database or a closed client
+  // have the same status codes as transient errors.
   if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
     return true
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
@@ -39,7 +42,10 @@ export async function retry<Result>(
   }
 }
 
-/** Like `retry`, but also retries while the database is full. Reports that condition once. */
+/**
+ * Like `retry`, but also retries if the database is full. Reports the full database to `onError`
+ * only once.
+ */
 export async function retryWhileFull<Result>(
   clock: Clock,
   request: () => Promise<Result>,
@@ -63,7 +69,10 @@ export async function pause(clock: Clock, ms: number, signal: AbortSignal): Prom
   signal.throwIfAborted()
 }
 
-/** Whether the error is the signal's abort reason, or wraps it as Node.js APIs do. */
+/**
+ * Whether the error is the signal's abort reason or a wrapper around that reason, as thrown by
+ * Node.js APIs.
+ */
 export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
   if (!signal.aborted) return false
   return error === signal.reason || (error instanceof Error && error.cause === signal.reason)

@@ -1,4 +1,7 @@
-/** Shared work must not inherit any caller's `AsyncLocalStorage` context. */
+/**
+ * Tests that work shared by several callers does not inherit any caller's `AsyncLocalStorage`
+ * context.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'

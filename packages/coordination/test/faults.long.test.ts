@@ -12,8 +12,8 @@ function tolerate(error: unknown): undefined {
 }
 
 /**
- * Opens a watch on the lock client's connection and never reads from it, so that pending events
- * exceed the 16 MiB flow-control window.
+ * Opens a watch on the lock client's connection and never consumes the events, so that the backlog
+ * exceeds the 16 MiB flow-control window.
  */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {
@@ -28,7 +28,10 @@ function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   }
 }
 
-/** Retries a write, because a leader election on a busy machine can leave its outcome unknown. */
+/**
+ * Retries a write. On a busy machine, a leader election can make a write fail with an unknown
+ * outcome.
+ */
 function retryWrite(write: () => Promise<void>): Promise<void> {
   return eventually(() =>
     write().catch((error: Error) => {
@@ -37,7 +40,10 @@ function retryWrite(write: () => Promise<void>): Promise<void> {
   )
 }
 
-/** Must run last, because the other faults are injected without authentication. */
+/**
+ * Invalidates all auth tokens. This fault must be injected last, because the other faults use
+ * unauthenticated requests.
+ */
 function invalidateTokens(admin: EtcdClient): Fault {
   return {
     name: 'auth tokens are invalidated',

@@ -18,8 +18,8 @@ beforeEach(() => server.reset())
 afterAll(() => server.close())
 
 /**
- * Returns a function that reads the next leader's value: null if there is no leader, or undefined
- * when done.
+ * Returns a function that waits for the next leader's value. The function returns null if there is
+ * no leader, and undefined once iteration has ended.
  */
 function observe(client: EtcdClient, options?: ObserveOptions) {
   const leaders = observeLeader(client, 'a', options)[Symbol.asyncIterator]()

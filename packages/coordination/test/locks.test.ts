@@ -334,7 +334,7 @@ describe('lead', () => {
 })
 
 describe('schedule', () => {
-  /** Creates a schedule with overdue ticks at 1, 2 and 3 ms after the epoch. */
+  /** Creates a schedule with overdue runs at 1, 2 and 3 ms after the epoch. */
   async function overdue(runs: ScheduleOptions['runs']): Promise<ScheduleOptions> {
     await etcd.put('a.cursor', `${new Date(0).toISOString()} passed 1`)
     return { runs, missed: 'all', next: (after) => (+after < 3 ? new Date(+after + 1) : null) }

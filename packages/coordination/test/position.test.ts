@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { formatPosition, parsePosition, type Position } from '../src/position.ts'
 import { fingerprint } from '../src/ticks.ts'
 
-/** The cursor format that version 0.2.0 accepts. Any other format stops its scheduler. */
+/**
+ * The format of the schedule cursor in version 0.2.0. The 0.2.0 scheduler stops if it reads any
+ * other format.
+ */
 const RELEASED = /^(\S+) (pending|passed) \d+$/
 
 test.each<[Position, string]>([
