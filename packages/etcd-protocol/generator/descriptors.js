@@ -59,7 +59,7 @@ function packageOf(type) {
   return isPlain(parent) ? parent : packageOf(parent)
 }
 
-/** Messages and enums that a message refers to. */
+/** Lists the message and enum types that a message refers to. */
 function referencesOf(type) {
   const own = type.fieldsArray.flatMap(({ resolvedType }) => resolvedType ?? [])
   const inside = type.nestedArray.filter((each) => each instanceof protobuf.Type)

@@ -1,2 +1,2 @@
-/** Returns the path, relative to the package, and the content of each generated source file. */
+/** Returns the package-relative path and the content of each generated source file. */
 export function generate(): Promise<[path: string, content: string][]>

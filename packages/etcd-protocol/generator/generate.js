@@ -1,6 +1,6 @@
 /**
- * `pnpm schema` generates message types, codecs, and JSON and reflection tables from the .proto
- * files. A test fails if the output is out of date.
+ * Implements `pnpm schema`, which generates message types, codecs and schema metadata from the
+ * .proto files. A test fails if the generated files are out of date.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

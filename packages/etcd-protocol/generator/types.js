@@ -65,7 +65,8 @@ function message(type) {
 function typeOf(field) {
   const { resolvedType, type, repeated, partOf } = field
   const isMessage = resolvedType instanceof protobuf.Type
-  // Enums are open: a newer client may send a number that has no name here.
+  // Type enum fields as `number`, because a newer client may send a value that this schema does not
+  // define.
   const one = isMessage ? typeName(resolvedType) : resolvedType === null ? SCALARS[type] : 'number'
   if (one === undefined) throw new Error(`no type for ${type} of ${field.fullName}`)
   if (repeated) return `readonly ${one}[]`

@@ -8,11 +8,11 @@ export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
   /**
-   * Prefix for keys that mark a database as possibly taken offline by an in-place restore. The rest
-   * of each key is the database prefix.
+   * Prefix for the marker keys of an in-place restore. A marker means that the restore may have
+   * taken a database offline. The key ends with that database's prefix.
    */
   putBack: '.coracle/backup/put-back/',
-  /** The election name, relative to `prefix`. */
+  /** The name of the leader election among backup agents, relative to `prefix`. */
   election: 'runners',
 } as const
 
@@ -27,39 +27,44 @@ export interface BackupStatus {
    * id is recorded in a backup archive.
    */
   readonly lineage: string | null
-  /** The timeline id. Null after a restore, until a backup agent starts a new timeline. */
+  /**
+   * The id of the current backup timeline (a branch of history, as in PostgreSQL). Null after a
+   * restore, until a backup agent starts a new timeline.
+   */
   readonly timeline: string | null
   /** The timeline and revision from which this timeline branched. */
   readonly parent: { readonly timeline: string; readonly revision: number } | null
   /** The archive location, or null after a restore. */
   readonly to: string | null
-  /**
-   * The latest restorable revision. `fullRevision` is the latest full backup's revision. Each is 0
-   * if there is none.
-   */
+  /** The latest revision that can be restored, or 0 if there is no backup. */
   readonly revision: number
   readonly fullRevision: number
   /** All writes before this time are archived. Unix time in milliseconds. */
   readonly time: number
   /**
-   * When a full backup was last required because revisions were missing from the history. 0 if this
-   * never happened.
+   * The last time that a gap in the revision history forced a full backup, or 0 if there has been
+   * no gap.
    */
   readonly gapTime: number
   /** The backup agent's current error, if any. */
   readonly problem: string | null
   /**
-   * The active agent's election token. Set if failing over to a standby might resolve `problem`.
+   * The election token of the active backup agent. Set only if the agent has an error that failover
+   * to a standby agent might resolve.
    */
   readonly failingAgent?: number | undefined
-  /** Problems that do not affect a restore of the latest state, such as failed deletions. */
+  /** Problems, such as failed deletions, that do not prevent restoring the latest state. */
   readonly warnings?: readonly string[] | undefined
-  /** The size of the latest full backup. The next agent uses it to detect truncation. */
+  /**
+   * The size of the latest full backup. After a failover, the new backup agent uses the size to
+   * detect a truncated backup.
+   */
   readonly fullBytes?: number | undefined
 }
 
 /**
- * Parses the status value. Returns null if it is malformed, since any client can write to the key.
+ * Parses the stored backup status, or returns null if the value is malformed. The value needs
+ * validation because any client can write to the status key.
  *
  * @internal
  */
@@ -78,9 +83,11 @@ export function parseBackupStatus(text: string): BackupStatus | null {
 }
 
 /**
- * Returns the backup lag in milliseconds. Backup agents do not update the status while the cluster
- * is idle, so the lag is 0 if nothing was written after the status. When an agent stops, its
- * election key is deleted. That deletion counts as a write, so the lag starts to grow.
+ * Returns the backup lag in milliseconds.
+ *
+ * Backup agents do not update the status key in an idle cluster, so the lag is 0 if the status
+ * update is the cluster's most recent write. A stopped agent is still detected: deleting the
+ * agent's election key is a newer write, so the lag starts to grow.
  *
  * @internal
  */
@@ -88,7 +95,7 @@ export function measureBackupAge(
   { revision, time, problem }: BackupStatus,
   { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
 ): number {
-  // A lag of 0 means that the backup is up to date. Otherwise return at least 1, even if the
-  // agent's clock is ahead.
+  // Return 0 only if the backup is up to date. In all other cases return at least 1, even if the
+  // backup agent's clock is ahead of the local clock.
   return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
 }

@@ -1,6 +1,6 @@
 /**
- * Placeholder returned by an embedded member whose cluster id is not yet known. Release 0.3 always
- * returns it, so it must not be used to identify a cluster.
+ * Placeholder that an embedded member returns until its cluster id is known. Embedded members in
+ * release 0.3 always return this placeholder. Never use the value to identify a cluster.
  *
  * @internal
  */

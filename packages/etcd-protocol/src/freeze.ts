@@ -1,7 +1,7 @@
 /**
  * A migration blocks writes on the source cluster by raising a CORRUPT alarm. etcd accepts any
- * number as the alarm's member id, so the migration stores its own identifier there. The identifier
- * distinguishes the alarm from real corruption.
+ * number in the alarm's member id field, so the migration stores its own identifier in that field.
+ * The identifier distinguishes the alarm from real corruption.
  */
 
 /**
@@ -13,8 +13,8 @@ export interface Freeze {
   /** The lower 32 bits of the target's cluster id. */
   readonly target: number
   /**
-   * The cutover attempt number, from 1 to 65535, or 0 if the target does not support holding
-   * leases.
+   * The cutover attempt number, from 1 to 65535. The value is 0 if the target cluster cannot
+   * suspend lease expiry.
    */
   readonly attempt: number
 }

@@ -1,6 +1,6 @@
 import type { Int64 } from './int64.ts'
 
-/** A message to encode. Missing fields have their zero value and are not encoded. */
+/** A message to encode. Omitted fields take their protobuf default values and are not encoded. */
 export type Init<Message> = {
   readonly [Field in keyof Message]?: InitValue<Message[Field]> | undefined
 }

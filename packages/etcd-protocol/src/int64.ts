@@ -1,9 +1,9 @@
 /**
  * Converts between protobuf 64-bit integers and JavaScript numbers.
  *
- * The codec decodes 64-bit fields as two 32-bit halves, which is fast and lossless, and encodes
- * either numbers or halves. Revisions and counts are converted to safe integers. Ids need all 64
- * bits and are converted to bigints.
+ * The decoder returns a 64-bit field as a pair of 32-bit integers, which is fast and lossless. The
+ * encoder accepts such a pair or a number. Revisions and counts are converted to safe integers. Ids
+ * need all 64 bits and are converted to bigints.
  */
 
 /** The codec's representation of a 64-bit integer. */
@@ -14,12 +14,12 @@ export interface Halves {
   readonly high: number
 }
 
-/** An absent field is zero. */
+/** A 64-bit integer field. Null and undefined are treated as zero. */
 type Field = Int64 | null | undefined
 
 /**
- * Clamps to the range of safe integers. Real revisions, versions and counts are far below the limit,
- * so comparisons stay correct.
+ * Converts to a number, clamped to the safe integer range. Clamping does not affect comparisons,
+ * because real revisions, versions and counts are far below the limit.
  */
 export function toSafeInteger(value: Field): number {
   if (typeof value === 'number') return value

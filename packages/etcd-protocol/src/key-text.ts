@@ -1,8 +1,8 @@
 /** Escapes binary data for display. */
 
 /**
- * Matches, in a Latin-1 string, a multi-byte UTF-8 sequence or a single byte that may need
- * escaping.
+ * Matches a multi-byte UTF-8 sequence, or a single byte that may need escaping. The input must be a
+ * Latin-1 string, with one character per byte.
  */
 const UNIT =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|["\\]/g

@@ -1,6 +1,7 @@
 /**
- * The Prometheus text format. prom-client renders the server's registry, but it cannot render
- * synchronously or merge text from other sources. This entry point imports nothing.
+ * Helpers for the Prometheus text format. They are needed because prom-client, which the server
+ * uses, cannot render synchronously or merge metrics from other sources. This module has no
+ * dependencies.
  *
  * @internal
  * @packageDocumentation
@@ -75,8 +76,8 @@ export function sortAllLabels(text: string): string {
 }
 
 /**
- * Sorts labels by name, with the histogram label `le` last. The order matches the Go client,
- * because scripts search for exact lines.
+ * Sorts labels by name, with the histogram label `le` last. The order must match the Prometheus Go
+ * client, because monitoring scripts search for exact lines.
  */
 function sortLabels(text: string): string {
   const labels = (text.match(LABEL) ?? []).toSorted()

@@ -21,7 +21,7 @@ export interface FieldSchema {
   readonly oneof?: string
 }
 
-/** The values of an enum by name. */
+/** Maps the names in an enum to their numeric values. */
 export type EnumSchema = Readonly<Record<string, number>>
 
 /** A .proto file. */

@@ -8,7 +8,7 @@
  * @internal
  */
 export class TablesLayout {
-  /** Name of the contention lock, which serialises conflicting processes. */
+  /** Name of the lock that processes acquire when their transactions conflict repeatedly. */
   static readonly TURN_LOCK = 'turn'
 
   readonly prefix: string
@@ -20,8 +20,8 @@ export class TablesLayout {
   readonly sessions: string
   readonly locks: string
   /**
-   * Prefix for reservations, which protect the data read by a slow transaction from conflicting
-   * writes.
+   * Key prefix for reservations. A slow transaction reserves the data that it reads, to prevent
+   * conflicting writes.
    */
   readonly reservations: string
   readonly deletionMarkers: string
@@ -39,7 +39,7 @@ export class TablesLayout {
     this.fillCursors = `${prefix}.filled/`
   }
 
-  /** The prefixes of all databases that could contain the key, shortest first. */
+  /** Lists every database prefix that the key could belong to, shortest first. */
   static listPrefixes(key: string): string[] {
     const prefixes: string[] = []
     for (let end = key.indexOf('/'); end >= 0; end = key.indexOf('/', end + 1))
@@ -58,28 +58,35 @@ export class TablesLayout {
     return match ? key.slice(0, match.index + 1) : undefined
   }
 
-  /** Returns an index's keyspace name. */
+  /** Returns the name under which an index's entries are stored. */
   static indexName(table: string, index: string): string {
     return `${table}.${index}`
   }
 
-  /** Returns the key prefix for a table, a queue, `table.index`, `queue.claims` or `queue.dead`. */
+  /**
+   * Returns the key prefix for a table, index or queue. `name` is a table or queue name, or has the
+   * form `table.index`, `queue.claims` or `queue.dead`.
+   */
   space(name: string): string {
     return `${this.prefix}${name}/`
   }
 
-  /** Returns the keyspace that contains a key. The catalog is its own keyspace. */
+  /**
+   * Returns the keyspace (table, index or queue) that contains a key. The catalog key is treated as
+   * a separate keyspace.
+   */
   findSpace(key: string): string {
     const end = key.indexOf('/', this.prefix.length)
     return end < 0 ? key : key.slice(0, end + 1)
   }
 
   /**
-   * Whether database metadata exists under this prefix. An idle database has no metadata if it has
-   * no indexes and has never deleted a row.
+   * Whether database metadata exists under this prefix. The result can be false for a real database
+   * if the database is idle, has no indexes and has never deleted a row.
    */
   isMarked(hasPrefix: (prefix: string) => boolean): boolean {
-    // The first lookup rules out most prefixes.
+    // Fast path: all metadata keys start with a dot, so one lookup is usually enough to show that
+    // there is no metadata.
     return (
       hasPrefix(`${this.prefix}.`) &&
       [this.catalog, this.sessions, this.deletionMarkers].some(hasPrefix)
@@ -97,8 +104,8 @@ export class TablesLayout {
   }
 
   /**
-   * Returns the keyspace's deletion marker. Every commit that deletes from the keyspace updates or
-   * deletes this key.
+   * Returns the marker key used to detect deletions from a table, index or queue. Every commit that
+   * deletes an entry also updates or deletes the marker.
    */
   deletionMarker(key: string): string {
     return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)
@@ -109,12 +116,18 @@ export class TablesLayout {
     return this.fillCursors + index
   }
 
-  /** Returns the key that marks a table's expiry times as validated. */
+  /**
+   * Returns the marker key that is written once the expiry times of a table's rows have been
+   * validated.
+   */
   checkMarker(index: string): string {
     return `${this.fillCursor(index)}.checked`
   }
 
-  /** Returns the checkpoint key for a named `each` scan. The name must already be encoded. */
+  /**
+   * Returns the key that stores the checkpoint of a resumable table scan (`each`). The scan name
+   * must already be encoded.
+   */
   walk(name: string): string {
     return `${this.prefix}.walks/${name}`
   }

@@ -1,7 +1,7 @@
 import type { Init } from '../init.ts'
 import type { Messages } from './wire.ts'
 
-/** The class of a message. Instances have zero values for fields that are not set. */
+/** A generated protobuf message class. Unset fields have their default values. */
 export interface MessageClass<Message> {
   new (): Message
   encode(message: Init<Message>): { finish(): Uint8Array }
