@@ -1,4 +1,4 @@
-/** The caller-facing API for a machine's commands. */
+/** The API for calling a state machine's commands. */
 import { checkSignal } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
@@ -8,11 +8,15 @@ import type { Call } from './state/entries.ts'
 
 export interface CallOptions {
   /**
-   * Deduplicates calls across all replicas for at least `idempotencyMs`. Calls with the same key
-   * are applied once and return the same outcome. Must be 1 to 255 characters.
+   * A key of 1 to 255 characters that deduplicates calls across all replicas. Calls with the same
+   * key are applied once and return the same result or error. The key is retained for at least
+   * `idempotencyMs`.
    */
   readonly idempotencyKey?: string | undefined
-  /** Declares that the call shrinks the state, so it is accepted even above `maxStateBytes`. */
+  /**
+   * Declares that the call reduces the state size. Such a call is accepted even if the state
+   * exceeds `maxStateBytes`.
+   */
   readonly shrinks?: boolean | undefined
   /**
    * Cancels the wait and rejects with the abort reason. The command may still be applied, at most
@@ -21,7 +25,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Maps each command to an async function that takes its argument and returns its result. */
+/** Maps each command to an async function with the same argument and result types. */
 export type Calls<Own> = {
   readonly [Name in keyof Own]: Own[Name] extends (
     context: never,
@@ -37,8 +41,8 @@ const MAX_KEY_LENGTH = 255
 const OPTIONS = ['idempotencyKey', 'shrinks', 'signal']
 
 /**
- * Creates the command functions. They copy their argument immediately and never throw
- * synchronously.
+ * Creates an async function for each command. Each function copies its argument immediately and
+ * never throws synchronously.
  */
 export function callsOf<Own>(
   { commands, inputs = {} }: AnyMachine,

@@ -3,7 +3,7 @@ import { ReplicaError } from './errors.ts'
 import { isSchema, type Schema } from './schema.ts'
 
 /**
- * The deterministic context passed to a command. Commands must depend only on this and their
+ * The deterministic context passed to a command. A command must depend only on this context and its
  * argument.
  */
 export interface Context<State> {
@@ -28,7 +28,7 @@ export interface Timers {
    * name. Throws a RangeError if the delay is negative or not finite.
    */
   set(name: string, delayMs: number): void
-  /** Cancels a timer. Returns whether it was set. */
+  /** Cancels a timer. Returns true if the timer existed. */
   delete(name: string): boolean
   has(name: string): boolean
 }
@@ -38,13 +38,13 @@ export type Commands<State> = Record<string, (context: Context<State>, argument:
 
 export interface Machine<State extends object = object, Own = unknown> {
   /**
-   * The machine version, a positive integer. Increment it when a command's behaviour changes.
-   * Default 1.
+   * The state machine version, a positive integer. Increment the version when a command's behaviour
+   * changes. Default 1.
    */
   readonly version?: number
   /**
-   * Returns the initial state for a new cluster. Fields added in a later release are also added to
-   * the existing state.
+   * Returns the initial state for a new cluster. If you later add a field to the returned object,
+   * the field is also added to the state of an existing cluster.
    */
   readonly initial: () => State
   readonly commands: Own
@@ -53,25 +53,34 @@ export interface Machine<State extends object = object, Own = unknown> {
    * command receives the schema's output.
    */
   readonly inputs?: object
-  /** Called when a timer expires. The same rules apply as for commands. */
+  /**
+   * Called when a timer expires. Like a command, the handler must be synchronous and deterministic.
+   */
   onTimer?(context: Context<NoInfer<State>>, name: string): void
 }
 
-/** Describes the upgrade from the previous version. Can be removed in the following release. */
+/**
+ * Describes how to upgrade from the previous state machine version. After the upgrade, the next
+ * application release can omit these fields.
+ */
 export interface Upgrade<Previous extends object, State> {
-  /** The previous machine version, which stays active until all members have the new version. */
+  /**
+   * The previous state machine version, which stays active until the new version is deployed to all
+   * members.
+   */
   readonly previous?: Machine<Previous>
   /**
-   * Deterministically converts the state of `previous` to this version. Omit it if the state shape
-   * is unchanged, so that reads do not need a migrated copy during the rollout.
+   * Converts the previous version's state to this version's shape. Must be deterministic. Omit this
+   * function if the shape is unchanged, because during a rollout it forces reads to copy and
+   * migrate the state.
    */
   readonly migrate?: ((state: Previous) => State) | undefined
 }
 
 /**
- * Compile-time checks for commands. Commands with a generic type cannot be checked and are always
- * accepted. TypeScript resolves such a type to its constraint, which is recognised by its string
- * index signature.
+ * Type-checks the commands at compile time. The check is skipped if `Own` is a generic type
+ * parameter. TypeScript then substitutes the parameter's constraint, so a string index signature
+ * indicates the generic case.
  */
 export type Checked<Own> = {
   readonly generic: unknown
@@ -91,8 +100,8 @@ type Demands<Own> = {
 }
 
 /**
- * Lookup type used instead of a conditional type, which would reject commands with a generic return
- * type.
+ * Allows the check to use an indexed access type. A conditional type would wrongly reject commands
+ * with a generic return type.
  */
 type Passes = { readonly yes: unknown }
 
@@ -104,7 +113,7 @@ type IfSynchronous<Command> = Command extends (...all: never) => infer Result
       : never
   : 'yes'
 
-/** The type-erased machine used internally. */
+/** The type-erased state machine definition used internally. */
 export type AnyMachine = Machine<object, Commands<object>> &
   Upgrade<object, object> & { readonly inputs?: Readonly<Record<string, Schema | undefined>> }
 
@@ -132,7 +141,7 @@ export function defineMachine<
   return machine
 }
 
-/** A machine and its previous versions. */
+/** A state machine definition and its previous versions. */
 export class Versions {
   readonly newest: number
   readonly #machines = new Map<number, AnyMachine>()
@@ -152,8 +161,8 @@ export class Versions {
   }
 
   /**
-   * Throws `VERSION_MISSING` for an unknown version. This stops the replica, because running a
-   * different version would cause divergence.
+   * Returns the given version of the state machine, or throws `VERSION_MISSING`. The error stops
+   * the replica, because running a different version would cause divergence.
    */
   get(version: number): AnyMachine {
     const machine = this.#machines.get(version)

@@ -15,8 +15,8 @@ export interface ReplicaLimits {
   /** Timeout for a call or read, including retries. Default 30 s. */
   readonly timeoutMs: number
   /**
-   * Maximum number of calls in flight. The count includes every call made since the oldest pending
-   * call, even if it has completed. Further calls are rejected. Default 100000.
+   * Maximum number of calls in flight. Calls over the limit are rejected. A completed call still
+   * counts towards the limit until all earlier calls have completed. Default 100000.
    */
   readonly maxPendingCalls: number
   /** Minimum retention time for idempotency keys. Default 5 min. */
@@ -31,23 +31,27 @@ export interface ReplicaLimits {
   /** Encoded state size that raises the `state-large` alarm. Default: half of `maxStateBytes`. */
   readonly warnStateBytes: number
   /**
-   * Maximum encoded state size. At the limit, only calls with `shrinks` are accepted. Default 64
-   * MiB.
+   * Maximum size of the encoded state. At the limit, only calls with `shrinks: true` are accepted.
+   * Default 64 MiB.
    */
   readonly maxStateBytes?: number
   /**
-   * Maximum encoded result size. A call that exceeds it is still applied, but rejects with a
-   * TypeError whose `code` is `INVALID_RESULT`. Batched calls that return the same large object
-   * share the limit. Default 2 MiB.
+   * Maximum encoded size of a command result. If the result is larger, the command is still
+   * applied, but the call rejects with a TypeError whose `code` is `INVALID_RESULT`. If several
+   * calls in a batch return the same large object, the limit applies to their combined size.
+   * Default 2 MiB.
    */
   readonly maxResultBytes?: number
 }
 
 export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
   /**
-   * How to handle divergence. By default, the replica replaces its state with the cluster's. With
-   * `stop`, it stops if a majority has a different state. With `alarm`, it keeps its state and also
-   * tolerates outcome mismatches during log replay.
+   * What a replica does when its state diverges. By default, the replica adopts the cluster's
+   * state.
+   *
+   * - `stop`: the replica stops if a majority has a different state.
+   * - `alarm`: the replica raises an alarm and keeps its state. The replica also starts even if log
+   *   replay does not reproduce the original command results.
    */
   readonly onDivergence?: 'stop' | 'alarm'
   /** The clock used for `now`, in milliseconds since the Unix epoch. Default: the system clock. */
@@ -79,7 +83,10 @@ export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
 
 const DEFAULT_ABSENCE_MS = 30_000
 
-/** Limits the amount of log to replay after a crash under load. */
+/**
+ * Maximum snapshot age, in consistency check intervals. Limits how much of the log a busy replica
+ * must replay after a crash.
+ */
 const CHECKS_PER_SNAPSHOT = 10
 
 /**

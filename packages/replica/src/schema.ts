@@ -22,8 +22,8 @@ export function isSchema(value: unknown): value is Schema {
 }
 
 /**
- * Validates the argument and passes the output to `use`, synchronously if the schema allows.
- * Invalid input causes a TypeError with the schema's `issues`.
+ * Validates the argument and passes the parsed value to the `use` callback. Runs synchronously
+ * unless the schema is async. Invalid input causes a TypeError that includes the schema's `issues`.
  */
 export function parseInput(
   schema: Schema,

@@ -92,7 +92,7 @@ describe('a single replica restarted with changed code', () => {
     const edited = withAdd(({ state }, by) => void (state.count += by + by))
     const refactored = withAdd(({ state }, by) => void (state.count = by + state.count))
 
-    /** Waits for the checksum entry that follows the call, then crashes the replica. */
+    /** Crashes the replica after the call's checksum has been written to the log. */
     async function crashAtRest() {
       const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
       const { commands, read, status } = await run('a', silent(1))
@@ -219,7 +219,10 @@ describe('an initial field that is missing from the state', () => {
   const flagged = defineMachine({ initial: (): Flags => ({ beta: true }), commands })
   const next = { version: 2, previous: plain }
 
-  /** Deploys each machine in turn to one of two members, and returns the final state. */
+  /**
+   * In a two-member cluster, restarts one member with each state machine in turn. Returns the final
+   * state.
+   */
   async function deploy(...steps: (Machine<Flags, typeof commands> | 'drop')[]) {
     const run = clusterOf(['a', 'b'])
     let [a] = await Promise.all([run('a', plain), run('b', plain)])

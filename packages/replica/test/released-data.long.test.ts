@@ -1,6 +1,6 @@
 /**
- * Checks that data directories from every release still open. Their logs replay against these
- * machines, so do not change existing commands.
+ * Checks that data directories from every release can still be opened. The stored logs are replayed
+ * with the state machines in this file, so do not change existing commands.
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -37,7 +37,7 @@ const notebook = defineMachine({
     },
     countSoon: ({ timers }) => timers.set('soon', 1),
     hasTimer: ({ timers }, name: string) => timers.has(name),
-    // Only format 2 preserves null-prototype objects.
+    // Only log format 2 preserves null-prototype objects.
     addBare: ({ state }) => Reflect.set(state, 'bare', Object.create(null)),
     hasBare: ({ state }) => Object.getPrototypeOf(Reflect.get(state, 'bare')) === null,
   },
@@ -75,8 +75,8 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
 }
 
 /**
- * Writes the fixture. In the 0.2.0 fixture, the second note exists only in the log. Later versions
- * include it in the snapshot taken on close.
+ * Writes the data directory fixture. In the 0.2.0 fixture, the second note is stored only in the
+ * log. In later fixtures, that note is also in the shutdown snapshot.
  */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)
@@ -134,8 +134,8 @@ test.each(released.releases())(
 )
 
 /**
- * Waits until every replica's log contains the strings in order. Entry types are stored as plain
- * text.
+ * Waits until every replica's log contains the given strings in order. The strings can name entry
+ * types, because those names are stored as plain text.
  */
 async function untilLogged(parent: string, ...words: string[]): Promise<void> {
   const pattern = new RegExp(words.join('.*'), 's')
@@ -159,8 +159,8 @@ async function copyAsCrashed(parent: string): Promise<string> {
 }
 
 /**
- * Writes a fixture in which `a` shut down with a snapshot, while `b` and `c` crashed with only
- * their logs.
+ * Writes a fixture in which member `a` shut down cleanly, and members `b` and `c` crashed before
+ * taking a snapshot.
  */
 async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   const running = await directory()
@@ -173,8 +173,8 @@ async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   await commands.addBare()
   await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })
   await untilLogged(running, 'last call', 'check', 'report')
-  // Wait for the state checksum, so that replay succeeds even if a future compiler emits different
-  // source.
+  // Wait until the state checksum is in the log. The checksum lets replay be verified even if a
+  // future compiler changes the commands' source text.
   await untilLogged(running, 'last call', 'receipt', 'seal')
   await writeFile(join(running, 'backup'), backup())
   const stamps = await read((state) => state.stamps)

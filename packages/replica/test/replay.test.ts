@@ -53,8 +53,8 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
 }
 
 /**
- * Restarts member `a` from a snapshot taken while idle or at shutdown, and returns the result of
- * replay verification.
+ * Restarts member `a` from a snapshot, replays the entries and returns the verification result.
+ * `snapshot` selects whether the snapshot was taken while idle or at shutdown.
  */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]

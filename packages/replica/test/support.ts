@@ -40,7 +40,10 @@ export function virtualNetwork(): Network {
 export const start: Start = (machine, options) =>
   startOwned(machine, { environment: virtualTime(), handOver: true, ...options })
 
-/** Use for replicas with sockets or files, because virtual time does not wait for real I/O. */
+/**
+ * Starts a replica on the real clock. Use this function for replicas with sockets or files, because
+ * virtual time does not wait for real I/O.
+ */
 export const startInRealTime: Start = (machine, options) =>
   startOwned(machine, { ...REAL_TICKS, ...options })
 

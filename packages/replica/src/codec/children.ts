@@ -1,7 +1,10 @@
 /** Helpers for container values: arrays, plain objects, Maps and Sets. */
 import { types } from 'node:util'
 
-/** The elements of a container in order; keys and values alternate. */
+/**
+ * Lists a container's elements in order. For objects and Maps, the list alternates between keys and
+ * values.
+ */
 export function childrenOf(container: object): readonly unknown[] {
   if (Array.isArray(container)) return container
   if (types.isSet(container)) return [...container]

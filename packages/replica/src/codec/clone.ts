@@ -12,8 +12,8 @@ type Copies = Map<object, object>[]
 const SLICE_VALUES = 8_192
 
 /**
- * Deep-copies a state. Also accepts unencodable states, so that a migration can repair them.
- * Functions and class instances are copied by reference.
+ * Deep-copies a state. Functions and class instances are copied by reference instead of being
+ * rejected, so that a migration can repair a state that contains such values.
  */
 export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   const open: { readonly made: object; readonly entries: Entries }[] = []

@@ -6,7 +6,7 @@ import type { Work } from './work.ts'
 /** A container whose children are being decoded. */
 interface Frame {
   readonly container: object
-  /** Number of remaining children. Keys and values count separately. */
+  /** Number of children left to decode. A key-value pair counts as two children. */
   missing: number
   key: unknown
 }
@@ -36,7 +36,7 @@ export function* decodeInSlices(chunks: readonly Uint8Array[]): Work<unknown> {
 }
 
 class Decoder {
-  /** The decoded value. Complete once `continue` returns false. */
+  /** The decoded value. It is incomplete until the `continue` method returns false. */
   readonly root: unknown
   readonly #tokens: Tokenizer
   readonly #frames: Frame[] = []
@@ -105,7 +105,8 @@ class Decoder {
       case TAGS.negativeBigint:
         return -1n - magnitudeOf(value)
       case TAGS.date:
-        // Convert the fraction separately to avoid rounding errors for extreme dates.
+        // Convert fractional seconds separately, to avoid rounding errors for dates far from the
+        // epoch.
         // eslint-disable-next-line no-restricted-globals -- a stored time, not the clock
         return new Date(Math.trunc(value) * 1_000 + Math.round((value % 1) * 1_000))
       default:

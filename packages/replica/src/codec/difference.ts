@@ -2,7 +2,10 @@ import { inspect, isDeepStrictEqual, types } from 'node:util'
 import { childrenOf, isObject, stepTo } from './children.ts'
 import { isSame, pack } from './packed.ts'
 
-/** Returns the path and values of the first difference, or null if the encodings are equal. */
+/**
+ * Compares two values and describes the first difference, including its path. Returns null if both
+ * values have the same encoding.
+ */
 export function differenceOf(
   [one, other]: readonly [unknown, unknown],
   root: string,

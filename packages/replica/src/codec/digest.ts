@@ -3,7 +3,7 @@ import type { Work } from './work.ts'
 
 const SLICE_BYTES = 1 << 20
 
-/** The first 96 bits of the SHA-256, in base64. */
+/** Returns the first 96 bits of the SHA-256 hash, in base64. */
 export function digestOf(bytes: Uint8Array | string): string {
   return shorten(createHash('sha256').update(bytes))
 }

@@ -29,7 +29,7 @@ export interface Encoded {
 
 export class TooLarge extends RangeError {}
 
-/** A container whose children are being encoded; keys and values count separately. */
+/** A container whose children are being encoded. A key-value pair counts as two children. */
 interface Frame {
   readonly container: object
   readonly length: number
@@ -48,8 +48,8 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 const SIMPLE = { false: 20, true: 21, null: 22, undefined: 23 } as const
 
 /**
- * Encodes a value deterministically. Throws a TypeError for an unsupported value, with its path
- * relative to `root`.
+ * Encodes a value deterministically. Throws a TypeError for an unsupported value. The error message
+ * includes the value's path, starting with `root`.
  */
 export function encode(value: unknown, root: string, options: EncodeOptions = {}): Uint8Array {
   const { chunks } = finish(encodeInSlices(value, root, options))
@@ -67,7 +67,8 @@ export function* encodeInSlices(
     const encoder = new Encoder(root, shared, options)
     encoder.value(value)
     while (encoder.continue()) yield
-    // Shared objects must be tagged at their first occurrence, which requires a second pass.
+    // An object that is referenced more than once must be tagged at its first occurrence. If the
+    // first pass found such objects, a second pass is needed.
     if (isLast || shared.size === 0) return encoder.encoded
   }
 }
@@ -108,7 +109,10 @@ class Encoder {
     return true
   }
 
-  /** Encodes a value. For a container, writes only the header; `continue` writes the children. */
+  /**
+   * Encodes a value. For a container, this method writes only the header, and the `continue` method
+   * writes the children later.
+   */
   value(value: unknown): void {
     const writer = this.#writer
     this.#checkCapacity(0)

@@ -16,8 +16,8 @@ const KINDS = new Map<unknown, Kind>(
 )
 
 /**
- * Returns the object's kind, or null if unsupported. Also handles objects from other realms, such
- * as Jest's.
+ * Returns the object's type, or null if the codec does not support the type. Also handles objects
+ * from other realms, such as a Jest sandbox.
  */
 export function classify(value: object): Kind | null {
   const prototype = Object.getPrototypeOf(value) as object | null

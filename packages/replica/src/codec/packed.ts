@@ -17,7 +17,7 @@ export function pack(value: unknown, root: string, options?: EncodeOptions): Pac
     if (bytesAtMost(value) > (options?.maxBytes ?? Infinity)) encode(value, root, options)
     return value
   }
-  // Copy the bytes, because a small Buffer would retain its entire pool.
+  // Copy the bytes, because a small Buffer would keep Node's entire pooled allocation in memory.
   return new Uint8Array(encode(value, root, options))
 }
 

@@ -6,11 +6,15 @@ import { types } from 'node:util'
  */
 const SET_SIZE = 1 << 16
 const SHARDS = 251
-/** Number of properties, and characters per property, sampled for the shard hash. */
+/**
+ * When choosing an object's shard, hash at most this many properties and this many characters of
+ * each property.
+ */
 const SAMPLES = 4
 
 /**
- * An object set that is sharded to avoid long rehashing pauses. Its objects must not be mutated.
+ * A set of objects, sharded to avoid long rehashing pauses. The shard depends on an object's
+ * contents, so objects must not be mutated after they are added.
  */
 export class Seen {
   readonly #first = new Set<object>()
@@ -18,8 +22,8 @@ export class Seen {
   readonly #shards: Set<object>[][] = []
 
   /**
-   * Returns false if the object is already present. For a plain object, `keys` lists its
-   * properties.
+   * Adds an object to the set. Returns false if the object is already present. For a plain object,
+   * pass the property names in `keys`.
    */
   add(value: object, keys: readonly string[] | null): boolean {
     const first = this.#first

@@ -15,7 +15,8 @@ export const HEAD_BYTES = 9
 
 const FLOAT_64 = 0xfb
 /**
- * Arguments below 24 fit in the initial byte. Values 24 to 27 mean that 1, 2, 4 or 8 bytes follow.
+ * CBOR stores integers below 24 directly in an item's initial byte. The values 24 to 27 mean that
+ * the integer follows in 1, 2, 4 or 8 bytes.
  */
 const ONE_BYTE = 24
 const FIRST_CHUNK_BYTES = 512
@@ -64,8 +65,8 @@ export class Writer {
   }
 
   /**
-   * Fast path for short ASCII strings that avoids a native call. For other strings, writes nothing
-   * and returns false.
+   * Writes a short ASCII string without the overhead of a native call. For any other string, writes
+   * nothing and returns false.
    */
   trySimpleText(value: string): boolean {
     const { length } = value

@@ -8,7 +8,10 @@ export interface Alarm extends LogEvent {
     | 'diverged'
     | 'migration-failed'
     | 'upgrade-waiting'
-  /** Returns a copy of the discarded state. Available after a replica recovers from `diverged`. */
+  /**
+   * Returns a copy of the state that the replica discarded when it was repaired. Available on the
+   * `diverged` alarm after the repair.
+   */
   readonly readState?: () => unknown
 }
 

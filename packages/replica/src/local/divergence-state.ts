@@ -21,13 +21,19 @@ const CAUSES =
 export class DivergenceState {
   /** Why the state may have diverged, or null if no divergence is suspected. */
   finding: Finding | null = null
-  /** This replica's digest for the latest consistency check. */
+  /** The state digest that this replica computed for the latest consistency check. */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
-  /** Whether any consistency check has reached a result since startup. */
+  /** Whether any consistency check has completed since startup. */
   wasCompared = false
-  /** Members that have the authoritative state. Set once this replica is known to have diverged. */
+  /**
+   * Members from which this replica can fetch the correct state. Set once this replica is known to
+   * have diverged.
+   */
   sources: readonly NodeId[] = []
-  /** Completion time of log replay or the latest consistency check. */
+  /**
+   * The last time that this replica finished replaying the log or computed a state digest. Used to
+   * detect a stalled consistency check.
+   */
   progressAtMs: number
   /** Whether a snapshot is required because replay would not reproduce the current state. */
   isUnsaved = false
@@ -42,8 +48,8 @@ export class DivergenceState {
   }
 
   /**
-   * Why this replica's state may be wrong, if at all. Sent to other members together with the state
-   * digest.
+   * The reason that this replica's state may be wrong, or undefined if there is no known problem.
+   * The reason is sent to other members with the state digest.
    */
   get doubt(): DistrustReason | undefined {
     const doubt = this.finding?.doubt
@@ -62,14 +68,17 @@ export class DivergenceState {
     this.#progressed()
   }
 
-  /** Throws `DIVERGED` if the replica must stop. */
+  /**
+   * Compares this replica's state digest with the digests that voters reported. Throws `DIVERGED`
+   * if the replica must stop.
+   */
   compare(comparison: Comparison): void {
     if (this.own === null) return
     const { check, digest } = this.own
     const verdict = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
-    // If the agreed state cannot be encoded, it cannot be used for repair. Do not treat replicas
-    // with a different state as diverged.
+    // The state that the cluster chose cannot be encoded, so it cannot be sent to other replicas.
+    // No repair is possible, so do not mark this replica as diverged.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
     if (verdict === 'confirmed') return this.#confirm(comparison)
@@ -94,7 +103,7 @@ export class DivergenceState {
     this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
   }
 
-  /** Resets the check results after the state is replaced. */
+  /** Discards the consistency check results after the state is replaced. */
   replaced(): void {
     this.own = null
     this.sources = []
@@ -108,8 +117,8 @@ export class DivergenceState {
   }
 
   /**
-   * Creates the error that fails startup when log replay gives different results and no other
-   * member can supply the correct state.
+   * Creates the startup error for a replica that diverged during log replay and cannot fetch the
+   * correct state from another member.
    */
   refusal({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(

@@ -36,15 +36,18 @@ import { IncomingTransfer, splitChunks, toChunkEntries } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
 /**
- * Null means that the state may have diverged when the batch was applied, so the session must retry
- * the batch.
+ * The result of applying a log entry. Null means that this replica may have diverged, so the result
+ * is unreliable and the calls must be retried.
  */
 export type LocalResult = Result | null
 
 const CHUNK_BYTES = 256 << 10
 /** Yield to the event loop after applying this many bytes of log entries. */
 const SLICE_BYTES = 128 << 10
-/** Larger states are not checksummed, because the checksum may be computed on every tick. */
+/**
+ * Maximum state size for computing a checksum. The limit is low because the checksum may be
+ * recomputed on every Raft tick.
+ */
 const MAX_CHECKSUM_BYTES = 64 << 10
 /** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
@@ -61,13 +64,13 @@ export class LocalState implements StateMachine<LocalResult> {
   /** Serialises state access. All mutations and full-state reads must run through this queue. */
   readonly slicer: TimeSlicer
   readonly release: Release
-  /** Random id that identifies this process's registration entry. */
+  /** A random id that lets this process recognise its own registration entry in the log. */
   readonly process: number
-  /** The uptime at which the replicated clock last advanced. */
+  /** The value of the local uptime clock when the replicated clock last advanced. */
   tickedAtMs = 0
   /**
-   * Calls that produced a different result here than on the calling replica. Cleared once a
-   * consistency check is proposed.
+   * Calls whose results on this replica differ from the results that the caller received. Cleared
+   * once a consistency check is proposed.
    */
   mismatch: readonly Call[] | null = null
   /** Set during shutdown, after pending calls have drained. */
@@ -80,7 +83,7 @@ export class LocalState implements StateMachine<LocalResult> {
   /** Commands that have already triggered a large-result warning. */
   readonly #warnedCommands = new Set<string>()
   #receipts = new Receipts()
-  /** Verifies log replay at startup. Null once this process has registered. */
+  /** Verifies log replay at startup. Null once replay is complete. */
   #replay: ReplayVerifier | null
   #member: NodeId | null = null
   #snapshot: Encoded | null = null
@@ -124,8 +127,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Skips the snapshot if the state may have diverged. A snapshot of a wrong state would replace
-   * the log and could be sent to other members.
+   * Prepares a snapshot, unless the state may have diverged. A snapshot of an incorrect state would
+   * replace the log and could be sent to other members.
    */
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
@@ -134,7 +137,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * False while the state contains an unencodable value. The log grows until the value is removed.
+   * Returns false if the state contains a value that cannot be encoded. The log cannot be compacted
+   * until that value is removed.
    */
   canSnapshot(): boolean {
     return this.#snapshot !== null
@@ -170,10 +174,7 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /**
-   * Measures the state size if a measurement is still due. An earlier task in the queue may have
-   * just measured it.
-   */
+  /** Measures the state size, unless another task took a measurement after this task was queued. */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
@@ -203,8 +204,8 @@ export class LocalState implements StateMachine<LocalResult> {
       const entry = (
         isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
       ) as Entry
-      // Finish replay verification before applying the registration, which may add fields to the
-      // state.
+      // Finish verifying the replayed state first, because applying this process's registration
+      // entry may add fields to the state.
       if (entry.type === 'register' && entry.process === this.process)
         this.#replay?.reachedEnd(entry.member, this.interpreter.replicated, () =>
           this.#digestSmall(),
@@ -219,8 +220,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Yield to the event loop even after the last entry. Callers resume immediately afterwards,
-      // and often block the loop again by encoding another large argument.
+      // Yield to the event loop even after the last entry. Otherwise, callers would resume in the
+      // same iteration and could extend the stall by encoding their next large argument.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -246,7 +247,7 @@ export class LocalState implements StateMachine<LocalResult> {
     if (entry.type === 'receipt') this.#compareOutcomes(entry)
     const result = yield* interpreter.apply(entry, index)
     if (entry.type === 'tick' && result === true) this.tickedAtMs = this.uptime.now()
-    // A tick may also expire idempotency keys.
+    // A clock update can also change the state size, by expiring idempotency keys.
     if (interpreter.revision !== revision || entry.type === 'tick') this.size.changed(data.length)
     return result
   }
@@ -262,11 +263,13 @@ export class LocalState implements StateMachine<LocalResult> {
     const { replicated } = this.interpreter
     if (entry.type === 'register' && entry.process === this.process)
       yield* this.#endReplay(entry.member)
-    // Skip consistency checks during replay. They are either already resolved or will run again.
+    // Skip consistency checks during log replay. Each old check has either completed or will be run
+    // again.
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
       this.#receipts.retain(replicated.sessions)
-      // The source process exited, so the remaining chunks will never arrive.
+      // The process that was sending the snapshot exited, so the remaining chunks will never
+      // arrive.
       if (entry.member === this.incoming?.source) this.abandonTransfer()
     } else if (entry.type === 'check') yield* this.#check(index)
     else if (entry.type === 'report' || entry.type === 'ruling') {
@@ -286,12 +289,13 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.divergence.replayed(finding)
-    // Request a snapshot now. Otherwise, the log would contain calls made under both the old and
-    // the new code, and neither release could replay all of them.
+    // Request a snapshot now. Otherwise, the log would mix calls from the old and new application
+    // code, and neither version could replay the whole log.
     else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
     this.#replay = null
     this.#member = member
-    // Discard the checksums from replay, so they are not reported again as new mismatches.
+    // Discard the result checksums collected during log replay, so that the same mismatches are not
+    // reported twice.
     this.#receipts = new Receipts()
   }
 
@@ -312,8 +316,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Receives a state transfer. After the last chunk, restores the snapshot and reapplies subsequent
-   * entries.
+   * Receives a snapshot from another replica. After the last chunk, restores the snapshot and
+   * reapplies the log entries that follow the snapshot.
    */
   *#receive(entry: Entry, command: Command): Work<void> {
     const { incoming, interpreter } = this

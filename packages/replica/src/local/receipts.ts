@@ -14,8 +14,8 @@ interface Computed {
  */
 export class Receipts {
   /**
-   * Locally applied batches whose results have not yet been compared with the calling replica's
-   * results. Keyed by session and sequence number.
+   * Local command results that still need to be compared with the results that the caller received.
+   * Keyed by session id, then by batch sequence number.
    */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
@@ -38,7 +38,7 @@ export class Receipts {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // Drop batches that the caller stopped waiting for, because no checksum will be sent for them.
+    // Drop batches that the caller has abandoned, because their result checksums will never arrive.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)

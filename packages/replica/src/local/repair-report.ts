@@ -11,11 +11,17 @@ import type { StateSize } from './size.ts'
 
 /** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
 const FILE = '.diverged.cbor'
-/** Larger states are not diffed, because computing the diff blocks the event loop. */
+/**
+ * Maximum state size for computing a diff. Diffing a larger state would block the event loop for
+ * too long.
+ */
 const MAX_COMPARED_BYTES = 256 << 10
 
 interface Repair {
-  /** The diverged state. `encoded` is null if it could not be encoded. */
+  /**
+   * The state that was discarded because it diverged. `encoded` is null if the state could not be
+   * encoded.
+   */
   readonly discarded: { readonly state: object; readonly encoded: Encoded | null }
   readonly state: object
   readonly size: StateSize
@@ -41,8 +47,8 @@ function locate({ discarded, state, size }: Repair): string {
     const path = differenceOf([discarded.state, state], 'state')
     return path === null ? '' : `, which differed at ${path}`
   } catch {
-    // The repaired state cannot be compared, because a command has since stored an unencodable
-    // value. A separate alarm reports that value.
+    // Omit the diff, because a command stored an unencodable value after the repair. A separate
+    // alarm reports that value.
     return ''
   }
 }

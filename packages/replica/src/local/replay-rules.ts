@@ -3,15 +3,13 @@ import type { Call } from '../state/entries.ts'
 import { formatCalls } from './receipts.ts'
 
 export interface ReplayFacts {
-  /** A command that appears in the log but is not defined in this release. */
+  /** A command that appears in the log but that the current application code does not define. */
   readonly missing: string | null
   /** Calls that returned a different result during replay than when they first ran. */
   readonly differing: readonly Call[] | null
   /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
   readonly edited: Set<string>
-  /**
-   * Whether the log shows that a caller received a result from a command that has since changed.
-   */
+  /** Whether a caller received a result from any replayed command whose source code has changed. */
   readonly wasAcknowledged: boolean
   /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
@@ -29,8 +27,8 @@ export interface ReplayFacts {
   readonly wasThawed: boolean
   readonly isOtherEngine: boolean
   /**
-   * Whether the replayed code reads the system clock or produced different outcomes on a second
-   * replay.
+   * Whether the replayed commands appear nondeterministic: they read the system clock, or two
+   * replays gave different results.
    */
   readonly isNondeterministic: boolean
   /** Whether the final state matches the logged checksum, or null if no checksum was logged. */
@@ -41,7 +39,7 @@ export interface ReplayFacts {
 export interface Finding {
   readonly doubt: 'unverified' | 'contradicted'
   readonly why: string
-  /** Set if a logged command is not defined in this release. */
+  /** Set if the log contains a command that the current application code does not define. */
   readonly isMissing?: true
 }
 
@@ -55,7 +53,9 @@ const RULES: readonly ((facts: ReplayFacts) => Finding | null)[] = [
   givesOtherState,
 ]
 
-/** Returns null if the state can be trusted. */
+/**
+ * Returns the reason that the replayed state may have diverged, or null if no problem was found.
+ */
 export function classifyReplay(facts: ReplayFacts): Finding | null {
   for (const rule of RULES) {
     const finding = rule(facts)
@@ -71,8 +71,8 @@ function lacksCommand({ missing }: ReplayFacts): Finding | null {
 }
 
 /**
- * Handles result mismatches that a rollback could not fix. Startup is allowed, because the operator
- * would otherwise have no way to recover.
+ * Handles replayed results that differ from the original results even though the commands are
+ * unchanged. Rolling back the code would not help, so the replica is allowed to start.
  */
 function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
   const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
@@ -96,9 +96,10 @@ function runsEditedCode(facts: ReplayFacts): Finding | null {
   if (edited.size === 0 || matchesChecksum === true) return null
   const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
-  // After a clean shutdown, the log may contain calls that commit only after the restart. No caller
-  // has seen their results, so changed code can safely replay them. Acknowledged calls are already
-  // in the calling member's shutdown snapshot, unless that member crashed.
+  // Changed code may safely replay calls whose results no caller has seen. After a clean shutdown,
+  // the log can contain such calls, because they may commit only after the restart. Calls that did
+  // return a result are covered by the calling member's shutdown snapshot, unless that member
+  // crashed.
   const isLeftOver = wasClosed && !wasAcknowledged
   return {
     doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',
@@ -111,7 +112,10 @@ function followsDivergence({ wasTransferred }: ReplayFacts): Finding | null {
   return { doubt: 'unverified', why: 'replicas diverged before this restart' }
 }
 
-/** A digest mismatch alone never fails startup, because it has many harmless causes. */
+/**
+ * Handles a replayed state that does not match the logged checksum. The mismatch alone never
+ * prevents startup, because there are many harmless causes.
+ */
 function givesOtherState({ matchesChecksum }: ReplayFacts): Finding | null {
   if (matchesChecksum !== false) return null
   const why =

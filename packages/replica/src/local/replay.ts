@@ -14,7 +14,7 @@ import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.t
  */
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
-/** The facts collected while replay is in progress. */
+/** Information collected during log replay to detect divergence. */
 type Gathered = {
   -readonly [
     Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
@@ -29,7 +29,8 @@ interface Origin {
 
 /**
  * Verifies that replaying the log at startup reproduces the results that callers originally
- * received, since the code may have changed. Replay ends at this process's registration entry.
+ * received. The results can differ if the application code changed. Replay ends at the log entry
+ * that registers this process.
  */
 export class ReplayVerifier {
   readonly #versions: Versions
@@ -50,7 +51,7 @@ export class ReplayVerifier {
   readonly #commands: Command[] = []
   /** User functions that ran during replay. */
   readonly #functions = new Set<unknown>()
-  /** Running checksum of all outcomes. */
+  /** Running checksum of all replayed command results. */
   #sum = 0
   /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
@@ -113,19 +114,21 @@ export class ReplayVerifier {
     this.#facts.membersDisagreed ||= new Set(known).size > 1
   }
 
-  /** Records calls whose replayed outcomes differ from the originals. */
+  /** Records calls whose replayed results differ from their original results. */
   differed(calls: readonly Call[]): void {
     this.#facts.differing ??= calls
   }
 
   /**
-   * Must be called before applying this process's registration. Verifies only the last state
-   * checksum, so the state is encoded once.
+   * Verifies the state at the end of log replay. Only the last logged checksum is compared, to
+   * avoid encoding the state repeatedly. Call this method before applying the entry that registers
+   * this process.
    */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // A clean shutdown leaves a final snapshot or a shutdown log entry. Accept either, because an
-    // idle replica skips the snapshot and a replica without a quorum cannot commit the entry.
+    // Either a shutdown snapshot or a shutdown log entry proves that the shutdown was clean. Only
+    // one may exist: an idle replica skips the snapshot, and a replica without a quorum cannot
+    // commit the entry.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
@@ -147,8 +150,9 @@ export class ReplayVerifier {
   }
 
   /**
-   * Detects nondeterminism by replaying again. Also scans the source for clock reads, because a
-   * result based on today's date would match in both replays.
+   * Detects nondeterminism by replaying the log a second time. Also searches the source code for
+   * uses of the system clock, because a result based on today's date would be the same in both
+   * replays.
    */
   *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true

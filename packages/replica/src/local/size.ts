@@ -3,11 +3,20 @@ import type { Settings } from '../options.ts'
 import type { Alarms } from './alarms.ts'
 
 const MIB = 1 << 20
-/** Conservative estimate of encoding time, used to scale delays. */
+/**
+ * A conservative estimate of the time needed to encode the state. Used to lengthen timeouts and
+ * intervals for large states.
+ */
 const ENCODING_MS_PER_MIB = 100
-/** Minimum growth that triggers an early measurement, as a fraction of the size limit. */
+/**
+ * The state must grow by at least this fraction of `maxStateBytes` before its size is measured
+ * ahead of schedule.
+ */
 const LEAST_GROWTH = 1 / 32
-/** Measurement interval while below the limit, as a multiple of the encoding time. */
+/**
+ * Interval between size measurements, as a multiple of the time needed to encode the state. Applies
+ * when the state is below `maxStateBytes`.
+ */
 const PAUSE_FACTOR = 10
 
 /** Tracks the state size. Measuring requires a full encoding, so measurements are throttled. */
@@ -17,7 +26,7 @@ export class StateSize {
   readonly #settings: Settings
   readonly #alarms: Alarms
   #measuredAtMs: number
-  /** Total size of state-changing entries since the last measurement. */
+  /** Total size of the log entries that changed the state since the state was last measured. */
   #appliedBytes = 0
 
   constructor(settings: Settings, alarms: Alarms) {
@@ -35,8 +44,9 @@ export class StateSize {
   }
 
   /**
-   * Estimates growth from entry sizes. Also measures periodically, because a command can add more
-   * data than its argument contains.
+   * Whether the state size should be measured again. Growth is estimated from the size of applied
+   * log entries. A command can add more data than its entry contains, so the size is also measured
+   * periodically.
    */
   get isMeasurementDue(): boolean {
     if (this.#appliedBytes === 0) return false

@@ -7,7 +7,8 @@ export class TimeSlicer {
   /** Resolves when all queued tasks finish. Null when idle. */
   #idle: Promise<void> | null = null
   /**
-   * Runs user code in the replica's async context, because the results are shared by all callers.
+   * Runs one step of a task. Uses the replica's async context instead of a caller's context,
+   * because the task may serve several callers.
    */
   readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
 

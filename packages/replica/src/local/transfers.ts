@@ -2,13 +2,19 @@
 import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
 import type { Entry, SnapshotChunk } from '../state/entries.ts'
 
-/** Buffers snapshot chunks, and the subsequent entries to reapply after restoring the snapshot. */
+/**
+ * Buffers an incoming snapshot. Also buffers later log entries, which must be reapplied after the
+ * snapshot is restored.
+ */
 export class IncomingTransfer {
   readonly chunks: Uint8Array[] = []
   readonly later: Command[] = []
   readonly transfer: LogIndex
   readonly source: NodeId
-  /** The time the transfer started or last received a chunk. */
+  /**
+   * The time when the last snapshot chunk arrived, or the transfer's start time if no chunk has
+   * arrived.
+   */
   progressAtMs: number
 
   constructor({

@@ -11,9 +11,9 @@ import { resolveSettings } from '../options.ts'
 import { describeRelease } from '../state/release.ts'
 
 /**
- * Reads the state from a backup offline and migrates it to the version of `machine`. Rejects with a
- * RangeError if the backup is corrupt or is not a replica backup, and with `VERSION_MISSING` if the
- * machine does not support the backup's version.
+ * Reads the state from a backup without a running cluster, and migrates the state to the version of
+ * `machine`. Rejects with a RangeError if the backup is corrupt or is not a replica backup. Rejects
+ * with `VERSION_MISSING` if `machine` does not support the backup's version.
  *
  * @example
  * const { state, index } = await readBackup(counter, createReadStream('counter.backup'))

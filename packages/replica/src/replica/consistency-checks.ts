@@ -13,15 +13,18 @@ export class ConsistencyChecks {
     this.#checkedAtMs = this.#nowMs
   }
 
-  /** Timeout for one step of a check or transfer, including the time to encode the state. */
+  /**
+   * Timeout for one step of a consistency check or snapshot transfer, including the time to encode
+   * the state.
+   */
   get stepTimeoutMs(): number {
     const { settings, local } = this.#deps
     return PAUSE_TIMEOUTS * settings.electionMs + 2 * local.size.encodingMs
   }
 
   /**
-   * Whether a check is needed now. A new process is checked immediately, because its code may have
-   * changed.
+   * Whether this replica needs a consistency check now. A restarted replica is checked immediately,
+   * because the application code may have changed.
    */
   isUnchecked({ membership }: NodeStatus): boolean {
     const { divergence, interpreter } = this.#deps.local
@@ -48,8 +51,8 @@ export class ConsistencyChecks {
     // Processes that use log format 1 do not request a consistency check at startup, so the leader
     // starts a check for them.
     const hasNewSession = format === 1 && Math.max(...sessions.keys()) > comparison.index
-    // Do not start a new check while the leader still has to break a tie. Doing so would discard
-    // the current check.
+    // If replicas disagree, wait until the leader has chosen a state. Starting a new consistency
+    // check would discard the digests reported so far.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
     if (isUndecided || (!isDue && !hasNewSession)) return
@@ -63,7 +66,8 @@ export class ConsistencyChecks {
     const { local, settings, tasks } = this.#deps
     const { divergence, mismatch } = local
     const { voters } = status.membership
-    // During a transfer, checks started by other members do not count as progress.
+    // If this replica is receiving a snapshot, measure progress by the arrival of chunks.
+    // Consistency checks started by other members must not hide a stalled transfer.
     const isStalled =
       this.#nowMs - (local.incoming ?? divergence).progressAtMs >= 2 * this.stepTimeoutMs
     const isAwaited = divergence.finding !== null && isStalled
@@ -96,8 +100,9 @@ export class ConsistencyChecks {
   }
 
   /**
-   * Chooses the state that all replicas must adopt. Waits for more voters to report, unless a
-   * majority agrees and at least one replica in that majority is not suspected of divergence.
+   * Chooses the state that all replicas must adopt. Normally waits until all voters report their
+   * digests or a timeout expires. Decides early if a majority agrees and includes a replica with no
+   * sign of divergence.
    */
   #breakTie(): void {
     const { node, local, tasks } = this.#deps
@@ -121,7 +126,7 @@ export class ConsistencyChecks {
       tasks.start('transfer', 0, () => propose(this.#deps, { type: 'transfer', source }))
   }
 
-  /** Proposes one chunk at a time to avoid starving user commands. */
+  /** Proposes one snapshot chunk at a time, to avoid starving user commands. */
   #send(): void {
     const { outgoing } = this.#deps.local
     if (outgoing.length === 0) return

@@ -41,18 +41,20 @@ export class Maintenance {
 
   #tick({ appliedIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
-    // Do not fire timers while startup may still fail. Running the new `onTimer` would prevent a
-    // rollback.
+    // Do not fire timers if log replay diverged, because startup may still fail. Once the new
+    // `onTimer` code has run, the operator could no longer roll back to the old code.
     if (local.divergence.finding?.doubt === 'contradicted') return
     const { nextTickInMs, replicated } = local.interpreter
     const measuredAtMs = local.uptime.now()
-    // Do not round, because the error would accumulate and delay long timers.
+    // Do not round the elapsed time, because rounding errors would accumulate and delay long
+    // timers.
     const elapsedMs = measuredAtMs - local.tickedAtMs
     if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
     tasks.start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
       const { index } = await propose(this.#deps, { type: 'tick', ...tick, ...settings.stamp() })
-      // Measure the next tick from the proposal time, so that commit latency does not cause drift.
+      // Start the next interval from the time when this clock update was proposed, so that commit
+      // latency does not cause clock drift.
       if (index === local.interpreter.replicated.tickIndex) local.tickedAtMs = measuredAtMs
     })
   }
@@ -66,9 +68,9 @@ export class Maintenance {
   }
 
   /**
-   * Marks learners that have been stopped for `absenceMs` as `departed`, so that they no longer
-   * block upgrades. A replaced host can stay in the membership for a long time, whereas a
-   * restarting member returns before the timeout.
+   * Stops learners from blocking upgrades once they have been shut down for `absenceMs`. The
+   * timeout distinguishes a restarting member from a decommissioned host that is still listed as a
+   * member.
    */
   #noteDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
@@ -86,7 +88,10 @@ export class Maintenance {
         )
   }
 
-  /** Takes a snapshot after divergence or when idle, so that crash recovery needs no replay. */
+  /**
+   * Takes a snapshot after divergence is detected or when the replica is idle, so that crash
+   * recovery does not need to replay the log.
+   */
   #snapshot({ snapshotIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
     const { environment, electionMs, node } = settings
@@ -102,7 +107,10 @@ export class Maintenance {
       tasks.start('rest', electionMs + IDLE_SNAPSHOT_FACTOR * local.size.encodingMs, save)
   }
 
-  /** Compacts all pre-upgrade entries, because a release without `previous` cannot replay them. */
+  /**
+   * Compacts the log entries written before the last upgrade. A later application release may drop
+   * the previous state machine version, and would then be unable to replay those entries.
+   */
   #compact({ firstIndex }: NodeStatus): void {
     const { node, local, settings, tasks } = this.#deps
     if (firstIndex > local.interpreter.replicated.upgradeIndex) return

@@ -7,7 +7,7 @@ interface Read {
   readonly deadlineMs: number
   readonly resolve: () => void
   readonly reject: (reason: unknown) => void
-  /** Whether an attempt is in flight. */
+  /** Whether a Raft read request is in flight for this read. */
   isRequested: boolean
   lastError: RaftError | null
 }

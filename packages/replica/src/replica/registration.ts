@@ -7,8 +7,9 @@ import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
 /**
- * Maximum number of `initial` field paths remembered across releases. This is twice the limit for a
- * single release. The oldest paths are evicted first.
+ * Maximum number of field paths in the record of which fields `initial()` has added to the state.
+ * The limit is twice the number allowed in one application release. The oldest paths are evicted
+ * first.
  */
 const MAX_GIVEN_FIELDS = 2_000
 
@@ -27,8 +28,8 @@ export function createRegistration(deps: ReplicaDeps, versions: Versions): Regis
 }
 
 /**
- * Warns if command source code differs between members. This is not an error, because refactored
- * code may behave identically.
+ * Warns if a command's source code differs between members. A difference is not an error, because
+ * refactored code may behave identically.
  */
 export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
   const { sessions, version } = local.interpreter.replicated
@@ -44,9 +45,9 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
 }
 
 /**
- * Lists the fields of `initial` that were never added to the state. Fields that a command deleted
- * are therefore not restored. The list is stored in the log, so that replicas running different
- * releases add the same fields.
+ * Lists the new fields in `initial()` that must be added to the existing state. A field is added
+ * only once, so a field that a command deleted stays deleted. The list is written to the log, so
+ * that all replicas add the same fields regardless of the code they run.
  */
 function offerFields(
   { local }: ReplicaDeps,
@@ -54,7 +55,7 @@ function offerFields(
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // If a migration is pending, it is responsible for initialising the new fields.
+  // Add no fields if a migration is pending, because the migration must initialise the new fields.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

@@ -3,7 +3,7 @@ import type { LogIndex, NodeId, Peer, ReadOptions, Role, Waiting } from '@coracl
 import type { Calls } from '../calls.ts'
 import type { Alarm } from '../local/alarms.ts'
 
-/** Extracts the state type from a machine type. Other types are returned unchanged. */
+/** Extracts the state type from a state machine definition. Other types are returned unchanged. */
 export type StateIn<Subject> = Subject extends {
   readonly initial: () => infer State
   readonly commands: unknown
@@ -14,7 +14,7 @@ export type StateIn<Subject> = Subject extends {
     : State
   : Subject
 
-/** Extracts the commands type from a machine type. */
+/** Extracts the type of `commands` from a state machine definition. */
 export type CommandsIn<Subject> = Subject extends { readonly commands: infer Own } ? Own : unknown
 
 /**
@@ -23,14 +23,14 @@ export type CommandsIn<Subject> = Subject extends { readonly commands: infer Own
  */
 export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'node'> {
   /**
-   * The machine's commands. A call resolves with a copy of the result once the command is committed
-   * and applied locally. The command is applied exactly once if the call resolves, and at most once
-   * otherwise. Concurrent calls may be applied in any order.
+   * The state machine's commands. A call resolves with a copy of the result once the command is
+   * committed and applied locally. The command is applied exactly once if the call resolves, and at
+   * most once otherwise. Concurrent calls may be applied in any order.
    *
-   * Operational failures reject with a {@link ReplicaError}. An unencodable, oversized or invalid
-   * argument rejects with a TypeError or RangeError, and the command is not applied. A TypeError
-   * with code `INVALID_RESULT` means the command was applied but its result is unencodable or too
-   * large.
+   * Operational failures reject with a {@link ReplicaError}. If the argument is unencodable,
+   * oversized or invalid, the call rejects with a TypeError or RangeError and the command is not
+   * applied. A TypeError with code `INVALID_RESULT` means that the command was applied but its
+   * result is unencodable or too large.
    */
   readonly commands: Calls<Own>
 
@@ -42,8 +42,8 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
   read<Value>(selector: (state: StateIn<State>) => Value, options?: ReadOptions): Promise<Value>
 
   /**
-   * Yields a copy of the selector's result immediately, and again whenever it changes on this
-   * replica. A slow consumer skips to the latest value. Finishes when the replica closes, and
+   * Yields a copy of the selector's result immediately, and again whenever the result changes on
+   * this replica. A slow consumer skips to the latest value. Finishes when the replica closes, and
    * throws if the replica fails.
    */
   watch<Value>(selector: (state: StateIn<State>) => Value, options?: Waiting): AsyncIterable<Value>
@@ -69,7 +69,7 @@ export interface ReplicaStatus {
   /** The leader's id, or null if unknown. */
   readonly leader: NodeId | null
   readonly members: readonly MemberStatus[]
-  /** The active machine version. */
+  /** The active state machine version. */
   readonly version: number
   /** The last measured size of the encoded state, including timers and idempotency keys. */
   readonly stateBytes: number
@@ -78,20 +78,21 @@ export interface ReplicaStatus {
 
 export interface LocalStatus extends ReplicaStatus {
   /**
-   * Index of the last entry applied on this replica. For read-your-writes on any replica without
-   * contacting the leader, read with `consistency: { atLeast: appliedIndex }`.
+   * Index of the last log entry applied on this replica. Pass
+   * `consistency: { atLeast: appliedIndex }` to a read on any replica to get read-your-writes
+   * consistency without contacting the leader.
    */
   readonly appliedIndex: LogIndex
 }
 
 export interface MemberStatus extends Peer {
   readonly isVoter: boolean
-  /** The newest machine version that the member supports, or null if it has not started yet. */
-  readonly version: number | null
   /**
-   * Replication lag in log entries. Only the leader reports `lag` and `silentMs` (the time since
-   * the member last responded).
+   * The newest state machine version that the member supports, or null if the member has not
+   * started yet.
    */
+  readonly version: number | null
+  /** Replication lag in log entries. Reported only by the leader. */
   readonly lag?: number
   readonly silentMs?: number
 }

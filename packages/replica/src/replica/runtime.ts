@@ -26,7 +26,7 @@ import { Upgrades } from './upgrades.ts'
 /** Shutdown timeout for draining calls and reads, in election timeouts. */
 const DRAIN_TIMEOUTS = 5
 
-/** A watch's selector result and the state revision it was computed from. */
+/** The result of a watched selector, with the state revision at which the selector ran. */
 interface Seen {
   readonly revision: number
   readonly selection: Packed
@@ -115,8 +115,8 @@ export class Runtime {
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
       if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
-      // Check that all members define the command. Log format 2 defers this check until the entry
-      // is applied.
+      // In log format 1, check before proposing that all members define the command. In log format
+      // 2, the check runs when the entry is applied.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
       if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
     }
@@ -151,7 +151,7 @@ export class Runtime {
         await local.changes.next(signal)
         continue
       }
-      // Do not throttle the initial value.
+      // Deliver a watch's first value immediately, even if the current time slice is used up.
       const pause = last === null ? null : this.#selections.pause
       if (pause !== null) {
         await pause
@@ -205,7 +205,8 @@ export class Runtime {
   }
 
   /**
-   * Shuts down with a final snapshot, so that a new release can start without replaying the log.
+   * Takes a snapshot and shuts down, so that updated application code can start without replaying
+   * the log.
    */
   async close(): Promise<void> {
     // Check for a leader before shutdown starts. If this replica is the leader, stepping down
@@ -215,13 +216,14 @@ export class Runtime {
       try {
         if (!this.#isOpen || this.#isStopped) return
         if (hasLeader) await this.#announceClose()
-        // Do not let a full disk block shutdown. The changes are already in the log.
+        // Stop waiting for the snapshot if the disk is full. No data is lost, because the changes
+        // are already in the log.
         await Promise.race([this.#saveChanges(), this.#awaitShortage()])
       } finally {
         await this.#member.close()
       }
     })
-    // Retire concurrently, so that the replica is not promoted to voter while shutting down.
+    // Mark the member as shutting down now, so that it is not promoted to voter during the drain.
     await Promise.all([closed, this.#member.retire?.()])
   }
 
@@ -244,8 +246,8 @@ export class Runtime {
   }
 
   /**
-   * Runs the selector on the state, migrated to the newest version if necessary. No entry is
-   * applied between the migration and the selector.
+   * Runs the selector on the state, after migrating a copy to the newest version if necessary. No
+   * log entry can be applied between these two steps.
    */
   async #withView<Value>(select: () => Value): Promise<Value> {
     const { slicer, interpreter } = this.#local
@@ -257,7 +259,10 @@ export class Runtime {
     return await slicer.run(work())
   }
 
-  /** Records a clean shutdown in the log. Without a quorum, the shutdown is treated as a crash. */
+  /**
+   * Records a clean shutdown in the log. The entry cannot be committed without a quorum, in which
+   * case the shutdown is treated as a crash.
+   */
   async #announceClose(): Promise<void> {
     const { environment, electionMs } = this.#settings
     const { membership } = this.#member.node.status()
@@ -294,12 +299,14 @@ export class Runtime {
     local.isClosing = true
     const { changeIndex } = local.interpreter.replicated
     if (changeIndex <= this.#member.node.status().snapshotIndex) return
-    // Encode again, because a command may have repaired the state since the last attempt.
+    // Try to encode the state again, because a command may have removed the unencodable value since
+    // the last attempt.
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slicer.run(local.measure())) === null
-    // If no snapshot is possible, write checksums of the command results to the log. A release that
-    // fixes the bug needs them to verify its replay.
+    // If the state cannot be encoded, write checksums of the command results to the log instead of
+    // taking a snapshot. After a restart with fixed code, the checksums are used to verify log
+    // replay.
     const saving = isInvalid
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
       : saveState(this.#deps)

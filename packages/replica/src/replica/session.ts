@@ -18,7 +18,7 @@ interface Caller {
   readonly reject: (reason: unknown) => void
 }
 
-/** A batch that is awaiting its outcome. */
+/** A batch of calls that is waiting for its results. */
 interface Pending {
   readonly sequence: number
   /** The number of calls in all earlier batches. */
@@ -28,7 +28,10 @@ interface Pending {
   readonly deadlineMs: number
   /** Number of in-flight proposals for this batch. */
   proposals: number
-  /** Whether the batch was forwarded or appended to the log, and so may be applied. */
+  /**
+   * Whether the batch was forwarded to the leader or appended to the log. If so, the batch may be
+   * applied.
+   */
   wasSent: boolean
   lastError: RaftError | null
 }
@@ -38,8 +41,8 @@ const MAX_BATCH_BYTES = 64 << 10
 const MAX_RECEIPTS = 4_096
 
 /**
- * The client side of a session (Raft thesis, section 6.3). Batches calls, assigns sequence numbers
- * and retries.
+ * The client side of a session (Raft thesis, section 6.3). Groups calls into batches, assigns
+ * sequence numbers and resends lost batches.
  */
 export class Session {
   readonly id: LogIndex
@@ -55,7 +58,10 @@ export class Session {
   #term: Term
   /** Checksums of command results that have not yet been written to the log. */
   #receipts: number[] = []
-  /** Flushes in the session's async context, because a batch is shared by several callers. */
+  /**
+   * Sends the current batch. Runs in the session's async context, because the batch contains calls
+   * from several callers.
+   */
   readonly #flush = bindContext(() => this.#sendOpen())
 
   constructor(id: LogIndex, deps: ReplicaDeps) {
@@ -115,8 +121,8 @@ export class Session {
   }
 
   /**
-   * Throws if too many calls are in flight. Every call since the oldest pending call counts,
-   * because replicas must still cache all of their results.
+   * Throws if too many calls are in flight. A completed call counts until all earlier calls have
+   * completed, because replicas must cache its result until then.
    */
   #checkCapacity(): void {
     const { maxPendingCalls, node } = this.#deps.settings
@@ -180,7 +186,8 @@ export class Session {
   #answer(batch: Pending, outcomes: LocalResult): void {
     batch.proposals -= 1
     if (outcomes === null) return
-    // Do not retry in a new session, which could not deduplicate the batch.
+    // Do not retry the batch in a new session. Deduplication is per session, so the batch could be
+    // applied twice.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
     if (this.#deps.local.interpreter.replicated.format === 2)
@@ -206,7 +213,7 @@ export class Session {
     if (this.#settle(batch)) for (const { reject } of batch.callers) reject(error)
   }
 
-  /** Returns false if the batch was already settled. */
+  /** Removes a batch from the pending set. Returns false if the batch was already removed. */
   #settle({ sequence, entry }: Pending): boolean {
     if (!this.#pending.delete(sequence)) return false
     this.#pendingBytes -= entry.length

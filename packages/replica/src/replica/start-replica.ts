@@ -10,15 +10,16 @@ import { Runtime } from './runtime.ts'
 
 /**
  * Starts a replica, which bootstraps, joins or rejoins a cluster. Resolves once the replica has
- * caught up. If it is the last member to deploy a new version, it also completes the upgrade first.
- * Waits for its peers until `signal` aborts, and logs which peers are missing.
+ * caught up. If this replica is the last member to receive a new state machine version, startup
+ * also waits for the upgrade. If peers are missing, the replica logs their names and waits until
+ * `signal` aborts.
  *
- * Rejects with `VERSION_MISSING` or `DIVERGED` if the machine is incompatible with the log or its
- * migration fails. Other errors are the same as for `startMember`.
+ * Rejects with `VERSION_MISSING` or `DIVERGED` if the state machine is incompatible with the log or
+ * a migration fails. Other errors are the same as for `startMember`.
  *
  * @example
- * await using replica = await startReplica(counter, { address, founders, secret, location: './data'
- * })
+ * const options = { address, founders, secret, location: './data' }
+ * await using replica = await startReplica(counter, options)
  * await replica.commands.add(1)
  * await replica.read((state) => state.count)
  */

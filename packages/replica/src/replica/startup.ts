@@ -14,7 +14,8 @@ interface Running extends ReplicaDeps {
   readonly checks: ConsistencyChecks
   readonly upgrades: Upgrades
   /**
-   * Resolves on the next tick or state change. Rejects if startup is aborted or the replica stops.
+   * Resolves on the next Raft tick or state change. Rejects if startup is aborted or the replica
+   * stops.
    */
   readonly next: (what: 'tick' | 'change') => Promise<void>
 }
@@ -50,7 +51,7 @@ export class Startup {
     const { local, upgrades } = this.#deps
     const { version } = local.interpreter.replicated
     const { finding } = local.divergence
-    // Format 1 does not support repairing a diverged replica.
+    // Log format 1 does not support repairing a diverged replica.
     if (finding !== null && local.interpreter.replicated.format === 1)
       throw local.divergence.refusal(finding)
     await this.#retry(() => upgrades.reformat())

@@ -16,8 +16,8 @@ export interface ReplicaDeps {
 export const PAUSE_TIMEOUTS = 5
 
 /**
- * Runs background tasks. Each tick decides from the current state which tasks are needed, so a task
- * is retried automatically after a failure or leader change.
+ * Runs background tasks. The conditions for starting each task are re-evaluated on every Raft tick,
+ * so tasks are retried automatically after a failure or leader change.
  */
 export class Tasks {
   readonly #settings: Settings

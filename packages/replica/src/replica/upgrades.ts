@@ -7,8 +7,8 @@ import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 type Blocker = readonly [what: string, members: readonly Peer[]]
 
 /**
- * Upgrades the log format and the machine version. An upgrade requires support from all members,
- * because an outdated member could not apply the log.
+ * Upgrades the log format and the state machine version. An upgrade requires support from all
+ * members, because an outdated member could not apply the new log entries.
  */
 export class Upgrades {
   readonly #deps: ReplicaDeps
@@ -43,7 +43,7 @@ export class Upgrades {
     return blocked.length === 0 ? [] : [formatWarning(blocked)]
   }
 
-  /** Switches to format 2 if every member supports it. */
+  /** Switches to log format 2 if every member supports that format. */
   async reformat(): Promise<void> {
     const entry = this.#findReformat(this.#deps.node.status())
     if (entry !== null) await propose(this.#deps, entry)
@@ -80,8 +80,8 @@ export class Upgrades {
   }
 
   /**
-   * Resends this process's release metadata whenever a member registers. That member may have
-   * restored a format 1 snapshot, which lacks the metadata.
+   * Resends the description of this process's code whenever another member starts. That member may
+   * have restored a snapshot in log format 1, which does not store the description.
    */
   #announce(): void {
     const { node, local, tasks } = this.#deps
@@ -97,8 +97,9 @@ export class Upgrades {
   #isUpgradeDue(status: NodeStatus): boolean {
     const { node, local } = this.#deps
     if (this.#listBehind(status).length > 0) return false
-    // A leader that is removing itself (§6) is excluded from the check above, and may not support
-    // the new version.
+    // Do not upgrade if this leader is being removed from the cluster (Raft paper, §6). The check
+    // above covers only the remaining members, so the leader itself may not support the new
+    // version.
     if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
     return local.isTrusted && local.interpreter.canUpgrade
   }
@@ -121,8 +122,8 @@ export class Upgrades {
   }
 
   /**
-   * Lists pending upgrades and the members that block them. Ignores commands that this release does
-   * not define, because they may have been removed deliberately.
+   * Lists pending upgrades and the members that block each upgrade. Ignores commands that the local
+   * code does not define, because those commands may have been removed deliberately.
    */
   #listBlockers(status: NodeStatus): readonly Blocker[] {
     const { interpreter, release } = this.#deps.local
@@ -144,7 +145,10 @@ export class Upgrades {
     return blockers.filter(([, members]) => members.length > 0)
   }
 
-  /** Raises the alarm only after a delay, because mixed versions are normal during a rollout. */
+  /**
+   * Raises an alarm if an upgrade is blocked. The alarm is delayed, because mixed versions are
+   * normal during a rollout.
+   */
   #alarmIfWaiting(status: NodeStatus): void {
     const { local, settings } = this.#deps
     const blockers = this.#listBlockers(status)

@@ -33,8 +33,8 @@ export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * False if the proxies may have changed the selector's result. This happens if the selector makes
-   * a mutation that cannot be emulated, or inspects the type of a proxied collection.
+   * False if the selector's result must be discarded because the proxies may have affected it.
+   * Proxies cannot emulate every mutation, and a proxied collection fails some type checks.
    */
   isUsable = true
   readonly #views = new Map<object, object>()
@@ -70,8 +70,9 @@ export class WriteGuard {
   }
 
   /**
-   * Subtracts the number of nested values from the budget. Returns a negative number if a nested
-   * object already has a proxy, because the selector must not see both an object and its proxy.
+   * Counts the values nested in `value` and returns `budget` minus that count. A negative result
+   * means that the value needs a proxy. The result is also negative if a nested object already has
+   * a proxy, because exposing the raw object too would break identity comparisons.
    */
   #deduct(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
@@ -105,7 +106,8 @@ export class WriteGuard {
       setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#refuse(`freezes ${path()}`),
     }
-    // Enumerating a collection's keys means the selector mistook the proxy for a plain object.
+    // If the selector enumerates the properties of a Map or Set, assume that a type check
+    // misidentified the proxy as a plain object.
     if (hasEntries)
       traps.ownKeys = () => {
         this.isUsable = false
@@ -115,8 +117,8 @@ export class WriteGuard {
   }
 
   /**
-   * Intercepts a mutating method. `sort` and `reverse` run on a copy of the array, unless the
-   * selector may already have received objects without a proxy.
+   * Intercepts a mutating method. `sort` and `reverse` are emulated on a copy of the array,
+   * provided that every object returned to the selector so far was protected by a proxy.
    */
   #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {
@@ -142,7 +144,7 @@ export class WriteGuard {
     return (isObject(value) && this.#originals.get(value)) || value
   }
 
-  /** Wraps Map and Set methods, which reject a proxy as their receiver. */
+  /** Wraps Map and Set methods, because the native methods throw if `this` is a proxy. */
   #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))

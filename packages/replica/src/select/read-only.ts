@@ -15,12 +15,16 @@ export interface Selected {
 }
 
 /**
- * How a selector accesses the state. If a proxy is too slow or incompatible, read-only selectors
- * get the raw state and mutating selectors get a copy.
+ * How a selector accesses the state. The default is a read-only proxy (`view`). If the proxy is too
+ * slow or breaks the selector, a read-only selector gets the raw state (`state`) and a mutating
+ * selector gets a copy (`copy`).
  */
 type Access = 'view' | 'state' | 'copy'
 
-/** Cache size limit. Only programs that generate selectors dynamically should reach it. */
+/**
+ * Maximum number of selectors whose access mode is cached. Only programs that generate selectors
+ * dynamically should reach this limit.
+ */
 const MAX_KNOWN = 1_000
 /**
  * Matches the errors thrown when built-ins such as `structuredClone` or `Map.prototype.get.call`
@@ -33,9 +37,9 @@ const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 export class ReadOnly {
   readonly #log: Log
   /**
-   * The access mode of each selector that needs special handling. An entry of `view` means that the
-   * selector has tried to mutate the state. Keyed by source code, because most selectors are new
-   * closures on each call.
+   * Caches the access mode of selectors that need special handling. The default mode, `view`, is
+   * stored only for selectors that tried to mutate the state. The cache key is the selector's
+   * source code, because most callers create a new closure for each read.
    */
   readonly #known = new Map<string, Access>()
 

@@ -15,7 +15,10 @@ export class Selections {
   readonly #environment: Environment
   readonly #readOnly: ReadOnly
   #revision = -1
-  /** Keyed by the selected object, because many different closures often select the same object. */
+  /**
+   * Caches encoded results. The key is the object that the selector returned, because different
+   * selectors often return the same object.
+   */
   #byObject = new WeakMap<object, Packed>()
   #slice: { readonly endMs: number; readonly over: Promise<void> } | null = null
 
@@ -29,8 +32,8 @@ export class Selections {
   }
 
   /**
-   * A promise to await once the current time slice is used up, or null if time remains. Resolves on
-   * the next event-loop iteration.
+   * Returns null if the current time slice has time left. Otherwise, returns a promise that
+   * resolves on the next event-loop iteration.
    */
   get pause(): Promise<void> | null {
     const nowMs = this.#environment.now()
@@ -46,7 +49,10 @@ export class Selections {
     return nowMs < this.#slice.endMs ? null : this.#slice.over
   }
 
-  /** Always runs the selector, because its result may depend on the caller's async context. */
+  /**
+   * Runs the selector and encodes the result. The selector runs even if the state is unchanged,
+   * because the result may depend on the caller's async context.
+   */
   select(selector: Selector): Packed {
     this.#dropOutdated()
     const state = finish(this.#interpreter.view())

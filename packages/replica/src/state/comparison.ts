@@ -2,11 +2,12 @@
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 
 /**
- * Reasons to distrust a state, in increasing order of severity.
+ * Reasons that a replica's state may be wrong, in increasing order of severity.
  *
- * - `unverified`: replay may have diverged, or the state failed a consistency check.
- * - `invalid`: the state cannot be encoded, so it cannot be transferred.
- * - `contradicted`: replay changed acknowledged outcomes. The state is never authoritative.
+ * - `unverified`: log replay may have diverged, or the state failed a consistency check.
+ * - `invalid`: the state cannot be encoded, so it cannot be sent to other replicas.
+ * - `contradicted`: log replay did not reproduce results that callers already received. Other
+ *   replicas never adopt such a state.
  */
 export type DistrustReason = 'unverified' | 'invalid' | 'contradicted'
 
@@ -14,7 +15,7 @@ export type DistrustReason = 'unverified' | 'invalid' | 'contradicted'
 export const INVALID = 'invalid'
 
 export interface Comparison {
-  /** Log index of the check entry, or 0 if no check has run. */
+  /** Log index of the entry that started the consistency check, or 0 if no check has run. */
   readonly index: LogIndex
   readonly voters: readonly NodeId[]
   /** The digests that voters have reported. */
@@ -42,16 +43,17 @@ export function checkResultFor(own: string, comparison: Comparison): CheckResult
 }
 
 /**
- * Returns the digest of the state that all replicas must adopt, or undefined if the check has no
- * result yet. The result never changes.
+ * Returns the digest of the state that all replicas must adopt, or undefined if the consistency
+ * check is still undecided. A decision is final.
  */
 export function findAgreed(comparison: Comparison): string | undefined {
   return comparison.ruling ?? findMajority(listDigests(comparison, undefined), comparison)
 }
 
 /**
- * Chooses among the states that are least likely to have diverged. Prefers the majority's digest,
- * then the leader's digest.
+ * Chooses the state digest that all replicas must adopt. Only the replicas that are least likely to
+ * have diverged are considered. Among those replicas, the majority's digest is preferred, then the
+ * leader's digest.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison

@@ -1,13 +1,14 @@
 /**
- * Named deadlines on the replicated clock. The clock advances only when a tick entry is applied, so
- * a new delay starts counting at the next tick. Deadlines can therefore fire late, but never early.
+ * Named deadlines on the replicated clock. The clock advances only when a clock update (`tick`) is
+ * applied from the log, and a new countdown starts at the next update. Deadlines can therefore fire
+ * late, but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
 export interface Deadlines {
-  /** Delays that have not started yet, in log order. */
+  /** Deadlines whose countdown has not started yet, in log order. */
   readonly pending: Map<string, { readonly index: LogIndex; readonly delayMs: number }>
-  /** Expiry times of the delays that have started. */
+  /** Expiry times of the deadlines whose countdown has started. */
   readonly running: Map<string, number>
   /** Lower bound on the next expiry time. */
   earliestMs: number
@@ -42,14 +43,14 @@ export function hasDeadline({ pending, running }: Deadlines, name: string): bool
   return pending.has(name) || running.has(name)
 }
 
-/** The time at which the next tick is needed. */
+/** Returns the time at which the replicated clock must next be updated. */
 export function nextTickMs({ pending, earliestMs }: Deadlines): number {
   return pending.size > 0 ? 0 : earliestMs
 }
 
 /**
- * Starts the countdown for deadlines that were set up to log index `seen`. Then fires the expired
- * deadlines, earliest first.
+ * Starts the countdown for deadlines created at or before the log index `seen`. Then fires the
+ * expired deadlines, earliest first.
  */
 export function advance(
   deadlines: Deadlines,
@@ -66,13 +67,14 @@ export function advance(
     if (atMs <= clockMs) due.push([name, atMs])
     else deadlines.earliestMs = Math.min(deadlines.earliestMs, atMs)
   })
-  // A handler may cancel or reset a later deadline.
+  // Check that each deadline still exists, because an earlier handler may have cancelled or reset
+  // the deadline.
   for (const [name] of due.sort(([, a], [, b]) => a - b)) if (running.delete(name)) expire(name)
 }
 
 /**
- * Like `advance`, but expires deadlines in FIFO order and stops at the first that is not due.
- * Efficient for many equal delays.
+ * Like `advance`, but scans deadlines in FIFO order and stops at the first unexpired deadline. This
+ * is faster when many deadlines have the same delay.
  */
 export function advanceInOrder(
   deadlines: Deadlines,

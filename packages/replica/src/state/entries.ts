@@ -2,8 +2,8 @@
  * Raft log entry types. These objects are encoded directly, so their fields are part of the log
  * format.
  *
- * Format 1 members ignore unknown fields but stop on unknown entry types, so format 2 types must
- * not be written before the {@link Reformat} entry.
+ * Members that support only log format 1 ignore unknown fields, but stop on an unknown entry type.
+ * Entry types added in format 2 must therefore not be written before the {@link Reformat} entry.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import type { Packed } from '../codec/packed.ts'
@@ -25,28 +25,32 @@ export interface Stamp {
 export interface Register extends KeyLimits {
   readonly type: 'register'
   readonly member: NodeId
-  /** The id of the session to close, or 0. */
+  /** The id of the member's previous session, or 0 if the member has no session. */
   readonly replaces: LogIndex
-  /** The newest machine version that the process supports. */
+  /** The newest state machine version that the process supports. */
   readonly version: number
   /**
-   * Random id that lets the process recognise its own registration, which marks the end of replay.
+   * A random id that lets the process recognise its own registration entry. Log replay ends at that
+   * entry.
    */
   readonly process?: number
   readonly release?: Release
   readonly additions?: readonly Addition[]
 }
 
-/** Describes the code that a process runs. Format 1 processes do not send it. */
+/**
+ * Describes the application code that a process runs. Processes that support only log format 1 do
+ * not send this description.
+ */
 export interface Release {
-  /** Source digests by machine version. */
+  /** Source code digests, keyed by state machine version. */
   readonly code: Map<number, Code>
-  /** The paths of the fields that `initial` returns in the newest version. */
+  /** The paths of the fields in the initial state of the newest state machine version. */
   readonly fields: readonly string[]
   /**
-   * Paths of the `initial` fields in this release and earlier releases. Each process copies the
-   * list, so that a rollback does not lose it. Absent if the process has a pending migration or
-   * runs 0.3.0.
+   * The paths of all fields that `initial()` has returned in this or earlier application releases.
+   * Each new process carries the list forward, so the list survives a rollback. Absent if the
+   * process has a pending migration or uses library version 0.3.0.
    */
   readonly givenFields?: readonly string[]
   /** The JavaScript engine version, which can affect rounding in `**` and `Math` functions. */
@@ -63,20 +67,22 @@ export interface Code {
   readonly onTimer: string
 }
 
-/** A field added to `initial`: its JSON-encoded path and its value. */
+/** A new field in the initial state, as a JSON-encoded path and a value. */
 export type Addition = readonly [path: string, value: Packed]
 
 export interface NoOp {
   readonly type: 'no-op'
   /**
-   * Resends a session's release metadata, which members on log format 1 omit from their snapshots.
+   * Resends the description of a member's code, because snapshots in log format 1 do not store the
+   * description.
    */
   readonly announces?: readonly [session: LogIndex, release: Release]
 }
 
 /**
- * Switches to log format 2. Ignored if the sessions have changed since the entry was proposed.
- * Includes each session's release metadata, which may be missing from format 1 snapshots.
+ * A log entry that switches the cluster to log format 2. The entry includes a description of each
+ * member's code, because format 1 snapshots may lack those descriptions. The entry is ignored if
+ * the set of sessions changed after it was proposed.
  */
 export interface Reformat {
   readonly type: 'reformat'
@@ -99,11 +105,11 @@ interface Unregister {
 }
 
 /**
- * Marks a session as inactive.
+ * Marks a member's session as inactive.
  *
- * - `closed`: written by the process itself during a clean shutdown.
- * - `departed`: written by the leader once the closed member has been a learner for some time. The
- *   member then no longer blocks new commands or versions.
+ * - `closed`: the member shut down cleanly. The member writes this entry itself.
+ * - `departed`: the member has been a stopped learner for `absenceMs`, and no longer blocks new
+ *   commands or versions. The leader writes this entry.
  */
 export interface Absence {
   readonly type: 'absence'
@@ -111,7 +117,7 @@ export interface Absence {
   readonly absence: 'closed' | 'departed'
 }
 
-/** A batch of calls. Retries propose identical bytes. */
+/** A batch of calls. A retry proposes exactly the same entry again. */
 export interface Batch extends Stamp {
   readonly type: 'batch'
   readonly session: LogIndex
@@ -123,8 +129,8 @@ export interface Batch extends Stamp {
 }
 
 /**
- * Checksums of the outcomes returned to callers, as a flat list of (sequence number, checksum)
- * pairs.
+ * Checksums of the command results returned to callers, as a flat list of (sequence number,
+ * checksum) pairs.
  */
 type Receipts = readonly number[]
 
@@ -139,7 +145,7 @@ export interface Receipt {
   readonly seal?: StateChecksum
 }
 
-/** The state digest as of `changeIndex`, used to verify log replay. */
+/** The digest of the state at log index `changeIndex`, used to verify log replay. */
 export interface StateChecksum {
   readonly changeIndex: LogIndex
   readonly digest: string
@@ -150,14 +156,14 @@ export type Call = readonly [command: string, argument: Packed, idempotencyKey?:
 /** Advances the replicated clock. */
 export interface Tick extends Stamp {
   readonly type: 'tick'
-  /** The index of the tick from which `elapsedMs` was measured. */
+  /** Log index of the previous clock update, from which `elapsedMs` was measured. */
   readonly after: LogIndex
   readonly elapsedMs: number
   /** The last entry that the proposer had applied when it read its clock. */
   readonly seen: LogIndex
 }
 
-/** Switches to the next version of the machine. */
+/** Switches to the next version of the state machine. */
 export interface Upgrade {
   readonly type: 'upgrade'
   readonly version: number
@@ -187,7 +193,10 @@ export interface TieBreak {
   readonly digest: string
 }
 
-/** Requests a member's snapshot as of this entry, to repair diverged replicas. */
+/**
+ * Asks a member to send a snapshot taken at this log entry. Diverged replicas use the snapshot to
+ * repair their state.
+ */
 interface Transfer {
   readonly type: 'transfer'
   readonly source: NodeId
@@ -196,7 +205,7 @@ interface Transfer {
 /** A snapshot chunk in a state transfer. */
 export interface SnapshotChunk {
   readonly type: 'part'
-  /** Log index of the transfer request. */
+  /** Log index of the entry that requested the snapshot. */
   readonly transfer: LogIndex
   readonly number: number
   readonly isLast: boolean

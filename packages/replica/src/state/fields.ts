@@ -1,4 +1,4 @@
-/** Adds new `initial` fields to an existing state. */
+/** Updates an existing state with fields that were newly added to `initial()`. */
 import { isObject, setOwn } from '../codec/children.ts'
 import { classify } from '../codec/kinds.ts'
 import { unpack } from '../codec/packed.ts'
@@ -6,7 +6,10 @@ import type { Versions } from '../machine.ts'
 import type { Addition } from './entries.ts'
 import { initialState } from './user-code.ts'
 
-/** Objects with more keys are treated as dictionaries and are not traversed. */
+/**
+ * An object with more than this many keys is treated as a dictionary, and is not searched for new
+ * fields.
+ */
 const MAX_KEYS = 100
 const MAX_FIELDS = 1_000
 const MAX_DEPTH = 4

@@ -1,4 +1,4 @@
-/** Caches outcomes by idempotency key, so that calls can be retried on any replica. */
+/** Caches command results by idempotency key, so that calls can be retried on any replica. */
 import type { LogIndex } from '@coracle/raft-core'
 import { digestOf } from '../codec/digest.ts'
 import { encode } from '../codec/encode.ts'
@@ -8,17 +8,17 @@ import type { Call, KeyLimits } from './entries.ts'
 import { isFailure, type Outcome } from './outcome.ts'
 
 export interface Keys {
-  /** Maps each key to the call's digest and outcome. */
+  /** Maps each idempotency key to a hash of the call and the cached result. */
   readonly calls: Map<string, readonly [string, Outcome]>
   readonly expiry: Deadlines
   bytes: number
 }
 
-/** Per-key overhead for the digest and deadline. */
+/** Bytes counted per idempotency key for storing the call's hash and the expiry time. */
 const OVERHEAD_BYTES = 24
 /**
- * Each cached error counts as this many bytes. Its real size would differ between replicas, because
- * stack traces and error messages vary.
+ * Each cached error counts as this many bytes. The actual size cannot be used, because stack traces
+ * and error messages differ between replicas.
  */
 const FAILURE_BYTES = 1_024
 
@@ -27,8 +27,8 @@ export function noKeys(): Keys {
 }
 
 /**
- * Applies a call unless its key was already used. When full, rejects new keys, because eviction
- * could let a call apply twice.
+ * Applies a call unless its idempotency key was already used. A full cache rejects new keys,
+ * because evicting an old key could allow a call to be applied twice.
  */
 export function applyOncePerKey(
   keys: Keys,

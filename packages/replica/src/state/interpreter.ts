@@ -39,9 +39,12 @@ import { initialState, migratedState, runCommand, runTimer, timersOf } from './u
 
 /** The complete replicated state. Snapshots are an encoding of this object. */
 export interface Replicated {
-  /** The entry and snapshot format. Clusters start at format 1, which all releases can read. */
+  /**
+   * The format version of log entries and snapshots. Clusters start at format 1, which all library
+   * versions can read.
+   */
   format: 1 | 2
-  /** The active machine version, or 0 before the first session registers. */
+  /** The active state machine version, or 0 before the first session is registered. */
   version: number
   /** The user's state. */
   state: object
@@ -49,20 +52,19 @@ export interface Replicated {
   readonly sessions: Sessions
   readonly keys: Keys
   /**
-   * The replicated clock: the sum of all tick durations. It never runs faster than the members'
-   * clocks.
+   * The replicated clock: the total elapsed time that leaders have recorded in the log. This clock
+   * never runs faster than the members' local clocks.
    */
   clockMs: number
   comparison: Comparison
-  /**
-   * Log indexes of the last clock update, the last upgrade and the last entry that ran user code.
-   */
+  /** Log index of the last clock update. */
   tickIndex: LogIndex
   upgradeIndex: LogIndex
   changeIndex: LogIndex
   /**
    * Set if the state contained a frozen object (`Object.freeze`) when a snapshot was taken.
-   * Restored objects are mutable, so replay may give different results even with identical code.
+   * Restored objects are mutable, so log replay may not reproduce the original results even with
+   * identical code.
    */
   wasThawed?: true
   /** Set only in snapshots taken during shutdown. */
@@ -70,12 +72,12 @@ export interface Replicated {
 }
 
 /**
- * A batch's outcomes, or false if the batch is stale. For other entries, whether the entry took
- * effect.
+ * The result of applying a log entry. A batch returns its command results, or false if the batch is
+ * stale. Any other entry returns whether it took effect.
  */
 export type Result = readonly Outcome[] | boolean
 
-/** A migrated copy of one revision of the state. */
+/** A copy of the state at a given revision, migrated to a newer state machine version. */
 interface Migrated {
   readonly revision: number
   readonly state: object
@@ -93,7 +95,10 @@ export interface Observer {
   notMigrated(failure: Failure): void
 }
 
-/** Applies entries to the replicated state. It has no clock, no randomness and no I/O. */
+/**
+ * Applies log entries to the replicated state deterministically, without using the system clock,
+ * randomness or I/O.
+ */
 export class Interpreter {
   readonly #versions: Versions
   readonly #observer: Observer
@@ -129,21 +134,24 @@ export class Interpreter {
     return this.#replicated
   }
 
-  /** Delay from the last tick until the next is needed, or Infinity if there are no deadlines. */
+  /**
+   * Time from the last clock update until the next update is due, or Infinity if there are no
+   * deadlines.
+   */
   get nextTickInMs(): number {
     const { timers, keys, clockMs } = this.#replicated
     return Math.max(0, Math.min(nextTickMs(timers), nextTickMs(keys.expiry)) - clockMs)
   }
 
-  /** Whether `view` can return without running a migration. */
+  /** Whether `view()` can return the state without first running a migration. */
   get hasView(): boolean {
     const isNewest = this.#replicated.version === this.#versions.newest
     return isNewest || this.#preview?.revision === this.#revision
   }
 
   /**
-   * Returns the state in the newest version's shape, as selectors expect. Before the upgrade, this
-   * is a migrated copy. Throws if a migration fails.
+   * Returns the state that selectors read. Selectors are written for the newest state machine
+   * version, so until the cluster upgrades they read a migrated copy. Throws if a migration fails.
    */
   *view(): Work<object> {
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
@@ -159,7 +167,8 @@ export class Interpreter {
    * migration fails.
    */
   *migrateToNewest(): Work<object> {
-    // Without a quorum, the first registration may not have been applied yet.
+    // The state is created when the first session is registered. Without a quorum, that may not
+    // have happened yet.
     if (this.#replicated.version === 0)
       return initialState(this.#versions.get(this.#versions.newest))
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
@@ -169,7 +178,10 @@ export class Interpreter {
     return state
   }
 
-  /** Whether all members support the next version. Ignores learners that shut down long ago. */
+  /**
+   * Whether all members support the next state machine version. Ignores learners that have been
+   * stopped for longer than `absenceMs`.
+   */
   get canUpgrade(): boolean {
     const { sessions, version } = this.#replicated
     return listPresent(sessions).every((session) => session.version > version)
@@ -180,7 +192,8 @@ export class Interpreter {
    * null.
    */
   *tryMigration(): Work<object | null> {
-    // Keep this outside the `try`: a missing version is fatal, but a failed migration is not.
+    // Look up the version outside the `try` block. A missing version is fatal, but a failed
+    // migration is not.
     this.#versions.get(this.#replicated.version + 1)
     try {
       return yield* this.#dryRunMigration()
@@ -191,8 +204,9 @@ export class Interpreter {
   }
 
   /**
-   * Encodes the state for consistency checks. Excludes outcomes, because error messages vary
-   * between Node.js versions. Throws a TypeError with the path of any unencodable value.
+   * Encodes the state for consistency checks. Excludes cached command results, because their error
+   * messages vary between Node.js versions. Throws a TypeError with the path of any unencodable
+   * value.
    */
   encodeState(limit: Limit = {}): Work<Encoded> {
     const { version, state, timers } = this.#replicated
@@ -307,15 +321,15 @@ export class Interpreter {
 
   /**
    * Replaces the state with a deep copy on every replica. A repaired replica decodes its state from
-   * a snapshot, so it has no frozen objects or references to module constants. The other replicas
-   * must drop those too, or they could diverge again.
+   * a snapshot, so that state has no frozen objects or references to module constants. Copying has
+   * the same effect on the other replicas, which could otherwise diverge again.
    */
   *#detach(): Work<boolean> {
     try {
       this.#replicated.state = yield* clone(this.#replicated.state)
     } catch {
-      // A user-defined getter threw. The state cannot be transferred, and a separate alarm reports
-      // it.
+      // A getter in the user's state threw. Ignore the error, because a separate alarm reports that
+      // the state cannot be encoded.
     }
     this.#revision += 1
     return true
@@ -338,7 +352,8 @@ export class Interpreter {
       let admitted: string | null = null
       const run = (call: Call): Outcome => {
         if (format === 1 || call[0] === admitted) return runCommand(machine, context, call, results)
-        // Check the replicated release data instead of the local code, so that all replicas agree.
+        // Use the command lists that members wrote to the log, so that all replicas make the same
+        // decision regardless of their local code.
         const lacking = listLacking(sessions, version, call[0])
         if (lacking.length > 0) return refuseUnknown(call[0], lacking)
         admitted = call[0]
@@ -353,7 +368,8 @@ export class Interpreter {
 
   #tick(tick: Tick, index: LogIndex): boolean {
     const replicated = this.#replicated
-    // Ignore stale ticks, because two leaders may have measured the same interval.
+    // Ignore a stale clock update. Otherwise, an interval measured by two leaders would be counted
+    // twice.
     if (tick.after !== replicated.tickIndex) return false
     replicated.tickIndex = index
     replicated.clockMs += tick.elapsedMs
@@ -370,7 +386,8 @@ export class Interpreter {
 
   *#upgrade({ version }: Upgrade, index: LogIndex): Work<boolean> {
     const replicated = this.#replicated
-    // Since the proposal, another leader may have upgraded, or a member may have been rolled back.
+    // Check the conditions again. After this entry was proposed, another leader may have completed
+    // the upgrade, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
     const state = yield* this.tryMigration()
     // Record the index even if the migration fails. If the migration is fixed later, replaying this

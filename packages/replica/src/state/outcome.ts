@@ -1,4 +1,7 @@
-/** Serialisable call outcomes, cached in the replicated state for retries. */
+/**
+ * Serialisable command results and errors. They are cached in the replicated state to answer
+ * retried calls.
+ */
 import { inspect, types } from 'node:util'
 import type { NodeId } from '@coracle/raft-core'
 import { crc32 } from '@coracle/raft-core/codec'
@@ -19,7 +22,7 @@ export interface Failure {
     | 'UPGRADE_PENDING'
     | 'KEY_REUSED'
   readonly message: string
-  /** The name, the stack and the plain fields of a thrown error. */
+  /** The name, stack trace and serialisable properties of a thrown error. */
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
@@ -43,8 +46,8 @@ export function resultOf(outcome: Outcome): unknown {
 }
 
 /**
- * Creates the failure for a command that `members` do not support. An empty list means that the
- * active version lacks the command.
+ * Creates the error for a command that the given members do not define. If `members` is empty, the
+ * command is missing from the active state machine version.
  */
 export function refuseUnknown(name: string, members: readonly NodeId[]): Failure {
   const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`
@@ -55,7 +58,8 @@ export function refuseUnknown(name: string, members: readonly NodeId[]): Failure
 }
 
 /**
- * Converts any thrown value to a failure. Must not throw, because that would stop every replica.
+ * Converts any thrown value to a serialisable `Failure`. This function must not throw, because an
+ * exception would stop every replica.
  */
 export function failureOf(thrown: unknown): Failure {
   const code = 'COMMAND_THREW'
@@ -71,8 +75,9 @@ export function failureOf(thrown: unknown): Failure {
 }
 
 /**
- * Computes a checksum of outcomes. For failures, only the code is included, because messages vary
- * between Node.js versions. Checksums are stored in the log, so the algorithm must never change.
+ * Computes a checksum of command results. For errors, only the error code is included, because
+ * messages vary between Node.js versions. Checksums are stored in the log, so the algorithm must
+ * never change.
  */
 export function sumOutcomes(outcomes: readonly Outcome[]): number {
   let sum = outcomes.length
@@ -96,7 +101,10 @@ function addOutcome(sum: number, outcome: Outcome): number {
   return mix(sum, 5 + CONSTANTS.indexOf(outcome))
 }
 
-/** Bijective in each argument, so changing a single word always changes the checksum. */
+/**
+ * Mixes a 32-bit word into the checksum. The function is bijective in each argument, so changing a
+ * single word always changes the checksum.
+ */
 function mix(sum: number, word: number): number {
   const product = Math.imul(sum ^ word, 0x9e37_79b1)
   return product ^ (product >>> 15)

@@ -1,11 +1,12 @@
-/** Builds the release metadata that members exchange. */
+/** Builds the description of the application code that each member shares with the cluster. */
 import { digestOf } from '../codec/digest.ts'
 import type { AnyMachine, Versions } from '../machine.ts'
 import type { Code, Release } from './entries.ts'
 import { listInitialFields } from './fields.ts'
 
 /**
- * Throws if the initial state is invalid, so that the error occurs before anything is replicated.
+ * Describes the application code that this process runs. Throws if the initial state is invalid, so
+ * that the error occurs before anything is replicated.
  */
 export function describeRelease(
   versions: Versions,

@@ -3,17 +3,23 @@ import { isObject } from '../codec/children.ts'
 import { TooLarge } from '../codec/encode.ts'
 import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 
-/** Results up to this fraction of the limit do not count towards the per-batch total. */
+/**
+ * A result is small if its size is at most this fraction of `maxResultBytes`. Small results do not
+ * count towards a batch's total.
+ */
 const SMALL_SHARE = 1 / 64
 
 /**
- * Encodes a batch's results and enforces the size limit. Calls that return the same object share
- * one limit. Otherwise, a command that returns `state.map.set(key, value)` would copy the entire
- * Map on every call.
+ * Encodes a batch's results and enforces the size limit. If several calls return the same object,
+ * the limit applies to their combined size. Otherwise, a command that returns
+ * `state.map.set(key, value)` would copy the entire Map on every call.
  */
 export class Results {
   readonly #maxBytes: number
-  /** Total bytes copied for each large object, or Infinity once the object was rejected. */
+  /**
+   * Total bytes copied for each large result object, or Infinity if the object exceeded the size
+   * limit.
+   */
   #copied: Map<unknown, number> | null = null
 
   constructor(maxBytes: number) {

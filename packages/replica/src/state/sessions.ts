@@ -7,13 +7,13 @@ import type { Absence, Batch, KeyLimits, Register, Release } from './entries.ts'
 import type { Outcome } from './outcome.ts'
 
 export interface Session extends KeyLimits {
-  /** Log index of the registration entry, which guarantees uniqueness. */
+  /** The session id, which is the log index of the registration entry and is therefore unique. */
   readonly id: LogIndex
   readonly member: NodeId
   readonly version: number
-  /** The client no longer waits for any batch with a lower sequence number. */
+  /** The lowest batch sequence number for which the client may still need a result. */
   floor: number
-  /** Cached outcomes by sequence number, starting at `floor`. */
+  /** Cached command results, keyed by batch sequence number. Results below `floor` are evicted. */
   readonly outcomes: Map<number, readonly Outcome[]>
   /**
    * Describes the code that the member runs. In log format 1, some replicas may lack this metadata.
@@ -30,12 +30,17 @@ export function sessionOf(sessions: Sessions, member: NodeId): Session | undefin
   return undefined
 }
 
-/** Lists the sessions that must support a new command or version before it can be used. */
+/**
+ * Lists the sessions of the members that must support a new command or version before the cluster
+ * can use it.
+ */
 export function listPresent(sessions: Sessions): readonly Session[] {
   return [...sessions.values()].filter(({ absence }) => absence !== 'departed')
 }
 
-/** The members whose code is known to lack a command in this version. */
+/**
+ * Lists the members that are known not to define the command in the given state machine version.
+ */
 export function listLacking(sessions: Sessions, version: number, name: string): readonly NodeId[] {
   const members: NodeId[] = []
   for (const { member, release, absence } of sessions.values())
@@ -70,8 +75,8 @@ export function unregister(sessions: Sessions, member: NodeId): boolean {
 }
 
 /**
- * Applies a batch, or returns its cached outcomes if it is a duplicate. Returns null without
- * applying it if the deduplication record is no longer available.
+ * Applies a batch, or returns the cached results if the batch is a duplicate. If the deduplication
+ * record is no longer available, skips the batch and returns null.
  */
 export function applyOnce(
   sessions: Sessions,

@@ -13,8 +13,9 @@ import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.
 import type { Results } from './results.ts'
 
 /**
- * Runs a command. Mutations made before a `throw` are kept on all replicas. `results` is null in
- * format 1.
+ * Runs a command. If the command throws, its earlier changes to the state are kept on all replicas.
+ *
+ * @param results Enforces the result size limit. Null in log format 1.
  */
 export function runCommand(
   { commands }: AnyMachine,

@@ -1,9 +1,9 @@
 const DAY_MS = 86_400_000
 
 /**
- * Runs `work` with the system clock advanced by `skewDays`, and records any use of time or
- * randomness in `used`. Throwing instead would be unreliable, because a command could catch the
- * error.
+ * Runs `work` with the system clock advanced by `skewDays`. Calls that read the time or generate
+ * random numbers are recorded in `used`. Those calls do not throw, because a command could catch
+ * the error and hide the problem.
  */
 export function withWatchedGlobals<Value>(
   skewDays: number,

@@ -11,9 +11,7 @@ import { withWatchedGlobals } from './environment.ts'
 
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
-/**
- * The values that user code can mutate. Each key is the name used for that value in error messages.
- */
+/** The values that user code can mutate, keyed by the name to show in error messages. */
 type Visible = Readonly<Record<string, unknown>>
 
 const OBSERVER: Observer = {
@@ -36,7 +34,7 @@ export class Lockstep {
     return this.#all[0]
   }
 
-  /** Restarts all replicas with a new machine definition. */
+  /** Restarts all replicas with a new state machine definition. */
   restart(versions: Versions): void {
     const { chunks } = finish(this.first.snapshot())
     this.#all = threeOf(versions)
@@ -44,8 +42,8 @@ export class Lockstep {
   }
 
   /**
-   * Applies an entry and returns the outcome of its single call. `subject` names the user function
-   * in error messages.
+   * Applies a log entry with at most one call, and returns the call's result. `subject` is the
+   * function name to show in error messages.
    */
   apply(entry: Entry, subject: string): Outcome {
     const before = copy(visibleOf(this.first), 'replica')

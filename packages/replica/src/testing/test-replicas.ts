@@ -19,7 +19,10 @@ export interface TestReplicas<State, Own> {
   read<Value>(selector: (state: State) => Value): Promise<Value>
   /** Advances virtual time, firing timers as they become due. */
   advance(ms: number): Promise<void>
-  /** Migrates the state to a later version. Use the returned replicas from then on. */
+  /**
+   * Migrates the state to a later state machine version. Use the returned object for all further
+   * calls.
+   */
   upgrade<Next extends object, NextOwn>(
     machine: Machine<Next, NextOwn>,
   ): Promise<TestReplicas<Next, NextOwn>>
