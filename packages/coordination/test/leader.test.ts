@@ -80,7 +80,7 @@ describe('interoperability with the etcd3 package', () => {
     return old
   }
 
-  test('locks with the same name are not mutually exclusive', async () => {
+  test('an etcd3 lock does not block a Coracle lock with the same name', async () => {
     const old = connectOld()
     const { lock, tryLock } = coordination(etcd)
     expect(await old.lock('a').do(() => tryLock('a', () => {}))).toMatchObject({ acquired: true })

@@ -125,7 +125,7 @@ describe('lock', () => {
     expect(lease).toHaveBeenCalledTimes(4)
   })
 
-  test("passes an aborted call's queue position to the client's next waiter", async () => {
+  test("when a call is aborted, the same client's next call takes over its queue position", async () => {
     const release = await take()
     const giveUp = new AbortController()
     const order: string[] = []
@@ -140,7 +140,7 @@ describe('lock', () => {
     expect(order).toEqual(['second', 'other'])
   })
 
-  test('does not pass a queue position to a call with a different value', async () => {
+  test("a call does not take over an aborted call's queue position if their `value` options differ", async () => {
     const release = await take()
     const giveUp = new AbortController()
     let shown: string | undefined
@@ -164,7 +164,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('unblocks local waiters when a running callback loses the lock', async () => {
+  test('unblocks waiters in the same process if the holder loses the lock during its callback', async () => {
     const outer = locks.lock('a', async (grant) => {
       const inner = locks.lock('a', () => etcd.put('inner', ''))
       await lose(grant)
@@ -183,7 +183,7 @@ describe('lock', () => {
     })
   })
 
-  test('does not grant the lock when a preceding waiter aborts', async () => {
+  test('does not grant a held lock to a waiter when the preceding waiter aborts', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
@@ -344,7 +344,7 @@ describe('schedule', () => {
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
   ] as const)(
-    'in %s mode, executes runs %j if leadership is lost during run 2',
+    'in %s mode, losing leadership during the second run results in the run sequence %j',
     async (runs, expected) => {
       const options = await overdue(runs)
       const ticks: number[] = []
@@ -381,7 +381,7 @@ describe('schedule', () => {
       'is retried',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
-  ])('a run that %s %s', async (_, verdict, first) => {
+  ])('if the job %s, the run %s', async (_, verdict, first) => {
     const options = await overdue('at-least-once')
     const stop = new AbortController()
     const runs: string[] = []
@@ -535,7 +535,7 @@ describe('schedule', () => {
     expect(times).toEqual(times.toSorted((a, b) => a - b))
   })
 
-  test('rejects if the cursor key holds unrelated data', async () => {
+  test("rejects if the schedule's progress key contains unrelated data", async () => {
     await etcd.put('a.cursor', 'mine')
     await expect(
       locks.schedule('a', { cron: '@daily', runs: 'at-most-once' }, () => {}),

@@ -26,7 +26,7 @@ test('treats an unfinished run recorded by version 0.2.0 as attempt 1', () => {
   })
 })
 
-test('parses the attempt count and timetable fingerprint from a 0.3.0 cursor', () => {
+test('parses the attempt count and schedule hash written by version 0.3.0', () => {
   expect(parsePosition('1970-01-01T00:00:00.005Z pending 0148394567700001217')).toEqual({
     tick: 5,
     attempts: 12,

@@ -17,27 +17,27 @@ const at = (tick: number, attempts: number, timetable: number | null): Position 
 
 test.each<[string, Position, object]>([
   [
-    'preserves missed ticks from a 0.2.0 cursor',
+    'catches up on missed runs after an upgrade from version 0.2.0',
     at(10, 0, null),
     { type: 'move', to: at(10, 0, NEW) },
   ],
   [
-    'starts a changed timetable at the current time',
+    'starts a changed schedule at the current time',
     at(10, 0, OLD),
     { type: 'move', to: at(NOW, 0, NEW) },
   ],
   [
-    'does not rewind the cursor when the timetable changes',
+    'does not rewind the cursor when the schedule changes',
     at(70, 0, OLD),
     { type: 'move', to: at(70, 0, NEW) },
   ],
   [
-    'retries an interrupted run before switching timetables',
+    'retries an interrupted run before switching to a new schedule',
     at(10, 2, OLD),
     { type: 'run', tick: 10, attempt: 3, timetable: OLD },
   ],
   [
-    'waits for the next tick if the clock is slightly behind',
+    'waits for the next run if the clock is slightly behind',
     at(MAX_SKEW_MS, 0, NEW),
     { type: 'run', tick: MAX_SKEW_MS + 10, attempt: 1, timetable: NEW },
   ],

@@ -34,7 +34,7 @@ test.each([
   },
 )
 
-test('the fingerprint depends on the expression and time zone, but ignores whitespace', () => {
+test('the schedule hash depends on the cron expression and time zone, but ignores whitespace', () => {
   const daily = fingerprint({ cron: '0 9 * * *' })
   expect(fingerprint({ cron: ' 0  9 * * *', timeZone: 'UTC' })).toBe(daily)
   expect(fingerprint({ cron: '0 8 * * *' })).not.toBe(daily)
@@ -66,10 +66,13 @@ test.each<[Missed, number, number]>([
   ['skip', 55, 60],
   ['skip', 15, 20],
   ['skip', 0, 20],
-])('catch-up policy %s: at time %d, the run that follows run 10 is run %d', (missed, now, due) => {
-  const everyTen = (after: number): number => after - (after % 10) + 10
-  expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
-})
+])(
+  'with catch-up policy %s and current time %d, the next run is scheduled for time %d',
+  (missed, now, due) => {
+    const everyTen = (after: number): number => after - (after % 10) + 10
+    expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
+  },
+)
 
 test.each([
   [{ cron: 'often' }, 'invalid cron "often"'],
@@ -79,6 +82,6 @@ test.each([
   [{ cron: '@daily', next: () => null }, 'next cannot be combined with cron'],
   [{ next: (after: Date) => after }, 'next must return null or a Date after'],
   [{ next: () => 5 }, 'next must return null or a Date after'],
-])('rejects the invalid timetable %j', (timetable, message) => {
+])('rejects the invalid schedule %j', (timetable, message) => {
   expect(() => ticksOf(timetable as Timetable)(0)).toThrow(message)
 })
