@@ -15,6 +15,6 @@ test('merging keeps one header per metric and the first value of each series', (
   )
 })
 
-test('labels are sorted by name, with the bucket bound last', () => {
+test('sorts labels by name, with the histogram label `le` last', () => {
   expect(sortAllLabels('m{le="1",z="",a=""} 1\n')).toBe('m{a="",z="",le="1"} 1\n')
 })
