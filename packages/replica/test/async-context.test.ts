@@ -23,7 +23,7 @@ test('runs commands and wallClock in the async context of startReplica', async (
   expect([...seen]).toEqual(['service'])
 })
 
-test("runs migrations in the startup async context and selectors in the reader's context", async () => {
+test("runs migrations in the async context of startReplica, and selectors in the caller's context", async () => {
   const seen = new Set<unknown>()
   const next = defineMachine({
     version: 2,

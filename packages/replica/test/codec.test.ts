@@ -32,7 +32,7 @@ test.each<[string, unknown]>([
   ['d90102820201', new Set([2, 1])],
   ['84d81ca0d81cd9010280d81d01d81d00', [first, second, second, first]],
   ['d81c81d81d00', cycle],
-])('has a stable encoding: %s', (bytes, value) => {
+])('encodes and decodes the test vector %s', (bytes, value) => {
   expect(hex(value)).toBe(bytes)
   const decoded = decode(Buffer.from(bytes, 'hex'))
   expect(decoded).toStrictEqual(value)
@@ -76,7 +76,7 @@ test('encodes deeply nested and cross-realm values', () => {
   expect(hex(foreign)).toBe(hex(structuredClone(foreign)))
 })
 
-test('encoded bytes do not alias the input or later encodings', () => {
+test('encoded bytes share no memory with the input or with later output', () => {
   const value = Buffer.alloc(100, 1)
   const bytes = encode(value, 'value')
   encode(value.fill(2), 'value')
@@ -93,7 +93,7 @@ test.each<[string, unknown]>([
   ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
   ['value is an object with another prototype', Object.assign({}, JSON.parse('{"__proto__":{}}'))],
   ['value is an object with a symbol as key', { [Symbol()]: 1 }],
-])('throws a TypeError: %s', (message, value) => {
+])('rejects an unsupported value with the TypeError "%s"', (message, value) => {
   expect(() => hex(value)).toThrow(TypeError)
   expect(() => hex(value)).toThrow(message)
 })

@@ -45,13 +45,13 @@ function replay(...entries: Entry[]) {
   }
 }
 
-test('before the first entry, selectors see the initial state', () => {
+test('selectors see the initial state before any log entry is applied', () => {
   const versions = new Versions(defineMachine({ ...v1, version: 2 }))
   const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
   expect(finish(interpreter.view())).toEqual({ count: 0 })
 })
 
-test('evicts acknowledged outcomes from the session cache', () => {
+test('evicts acknowledged command results from the session cache', () => {
   const { interpreter, results } = replay(
     batch(1, 0),
     batch(0, 0),
@@ -63,7 +63,7 @@ test('evicts acknowledged outcomes from the session cache', () => {
   expect(interpreter.replicated.sessions.get(1)!.outcomes.size).toBe(1)
 })
 
-test('ignores delayed entries from a previous process', () => {
+test('ignores delayed log entries that a member proposed before it restarted', () => {
   expect(replay(register('a', 1, 1), batch(0, 0), register('a', 0, 1)).results).toEqual([
     true,
     false,
@@ -220,7 +220,7 @@ test('module constants do not cause divergence after a state transfer', () => {
   expect(received).toEqual(sent)
 })
 
-test('a stopped member blocks a new command until the leader marks the member as long absent', () => {
+test('a stopped member blocks a new command until the leader records that the member timed out', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -233,7 +233,7 @@ test('a stopped member blocks a new command until the leader marks the member as
   expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('an upgrade reuses the result of the migration dry run unless user code has run since', () => {
+test('an upgrade reuses the result of the migration dry run if the state is unchanged', () => {
   const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
     let runs = 0
     const migrate = (state: { count: number }) => (++runs, state)

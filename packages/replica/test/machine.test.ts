@@ -122,7 +122,7 @@ test.each<[string, (context: Context<Box>) => unknown]>([
   ['run was applied, but its result[0] is a symbol', () => [Symbol()]],
   ['returned a promise', () => Promise.reject(new Error('late'))],
   ['timers require onTimer', ({ timers }) => timers.set('a', 1)],
-])('testReplicas reports: %s', async (message, command) => {
+])('testReplicas rejects a faulty command with "%s"', async (message, command) => {
   const globals = [Date, Math.random]
   await expect(running(command)()).rejects.toThrow(message)
   expect([Date, Math.random]).toEqual(globals)
@@ -160,7 +160,7 @@ test.each<[string, object]>([
   ['version must be 2', { previous: jobs, migrate() {} }],
   ['migrate must be', { version: 2, previous: jobs, migrate: 1 }],
   ['must return an object', { initial: () => 0 }],
-])('rejects an invalid machine: %s', (message, fields) => {
+])('rejects an invalid state machine definition with "%s"', (message, fields) => {
   expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)
 })
 
@@ -213,7 +213,7 @@ test('async commands and mismatched schemas are compile errors', () => {
   defineMachine({ initial, commands: { a: () => JSON.parse('1'), b: () => expect.fail() } })
 })
 
-test('generic code can define a machine', async () => {
+test('a generic function can define a state machine', async () => {
   const whole = <State extends object, Own extends Commands<State>>(machine: Machine<State, Own>) =>
     defineMachine<State, Own>(machine)
   const inferred = <State extends object, Own extends Commands<State>>(
@@ -235,7 +235,7 @@ test('generic code can define a machine', async () => {
   expect(await testReplicas(listOf<string>()).commands.add('a')).toBe('a')
 })
 
-test('the Replica type accepts a machine type, or state and command types', () => {
+test('the Replica type accepts either a state machine type or separate state and command types', () => {
   type State = ReturnType<typeof jobs.initial>
   type Started = Awaited<ReturnType<typeof startReplica<State, typeof jobs.commands>>>
   const named = (replica: Started): Replica<typeof jobs> => replica

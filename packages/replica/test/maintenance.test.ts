@@ -112,7 +112,7 @@ async function leaderWithTimer() {
   return { ...leader, isRunning }
 }
 
-test('does not count elapsed time twice after restoring a snapshot', async () => {
+test('timers do not count elapsed time twice after a snapshot is restored', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], 'b')
   await local.prepareSnapshot()
@@ -131,7 +131,7 @@ test('pauses timers while there is no leader or the process is suspended', async
   expect(isRunning()).toBe(false)
 })
 
-test('does not start a size measurement while another is in progress', async () => {
+test('runs only one state size measurement at a time', async () => {
   let encodings = 0
   const probe = {
     get value() {
@@ -225,7 +225,7 @@ describe('upgrade-waiting alarm', () => {
   }
   const added = defineMachine({ ...counter, commands: { ...counter.commands, reset() {} } })
 
-  test('lists the members blocking a format upgrade', async () => {
+  test('lists the members that block a log format upgrade', async () => {
     expect(await warningsOf(counter, { b: counter, c: '0.2', d: 'refused' })).toMatch(
       /^the new format .* is waiting for c \(c\), d \(d\): .*remove\(id\)/,
     )
@@ -237,7 +237,7 @@ describe('upgrade-waiting alarm', () => {
     )
   })
 
-  test('only members that define a new command report that its rollout is blocked', async () => {
+  test('is raised for a new command only on members that define the command', async () => {
     expect(await warningsOf(added, { b: added, c: counter })).toMatch(
       /^the command reset is waiting for c \(c\): .*remove\(id\)/,
     )

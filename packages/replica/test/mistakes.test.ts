@@ -68,7 +68,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', scaling(1)))).toBe(100)
   })
 
-  test("accepts different replay results when started once with onDivergence: 'alarm'", async () => {
+  test("starts with onDivergence: 'alarm' even if replay does not reproduce the original results", async () => {
     const run = await crashAfterCalls(scaling(1))
     const accepted = await count(await run('a', scaling(2), { onDivergence: 'alarm' }))
     run.crash('a')
@@ -82,7 +82,7 @@ describe('a single replica restarted with changed code', () => {
     await expect(run('a', doubling)).rejects.toThrow('add has changed')
   })
 
-  test('suggests a rollback instead of deleting the data', async () => {
+  test('the startup error suggests rolling back the code, not deleting the data', async () => {
     const run = await crashAfterCalls(counter)
     await expect(run('a', doubling)).rejects.toThrow(/^(?!.*delete).*start the previous code/)
   })
@@ -102,7 +102,7 @@ describe('a single replica restarted with changed code', () => {
       return run
     }
 
-    test('fails to start if the replayed state differs, but can be rolled back', async () => {
+    test('fails to start if replay does not reproduce the state, but starts after a rollback', async () => {
       const run = await crashAtRest()
       await expect(run('a', edited)).rejects.toThrow(
         /produces a different state: start the previous code/,
@@ -110,7 +110,7 @@ describe('a single replica restarted with changed code', () => {
       expect(await count(await run('a', silent(1)))).toBe(100)
     })
 
-    test('starts if the replayed state matches, even after a second crash', async () => {
+    test('starts if replay reproduces the state, even after a second crash', async () => {
       const run = await crashAtRest()
       await (await run('a', refactored)).commands.add(1)
       run.crash('a')
@@ -118,7 +118,7 @@ describe('a single replica restarted with changed code', () => {
       expect(run.logged('state-unverified')).toEqual([])
     })
 
-    test('warns if the replayed state differs but the source code is unchanged', async () => {
+    test('warns if replay does not reproduce the state although the source code is unchanged', async () => {
       const run = await crashAtRest()
       await run('a', silent(2))
       expect(run.logged('state-unverified')).toEqual([expect.stringContaining('a different state')])
@@ -173,7 +173,7 @@ describe('a single replica restarted with changed code', () => {
     expect(run.logged('state-unverified')).toHaveLength(1)
   })
 
-  test('adds new initial fields without restoring deleted fields', async () => {
+  test('adds fields that are new in initial(), but does not restore deleted fields', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const commands = { drop: ({ state }: Context<{ old?: number }>) => delete state.old }
     const before = defineMachine({ initial: () => ({ old: 1, limits: { a: 1 } }), commands })
@@ -183,7 +183,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await read((state) => state)).toEqual({ limits: { a: 1, b: 2 }, tags: new Set(['new']) })
   })
 
-  test('adds new initial fields when upgrading without a migration', async () => {
+  test('adds fields that are new in initial() when upgrading without a migration', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(1)
     const initial = (): Count & { tags?: string[] } => ({ count: 0, tags: [] })
@@ -212,7 +212,7 @@ describe('a single replica restarted with changed code', () => {
   })
 })
 
-describe('an initial field that is missing from the state', () => {
+describe('a field that initial() defines but the current state lacks', () => {
   type Flags = { beta?: boolean }
   const commands = { drop: ({ state }: Context<Flags>) => delete state.beta }
   const plain = defineMachine({ initial: (): Flags => ({}), commands })
@@ -267,7 +267,7 @@ test('rejects a new command until it is deployed to all members', async () => {
   expect(await a.commands.plus(1)).toBe(1)
 })
 
-test('warns and limits copying when a command returns a large Map', async () => {
+test('warns and enforces the result size limit when a command returns a large Map', async () => {
   const machine = defineMachine({
     initial: () => ({ map: new Map(Array.from({ length: 2_000 }, (_, at) => [at, at])) }),
     commands: { set: ({ state }, key: number) => state.map.set(key, key) },

@@ -76,7 +76,7 @@ test('does not allow changed code to replay a call after a crash', async () => {
   expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
 })
 
-test('does not allow changed code to replay a call that another member acknowledged', async () => {
+test('does not allow changed code to replay a call whose result another member already returned', async () => {
   expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
   expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
 })
@@ -113,6 +113,6 @@ test.each<[Partial<ReplayFacts>, Finding['doubt'] | undefined]>([
   [{ ...EDITED, membersDisagreed: true }, 'unverified'],
   [{ wasTransferred: true, matchesChecksum: true }, 'unverified'],
   [{ matchesChecksum: false }, 'unverified'],
-])('classifies a replay with %o as %s', (facts, doubt) => {
+])('given the observations %o, classifies the replayed state as %s', (facts, doubt) => {
   expect(classifyReplay({ ...CONSISTENT, ...facts })?.doubt).toBe(doubt)
 })

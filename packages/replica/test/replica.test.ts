@@ -27,7 +27,7 @@ const upgrade = defineMachine({
   migrate: ({ count }) => ({ total: BigInt(count) }),
 })
 
-test('starts a single replica with only a location, and drains pending calls on close', async () => {
+test('a single replica needs only the `location` option, and drains pending calls on close', async () => {
   const location = await directory()
   const first = await startReplica(counter, { location })
   const [count] = await Promise.all([first.commands.add(2), first.close(), first.close()])
@@ -110,7 +110,7 @@ test('an invalid or large state raises an alarm without stopping the replica', a
   await eventually(() => expect(replica.status().alarms).toEqual([]))
 })
 
-test('does not log already cleared alarms during replay', async () => {
+test('log replay does not report alarms that were already cleared', async () => {
   const run = clusterOf(['a'], { electionTicks: 2, warnStateBytes: 5_000 })
   const first = await run('a', box)
   await first.commands.set('x'.repeat(5_000))
@@ -161,7 +161,7 @@ test('keeps serving the old version until all members are upgraded', async () =>
 })
 
 test.each(['closed', 'crashed'])(
-  'the health report warns immediately if the only member blocking an upgrade has %s',
+  'the health report warns immediately if an upgrade is blocked only by a %s member',
   async (how) => {
     const run = clusterOf(['a', 'b', 'c'], { checkIntervalMs: 1e9 })
     const [, , c] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
@@ -257,8 +257,11 @@ test('a null or invalid signal does not affect other calls in the batch', async 
   ])
 })
 
-test.each(['wallClock', 'log'])('fails to start if %s is not a function', async (name) => {
-  await expect(start(counter, { storage: memoryStorage(), [name]: 1 })).rejects.toThrow(
-    `${name} must be a function`,
-  )
-})
+test.each(['wallClock', 'log'])(
+  'fails to start if the %s option is not a function',
+  async (name) => {
+    await expect(start(counter, { storage: memoryStorage(), [name]: 1 })).rejects.toThrow(
+      `${name} must be a function`,
+    )
+  },
+)

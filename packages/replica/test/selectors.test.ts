@@ -62,7 +62,7 @@ test.each<[string, Selector]>([
 test.each<(state: { items: { tags: number[] }[] }) => unknown>([
   ({ items }) => items.reverse().forEach(({ tags }) => tags.reverse()),
   ({ items }) => [...items, ...items.reverse()].forEach(({ tags }) => tags.push(0)),
-])('protects a large state from mutating selector %#', (selector) => {
+])('a selector cannot mutate a large state (case %#)', (selector) => {
   const create = () => ({ items: Array.from({ length: 11_000 }, () => ({ tags: [2, 1] })) })
   const [readOnly, state] = [createReadOnly(), create()]
   for (let read = 0; read < 3; read++) readOnly.select(state, selector)
@@ -98,11 +98,14 @@ test.each<Selector>([
       return null
     }
   },
-])('selector %# returns the same result as on the raw state', (selector) => {
-  const state = createState()
-  assert.deepEqual(select(createReadOnly(), state, selector), selector(createState()))
-  assert.deepEqual(state, createState())
-})
+])(
+  'a selector returns the same result with and without the read-only proxy (case %#)',
+  (selector) => {
+    const state = createState()
+    assert.deepEqual(select(createReadOnly(), state, selector), selector(createState()))
+    assert.deepEqual(state, createState())
+  },
+)
 
 test('runs a selector only once, even if it reads many values or throws', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
@@ -115,7 +118,7 @@ test('runs a selector only once, even if it reads many values or throws', () => 
   expect(seen).toHaveLength(40_001)
 })
 
-test('a selector that fails on a proxy is retried once, and later runs without a proxy', () => {
+test('falls back to running a selector without the read-only proxy if the proxy causes an error', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   let runs = 0
   for (let read = 0; read < 3; read++)
