@@ -38,6 +38,7 @@ export interface BackupStatus {
   readonly to: string | null
   /** The latest revision that can be restored, or 0 if there is no backup. */
   readonly revision: number
+  /** The revision of the latest full backup, or 0 if there is no full backup. */
   readonly fullRevision: number
   /** All writes before this time are archived. Unix time in milliseconds. */
   readonly time: number

@@ -94,5 +94,6 @@ export interface MemberStatus extends Peer {
   readonly version: number | null
   /** Replication lag in log entries. Reported only by the leader. */
   readonly lag?: number
+  /** Milliseconds since the member last responded. Reported only by the leader. */
   readonly silentMs?: number
 }

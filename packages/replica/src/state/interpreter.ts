@@ -59,7 +59,9 @@ export interface Replicated {
   comparison: Comparison
   /** Log index of the last clock update. */
   tickIndex: LogIndex
+  /** Log index of the last state machine upgrade. */
   upgradeIndex: LogIndex
+  /** Log index of the last entry that ran user code. */
   changeIndex: LogIndex
   /**
    * Set if the state contained a frozen object (`Object.freeze`) when a snapshot was taken.
