@@ -13,8 +13,8 @@ export interface Freeze {
   /** The lower 32 bits of the target's cluster id. */
   readonly target: number
   /**
-   * The cutover attempt number, from 1 to 65535. The value is 0 if the target cluster cannot
-   * suspend lease expiry.
+   * The switchover attempt number, from 1 to 65535. The value is 0 if the target cluster does not
+   * track migration state.
    */
   readonly attempt: number
 }
