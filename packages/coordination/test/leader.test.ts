@@ -18,8 +18,8 @@ beforeEach(() => server.reset())
 afterAll(() => server.close())
 
 /**
- * Returns a function that reads the next leader's value: null if there is no leader, or undefined
- * when done.
+ * Returns a function that waits for the next leader's value. The function returns null if there is
+ * no leader, and undefined once iteration has ended.
  */
 function observe(client: EtcdClient, options?: ObserveOptions) {
   const leaders = observeLeader(client, 'a', options)[Symbol.asyncIterator]()
@@ -80,7 +80,7 @@ describe('interoperability with the etcd3 package', () => {
     return old
   }
 
-  test('locks with the same name are not mutually exclusive', async () => {
+  test('an etcd3 lock does not block a Coracle lock with the same name', async () => {
     const old = connectOld()
     const { lock, tryLock } = coordination(etcd)
     expect(await old.lock('a').do(() => tryLock('a', () => {}))).toMatchObject({ acquired: true })

@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { formatPosition, parsePosition, type Position } from '../src/position.ts'
 import { fingerprint } from '../src/ticks.ts'
 
-/** The cursor format that version 0.2.0 accepts. Any other format stops its scheduler. */
+/**
+ * The format of the schedule cursor in version 0.2.0. The 0.2.0 scheduler stops if it reads any
+ * other format.
+ */
 const RELEASED = /^(\S+) (pending|passed) \d+$/
 
 test.each<[Position, string]>([
@@ -23,7 +26,7 @@ test('treats an unfinished run recorded by version 0.2.0 as attempt 1', () => {
   })
 })
 
-test('parses the attempt count and timetable fingerprint from a 0.3.0 cursor', () => {
+test('parses the attempt count and schedule hash written by version 0.3.0', () => {
   expect(parsePosition('1970-01-01T00:00:00.005Z pending 0148394567700001217')).toEqual({
     tick: 5,
     attempts: 12,
