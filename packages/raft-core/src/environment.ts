@@ -1,13 +1,13 @@
 /**
- * Time, randomness and scheduling, injected into the node, so that a simulation can run the whole
- * stack deterministically. The protocol itself does not use it.
+ * Provides time, randomness and scheduling to the node. Simulations inject their own implementation
+ * to run deterministically. The protocol layer does not use this interface.
  */
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
   /**
-   * Wall-clock time in milliseconds since the Unix epoch. Raft itself does not use it. Higher
-   * layers do, for example to avoid reusing counter values after restoring a backup.
+   * Wall-clock time in milliseconds since the Unix epoch. Used only by layers above Raft, for
+   * example to avoid reusing counter values after restoring a backup.
    */
   timeOfDay?(): number
   /** Returns a uniformly distributed number in [0, 1). */
@@ -31,7 +31,10 @@ export function systemEnvironment(): Environment {
   }
 }
 
-/** Timers of Node and of browsers overflow after 24.8 days, and then fire immediately. */
+/**
+ * The maximum timer delay (24.8 days). In Node.js and browsers, longer delays overflow and fire
+ * immediately.
+ */
 const MAX_DELAY_MS = 2 ** 31 - 1
 
 /**
@@ -44,7 +47,10 @@ export function capDelay(delayMs: number): number {
   return Math.min(delayMs, MAX_DELAY_MS)
 }
 
-/** `setInterval` for an interval of any length. Returns a function that cancels it. */
+/**
+ * Like `setInterval`, but supports arbitrarily long intervals. Returns a function that cancels the
+ * timer.
+ */
 function every(intervalMs: number, callback: () => void): () => void {
   const steps = Math.ceil(intervalMs / MAX_DELAY_MS)
   let elapsed = 0

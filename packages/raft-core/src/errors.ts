@@ -77,8 +77,8 @@ export class InvariantError extends Error {
 }
 
 /**
- * Asserts an invariant. Enabled in production; messages are constants to keep the overhead
- * negligible.
+ * Asserts an invariant. Assertions also run in production, so pass a constant message to keep them
+ * cheap.
  */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(rule)

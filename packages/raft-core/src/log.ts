@@ -9,7 +9,7 @@ import { bindContext } from './async-context.ts'
 export interface LogEvent {
   /** The severity. `warn` and `error` events may require operator action. */
   readonly level: 'info' | 'warn' | 'error'
-  /** The kind of event, such as `waiting`. The README lists them. */
+  /** The event type, such as `waiting`. See the README for all event types. */
   readonly type: string
   readonly message: string
   /** Event details as key-value pairs, for structured logging. */
@@ -22,7 +22,7 @@ export interface LogEvent {
  */
 export type Log = (event: LogEvent) => void
 
-/** The default log: prints warnings and errors to standard error. */
+/** The default logger, which prints warnings and errors to standard error. */
 export function consoleLog({ level, message }: LogEvent): void {
   // eslint-disable-next-line no-console -- this function logs to the console
   if (level !== 'info') console.error(`coracle: ${message}`)
@@ -30,8 +30,8 @@ export function consoleLog({ level, message }: LogEvent): void {
 
 /**
  * Wraps a logger so that it never throws or causes an unhandled rejection. If the logger fails,
- * warnings and errors go to the console, and its first failure is reported. The logger runs in the
- * async context in which it was wrapped.
+ * warnings and errors are printed to the console instead. The first logger failure is printed too.
+ * The logger runs in the async context of the `guardLog` call.
  *
  * @internal
  */

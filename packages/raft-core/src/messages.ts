@@ -1,8 +1,9 @@
 /**
- * The messages between nodes: one interface per RPC (Fig. 2 and 13), combined in {@link Message}.
+ * Defines the messages exchanged between nodes, with one interface per RPC (Fig. 2 and 13).
+ * {@link Message} is their union.
  *
  * Every message starts with the same four fields in the same order. `term` is always the sender's
- * current term, so that the term rule (Rules for Servers) has no exception.
+ * current term, so the same term check applies to all messages (Rules for Servers).
  */
 import type {
   ClusterId,
@@ -20,7 +21,7 @@ import type {
  * other clusters.
  */
 interface WithClusterId {
-  /** The sender's cluster id. Omitted if unknown, and by earlier versions. */
+  /** The sender's cluster id. Omitted if the id is unknown or the sender runs an older release. */
   readonly clusterId?: ClusterId
 }
 
@@ -38,7 +39,7 @@ interface WithAddress extends WithClusterId {
  * position `first`.
  */
 export interface Receipt {
-  /** The sender of the batch. */
+  /** The follower that forwarded the batch. */
   readonly node: NodeId
   readonly id: number
   readonly accepted: number
@@ -51,8 +52,8 @@ export interface Receipt {
  */
 export interface Receipts {
   /**
-   * The log index from which `batches` is complete. Earlier entries in the message may have been
-   * forwarded without being listed.
+   * `batches` lists every forwarded batch at or after this log index. Earlier batches may be
+   * missing from the list.
    */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
@@ -65,8 +66,9 @@ export interface Receipts {
 
 interface WithReceipts {
   /**
-   * The log positions of batches that followers forwarded. Added by the node layer, and omitted by
-   * older versions. A leader that sets this field rejects any {@link Propose} sent in another term.
+   * The log positions of proposal batches forwarded by followers. Added by the node rather than the
+   * protocol layer, and omitted by older releases. The presence of this field also guarantees that
+   * the leader rejects {@link Propose} messages from other terms.
    */
   readonly receipts?: Receipts
 }
@@ -105,8 +107,8 @@ export interface PreVoteReply extends Header<'pre-vote-reply'> {
 export interface RequestVote extends Header<'request-vote'>, WithAddress {
   readonly lastLog: Position
   /**
-   * True during a leadership transfer, which allows nodes to vote despite having an active leader
-   * (thesis 3.10).
+   * True if a leadership transfer started this election. Nodes may then vote even though they have
+   * an active leader (thesis 3.10).
    */
   readonly transfer: boolean
 }
@@ -122,8 +124,8 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
   readonly entries: readonly Entry[]
   readonly commitIndex: LogIndex
   /**
-   * The sequence number of the leader's latest heartbeat. The follower echoes it to confirm that it
-   * still recognizes the leader.
+   * The sequence number of the leader's latest heartbeat. The follower echoes this number to
+   * confirm the sender's leadership.
    */
   readonly round: number
 }
@@ -141,8 +143,8 @@ export interface AppendEntriesReply extends Header<'append-entries-reply'>, With
 }
 
 /**
- * Announces the commit index. Has no reply: appends and heartbeats carry the commit index too, so a
- * lost message does no harm.
+ * Sends the leader's commit index to a follower. No reply is needed: if this message is lost, the
+ * next AppendEntries or heartbeat also carries the commit index.
  */
 export interface Commit extends Header<'commit'> {
   /** The leader's commit index, capped at the follower's last acknowledged entry. */
@@ -168,7 +170,10 @@ export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority 
 /** Starts a snapshot transfer (Fig. 13). The reply is an {@link AppendEntriesReply}. */
 export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId {
   readonly meta: SnapshotMeta
-  /** Set if the sender can produce an incremental snapshot from the receiver's `base`. */
+  /**
+   * Set if the sender supports incremental snapshots, which omit data that the receiver already
+   * has.
+   */
   readonly incremental?: true
 }
 
@@ -177,7 +182,7 @@ export interface InstallSnapshot extends Header<'install-snapshot'>, WithCluster
  */
 export interface TimeoutNow extends Header<'timeout-now'> {}
 
-/** A follower requests a read index for a linearizable read (thesis 6.4). */
+/** Sent by a follower to request a read index for a linearizable read (thesis 6.4). */
 export interface ReadIndex extends Header<'read-index'> {
   /** A unique request id, chosen by the sender. */
   readonly id: number
@@ -208,7 +213,9 @@ export interface Propose extends Header<'propose'> {
   /** The id of this batch, chosen by the sender and never reused. */
   readonly id: number
   readonly commands: readonly Uint8Array[]
-  /** Retry metadata. Omitted if the batch will not be resent, and by earlier versions. */
+  /**
+   * Retry metadata. Omitted if the batch will never be resent or the sender runs an older release.
+   */
   readonly copy?: BatchCopy
 }
 
@@ -227,11 +234,11 @@ export interface ProposeReply extends Header<'propose-reply'> {
 }
 
 /**
- * Tells a node that it was removed from the cluster. Sent in reply to any request from that node,
- * which may have been down when it was removed.
+ * Notifies a node that it was removed from the cluster. The node may have been down at the time, so
+ * this message is sent in reply to any request from a removed node.
  */
 export interface Removed extends Header<'removed'> {
-  /** The log index of `membership`, which is committed. */
+  /** The index of the committed log entry that contains `membership`. */
   readonly index: LogIndex
   readonly membership: Membership
 }

@@ -18,9 +18,12 @@ export interface StorageConformance<Disk> {
   readonly test: TestFunction
   /** Creates an empty disk. Called once per test, unless `multipleDisks` is set. */
   readonly createDisk: () => Promise<Disk>
-  /** Opens a storage on the disk. Earlier storages were disposed or crashed. */
+  /**
+   * Opens a storage on the disk. Any storage previously opened on that disk has already been
+   * disposed or has crashed.
+   */
   readonly open: (disk: Disk) => Promise<Storage>
-  /** Called after a test, when its storages are disposed. */
+  /** Deletes the disk. Called after each test, once all storage instances are disposed. */
   readonly removeDisk?: (disk: Disk) => Promise<void>
   /**
    * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
@@ -29,7 +32,9 @@ export interface StorageConformance<Disk> {
   readonly crash?: (disk: Disk) => Promise<void>
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
-  /** Whether a disk rejects a second storage while one is open. Default false. */
+  /**
+   * Set to true if opening a second storage on a disk that is already in use fails. Default false.
+   */
   readonly exclusive?: boolean
   /**
    * Set to true if several disks can exist at once. The cluster test then uses this storage on all

@@ -95,7 +95,7 @@ function join(addresses: readonly string[]): string {
   return addresses.join(',')
 }
 
-/** Starts node d, configured with only these addresses for the peer. */
+/** Starts node d and configures it to reach `peer` through `addresses` only. */
 async function callerOf(
   cluster: Cluster,
   peer: string,
@@ -106,7 +106,7 @@ async function callerOf(
   return caller
 }
 
-/** Sends a snapshot to b, and returns the number of times it was opened. */
+/** Sends a snapshot to node b, and returns how many times the transport opened the snapshot. */
 async function sendSnapshot({ id, transport }: Member): Promise<number> {
   let opened = 0
   const open = async () => {

@@ -19,7 +19,7 @@ type OnSnapshot = TransportHandlers['onSnapshot']
 const DEADLINE_MS = 50_000
 export const NODE_IDS: readonly NodeId[] = ['a', 'b', 'c']
 
-/** One node: its transport and everything that was delivered to it. */
+/** A test node that wraps a transport and records everything the transport delivers. */
 export class Member<Kind extends Transport = Transport> {
   readonly id: NodeId
   readonly transport: Kind
@@ -30,7 +30,7 @@ export class Member<Kind extends Transport = Transport> {
   readonly greeted: Map<NodeId, number> = new Map()
   #greetingsAwaited = 0
   #node: () => TransportHandlers | undefined = () => undefined
-  /** The handler of the next snapshot. */
+  /** Handles the next incoming snapshot. */
   onSnapshot: OnSnapshot = (): Promise<void> =>
     Promise.reject(new Error('no snapshot was expected'))
 
@@ -88,7 +88,7 @@ export class Member<Kind extends Transport = Transport> {
   }
 }
 
-/** A running cluster of a, b and c. */
+/** A running test cluster with nodes a, b and c. */
 export class Cluster implements AsyncDisposable {
   readonly network: TransportNetwork
   readonly #members = new Map<NodeId, Member>()
@@ -135,7 +135,7 @@ export class Cluster implements AsyncDisposable {
     return member
   }
 
-  /** Sets the peers of all nodes. */
+  /** Gives every node the current peer list. */
   introduce(): void {
     for (const { transport } of this.#members.values()) transport.setPeers(this.peers())
   }

@@ -23,7 +23,7 @@ export interface Collected {
   ended: 'ended' | 'failed' | null
 }
 
-/** Makes the member record the next snapshot. */
+/** Installs a handler that records the next snapshot the member receives. */
 export function collect(member: Member): Collected {
   const collected: Collected = { message: null, chunks: [], ended: null }
   member.onSnapshot = async (message, open) => {

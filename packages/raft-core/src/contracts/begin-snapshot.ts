@@ -4,19 +4,19 @@ import type { StateMachine } from './state-machine.ts'
 export interface BegunSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>
   /**
-   * True if the snapshot reads the current state rather than a copy. In that case, no command may
-   * be applied until all chunks have been read.
+   * True if the chunks are read from the live state rather than from a copy. If so, the node must
+   * not apply commands until all chunks have been read.
    */
   readonly isLive: boolean
 }
 
 /**
- * Calls `snapshot` the way a node does, and detects whether the result reads live state. State
- * machine wrappers should use this too, because they hide the original function from the node.
+ * Calls the state machine's `snapshot` method, and detects whether the result reads live state.
+ * Code that wraps a state machine should use this function, because the node cannot inspect the
+ * wrapped method.
  *
- * A generator function is treated as live, because its body has not run when the call returns. So
- * are the other values that plain JavaScript might return: bytes, a synchronous iterable or a
- * promise.
+ * A generator function is assumed to read live state, because its body runs only after the call
+ * returns. The same is assumed if the method returns bytes, a synchronous iterable or a promise.
  */
 export function beginSnapshot(machine: {
   readonly snapshot: StateMachine['snapshot']
@@ -26,7 +26,7 @@ export function beginSnapshot(machine: {
   if (!isGenerator && Symbol.asyncIterator in Object(result))
     return { chunks: result, isLive: false }
   const pending = Promise.resolve(result)
-  // Prevent an unhandled rejection. The consumer receives the error when it reads.
+  // Prevent an unhandled rejection. The error is thrown later, when the chunks are read.
   pending.catch(() => {})
   return { chunks: copiedChunks(pending), isLive: true }
 }

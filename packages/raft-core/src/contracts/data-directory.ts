@@ -1,9 +1,9 @@
-/** Data directory checks and error messages shared by the on-disk storages. */
+/** Data directory checks and error messages shared by the on-disk storage implementations. */
 import { StorageError } from './storage-error.ts'
 
 /**
- * Whether a file is a system file that mounted volumes normally contain. Such files are ignored in
- * a data directory.
+ * Returns true for hidden files and `lost+found`, which are common on mounted volumes and are
+ * ignored in a data directory.
  *
  * @internal
  */

@@ -24,43 +24,49 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
   loadSnapshot(options: { readonly signal: AbortSignal }): Promise<SnapshotMeta | null>
 
   /**
-   * Persists the state as of the last `apply` as the latest snapshot, described by `meta`. Must not
-   * block, and must exclude commands applied while it runs. A crash must leave either the old or
-   * the new snapshot intact.
+   * Saves the current state as the latest snapshot, with `meta` as its metadata. This method must
+   * not block, and the snapshot must not include commands applied after the call starts. A crash
+   * must leave either the old or the new snapshot intact.
    *
-   * Resolves once the snapshot is durable, with its cost (usually the bytes written). A higher cost
-   * delays the next snapshot.
+   * Resolves once the snapshot is durable. The result is the cost of the snapshot, usually the
+   * number of bytes written. The higher the cost, the longer the node waits before the next
+   * snapshot.
    */
   persist(meta: SnapshotMeta, options: { readonly signal: AbortSignal }): Promise<number>
 
   /**
-   * Opens the latest snapshot for transfer to another node, or returns null if there is none.
-   * `chunks` must stay readable even if a newer snapshot is taken, and may never be read.
+   * Opens the latest snapshot for transfer to another node, or returns null if there is no
+   * snapshot. `chunks` must stay readable even if a newer snapshot is taken. The caller is not
+   * required to read the chunks.
    *
-   * If the receiver's `base` is given, the chunks may omit data that the receiver already has.
+   * `base` describes the receiver's existing snapshot. If `base` is given, the chunks may omit data
+   * that the receiver already has.
    */
   readSnapshot(base?: Uint8Array): Promise<StoredSnapshot | null>
 
   /**
-   * Enables incremental snapshots. Returns a descriptor of up to 1 KiB for the latest snapshot, or
-   * for the empty state. The node passes it to the sender's `readSnapshot`, and stores no other
-   * snapshot until `writeSnapshot` completes. The sender may run a different version, and may
-   * ignore the descriptor.
+   * Implement this method to receive incremental snapshots. It returns up to 1 KiB that describes
+   * this node's latest snapshot, or the empty state if there is no snapshot.
+   *
+   * The description is passed to `readSnapshot` on the sending node, which may run a different
+   * version and may ignore it. This node stores no other snapshot until `writeSnapshot` completes.
    */
   snapshotBase?(): Uint8Array
 
   /**
-   * Stores the output of another node's `readSnapshot` as the latest snapshot, and resolves once it
-   * is durable. Chunk boundaries may differ. Commands keep applying to the current state until
-   * `adopt`, which is never called if this node catches up first. A crash must leave either the old
-   * or the new snapshot intact. If `chunks` throws, rejects with that error and keeps the old
-   * snapshot.
+   * Stores a snapshot received from another node as the latest snapshot, and resolves once it is
+   * durable. The data comes from the sender's `readSnapshot`, but may be split into different
+   * chunks. A crash must leave either the old or the new snapshot intact. If `chunks` throws,
+   * rejects with that error and keeps the old snapshot.
+   *
+   * This method does not change the live state. The node keeps applying commands until it calls
+   * `adopt`, and skips `adopt` if it catches up from the log first.
    *
    * Chunks may arrive minutes apart, because an interrupted transfer resumes within the same call.
    *
-   * If an earlier version of the state machine was in-memory, this method must also accept its
-   * `snapshot` format. Such snapshots come from the storage on first start, and from members that
-   * are not yet upgraded.
+   * If you migrate from an in-memory state machine, this method must also accept the old snapshot
+   * format. Such snapshots come from the storage on first start, and from members that are not yet
+   * upgraded.
    */
   writeSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>
 

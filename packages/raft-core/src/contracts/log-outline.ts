@@ -14,9 +14,9 @@ import type { AppendBatch, Stored } from './storage.ts'
 export type StoredLog = Pick<Stored, 'compacted' | 'lastIndex' | 'termRuns' | 'memberships'>
 
 /**
- * Log metadata: index bounds, terms and memberships. Its size grows with the number of terms rather
- * than entries. A storage can use it to validate requests, and to implement `load` without reading
- * the log.
+ * Tracks log metadata: the index range, terms and membership entries. Memory use grows with the
+ * number of terms, not the number of entries. Storage implementations can use this class to
+ * validate requests, and to implement `load` without reading the log.
  */
 export class LogOutline {
   #compacted: Position
@@ -100,7 +100,7 @@ export class LogOutline {
       )
   }
 
-  /** Records a batch that passed {@link checkBatch}. */
+  /** Updates the metadata after an append. Validate the batch with {@link checkBatch} first. */
   append({ reset, entries }: AppendBatch): void {
     if (reset !== null) this.#reset(reset)
     const first = entries[0]
@@ -114,7 +114,10 @@ export class LogOutline {
     this.#lastIndex = first.index + entries.length - 1
   }
 
-  /** Records a compaction that passed {@link checkCompaction}. */
+  /**
+   * Updates the metadata after a compaction. Validate the position with {@link checkCompaction}
+   * first.
+   */
   compact(position: Position): void {
     if (position.index <= this.#compacted.index) return
     this.#compacted = position

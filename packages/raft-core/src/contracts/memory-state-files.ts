@@ -22,8 +22,9 @@ export interface MemoryStateDisk {
 
 export interface MemoryStateDiskOptions {
   /**
-   * Simulates fsync. A file becomes durable when the promise resolves, and is lost if a crash comes
-   * first. A rejection fails the write. By default, resolves immediately.
+   * Simulates fsync. A file becomes durable when the returned promise resolves, and is lost if the
+   * disk crashes before then. If the promise rejects, the write fails. By default, files are
+   * durable immediately.
    */
   readonly sync?: () => Promise<void>
 }

@@ -10,7 +10,7 @@ import { checkString } from '../checks.ts'
  * Calls may run concurrently. The caller must dispose the store after all calls complete.
  */
 export interface StateFiles extends AsyncDisposable {
-  /** Where the files are, for error messages. */
+  /** The location of the files, used in error messages. */
   readonly location?: string
 
   /** The names of all files, in any order. */
@@ -49,7 +49,7 @@ export interface StateFiles extends AsyncDisposable {
 
 const NAME = /^[a-z][a-z\d-]{0,63}$/
 
-/** Throws a RangeError unless this is a valid name in {@link StateFiles}. */
+/** Throws a RangeError if `name` is not a valid {@link StateFiles} file name. */
 export function checkStateFileName(name: string): void {
   checkString('name', name)
   if (!NAME.test(name))

@@ -12,8 +12,9 @@ import type { LogIndex, Term } from '../types.ts'
  */
 export interface StateMachine<Result = unknown> {
   /**
-   * The last applied index that survives a restart, or 0 for an in-memory state machine. Read once
-   * at startup; later commands are replayed. Defaults to 0 if omitted in plain JavaScript.
+   * The index of the last command that the state machine has persisted, or 0 for an in-memory state
+   * machine. The node reads this value once at startup and replays all later commands. A missing
+   * value is treated as 0.
    */
   readonly durableIndex: LogIndex
 
@@ -24,27 +25,30 @@ export interface StateMachine<Result = unknown> {
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
   /**
-   * Prepares a snapshot asynchronously, for example by running an encoding step that may fail.
-   * Called before `canSnapshot`. Return undefined if no work remains. If it returns a promise, the
-   * node pauses applying until it resolves, then calls this method again if a snapshot is still
-   * due.
+   * Does asynchronous work that must precede a snapshot, such as an encoding step that may fail.
+   * Called before `canSnapshot`. Return undefined if there is nothing to prepare. If you return a
+   * promise, the node stops applying commands until the promise resolves, then calls this method
+   * again if a snapshot is still due.
    */
   prepareSnapshot?(): Promise<void> | undefined
 
   /**
-   * Whether a snapshot can be taken now. If true, `snapshot` is called next. If false, the log
-   * keeps growing and the node checks again in every run loop iteration. Assumed true if omitted.
+   * Returns whether a snapshot can be taken now. If true, the node calls `snapshot` next. If false,
+   * the log keeps growing and the node checks again in every run loop iteration. If this method is
+   * omitted, snapshots are always allowed.
    */
   canSnapshot?(): boolean
 
   /**
-   * Returns a point-in-time snapshot of the state as of the last `apply`. Must not block: serialize
-   * lazily, as the chunks are read.
+   * Returns a point-in-time snapshot of the current state. To avoid blocking, serialize lazily as
+   * the chunks are read.
    *
-   * An `async *snapshot()` generator may read live state. The node then pauses applying until the
-   * last chunk, which delays proposals and reads. A regular function must capture the state before
-   * it returns, even if it returns a generator. Such a generator runs immediately up to its first
-   * `await` or `yield`, but observes later commands after that.
+   * If declared as `async *snapshot()`, the method may read live state. The node then applies no
+   * commands until the last chunk is read, which delays proposals and reads.
+   *
+   * A regular function must capture the state before returning, even if it returns a generator. A
+   * returned generator starts immediately, but the state may change after its first `await` or
+   * `yield`.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

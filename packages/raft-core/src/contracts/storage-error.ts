@@ -14,7 +14,10 @@ import { recognizeCopies } from '../copies.ts'
  */
 export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CORRUPT' | 'IO_FAILED'
 
-/** A storage failure. `code` is stable; the message includes the directory and may change. */
+/**
+ * A storage failure. Match on `code`, which is stable. The message names the data directory, and
+ * its wording may change between releases.
+ */
 export class StorageError extends Error {
   static {
     recognizeCopies(this, 'StorageError')

@@ -44,7 +44,7 @@ export class StorageLifecycle<Opened> {
   }
 
   async #dispose(): Promise<void> {
-    // Wait for a pending load, or the lock that it acquires would leak.
+    // Wait for any pending load to finish, so that its lock is released too.
     await this.#loading
     if (this.#opened !== null) await this.#release(this.#opened)
   }

@@ -39,10 +39,10 @@ export interface Storage extends AsyncDisposable {
   append(batch: AppendBatch): Promise<void> | undefined
 
   /**
-   * Reads the entries in [from, to), limited to `maxBytes` of data but always at least one entry.
+   * Reads the entries in [from, to), up to `maxBytes` of data. Always returns at least one entry.
    * Rejects with `COMPACTED` if `from` was compacted, and with a RangeError if the range is empty
-   * or extends past the log. A read during an overwriting `append` or a `compact` observes the log
-   * either before or after that operation.
+   * or extends past the end of the log. Reads are atomic with respect to concurrent `append` and
+   * `compact` calls.
    */
   entries(
     from: LogIndex,
@@ -111,9 +111,9 @@ export interface Stored {
   /** Every entry of type `membership` in the log, in ascending order. */
   readonly memberships: readonly Entry[]
   /**
-   * The node and cluster that this storage belongs to, or null if not yet recorded. Undefined if
-   * the storage does not support this field. A node then cannot detect that it was given the wrong
-   * storage.
+   * The ids of the node and cluster that own this storage, or null if not yet recorded. If an
+   * implementation leaves this field undefined, a node cannot detect that it was started with
+   * another node's storage.
    */
   readonly owner?: Owner | null
 }

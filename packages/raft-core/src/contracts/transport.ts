@@ -13,8 +13,8 @@ import type { NodeId, Peer } from '../types.ts'
  */
 export interface Transport extends AsyncDisposable {
   /**
-   * Starts to deliver to `handlers`. Called once. Resolves when peers can reach this node; rejects
-   * if it cannot listen, for example because the address is in use.
+   * Starts listening and delivers incoming messages to `handlers`. Called once. Resolves when peers
+   * can reach this node. Rejects if listening fails, for example because the address is in use.
    */
   start(handlers: TransportHandlers): Promise<void>
 
@@ -71,9 +71,10 @@ export type OpenSnapshot = (held: HeldSnapshot) => Promise<SnapshotRest>
 /** Callbacks for incoming messages and peer events. They never throw. */
 export interface TransportHandlers {
   /**
-   * Allows the transport to carry bulk messages (`append-entries` and `propose`) separately, so that
-   * they do not delay heartbeats, votes and replies. Each of the two groups stays in order. A node
-   * sets this, and code that wraps its handlers should pass it on. Default false.
+   * If true, the transport may send bulk messages (`append-entries` and `propose`) on a separate
+   * channel, so that they do not delay heartbeats, votes and replies. Order must be preserved
+   * within each channel. Raft nodes enable this flag, and handler wrappers should forward it.
+   * Default false.
    */
   readonly acceptsReordering?: boolean
   onMessage(message: Message): void
@@ -89,14 +90,15 @@ export interface TransportHandlers {
    */
   onUnreachable(peer: NodeId): void
   /**
-   * Called when a peer's process has exited: either it has no connection to this node and new
-   * connections are refused or closed without data, or its handshake shows that it restarted. If
-   * the peer is the leader, a follower starts an election immediately.
+   * Called when a peer's process has exited. If the peer was the leader, a follower starts an
+   * election immediately. A transport can detect an exit in two ways:
    *
-   * Call it only after delivering the last message from that process, and never for a timeout, a
-   * full queue or a rejected handshake. Transports that cannot detect an exit never call it. A
-   * false positive is harmless, unless it reaches a majority simultaneously and causes a leader
-   * change.
+   * - The peer has no open connection, and new connections are refused or closed without data.
+   * - The peer's handshake shows that it restarted.
+   *
+   * Call this handler only after delivering the last message from the exited process. Never call it
+   * for a timeout, a full queue or a rejected handshake. Exit detection is optional. A false report
+   * is harmless, but simultaneous false reports on a majority of nodes cause a leader change.
    */
   onDown?(peer: NodeId): void
   /**

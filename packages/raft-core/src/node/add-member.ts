@@ -1,6 +1,7 @@
 /**
- * Adds and replaces members. The new node is a learner until it has caught up (thesis 4.2.1), so that
- * commits do not wait for it. If a call fails, its completed steps remain, and a retry resumes from there.
+ * Adds and replaces members. A new node joins as a learner, so that it does not delay commits while
+ * catching up (thesis 4.2.1). A failed operation is not rolled back, and a retry continues after
+ * the last completed step.
  */
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
@@ -11,9 +12,9 @@ import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * Limits the number of catch-up rounds, because a learner on a slow link might never finish a round
- * within an election timeout. At the limit, the learner only needs to be within `maxPromotionLag`
- * entries of the leader.
+ * The maximum number of catch-up rounds. A learner on a slow link might never finish a round within
+ * an election timeout. After this many rounds, the learner is promoted as soon as it is within
+ * `maxPromotionLag` entries of the leader.
  */
 const MAX_ROUNDS = 10
 
@@ -105,10 +106,12 @@ async function changeAfterCatchUp(
 }
 
 /**
- * Returns a polling function that yields null until the member catches up. There is no overall
- * timeout, but the member must keep responding. A lag of a few entries can be gigabytes, so
- * progress is measured in rounds. Each round replicates the entries that existed when it began, and
- * the last round must take less than an election timeout.
+ * Returns a polling function that returns true once the member has caught up, and null until then.
+ * There is no overall timeout, but the member must keep responding.
+ *
+ * Catch-up is measured in replication rounds rather than entries, because a few entries can hold
+ * gigabytes. Each round replicates the log as of the start of that round. The member has caught up
+ * when a round takes less than an election timeout.
  */
 function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () => true | null {
   const { term } = raft

@@ -10,7 +10,8 @@ import type { NodeId, Peer } from '../types.ts'
 const MAX_LEARNED = 64
 
 /**
- * A member's fallback address, and the tick at which this node started using the current address.
+ * A fallback address for a member. `since` is the tick of the last switch between the member's
+ * addresses.
  */
 interface Alternative {
   readonly address: string
@@ -61,12 +62,13 @@ export class Addresses {
   }
 
   /**
-   * Records an advertised address. The leader has the latest membership, so its address is used
-   * immediately. Another member's address is only kept as a fallback.
+   * Records the address that a sender advertises. The leader's address is used immediately, because
+   * the leader has the latest membership. For other known members, the advertised address is only a
+   * fallback.
    */
   learn({ from, address }: AddressMessage, { leader, membership }: Raft): void {
     const isLeader = leader === from
-    // Reply to a removed node only if the protocol still lists it as a peer.
+    // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
     if (address === '' || address === known) return

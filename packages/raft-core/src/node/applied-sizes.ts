@@ -13,13 +13,13 @@ interface Sample {
 const SAMPLES_PER_LIMIT = 64
 
 /**
- * Tracks the size of the log tail. Entry sizes are lost when applied entries are evicted from
- * memory, so this class samples the cumulative size at a few indexes and prunes old samples.
+ * Tracks the byte size of the most recently applied entries. Applied entries are evicted from
+ * memory, so this class keeps periodic samples of their cumulative size instead.
  */
 export class AppliedSizes {
   readonly #samples: Sample[]
 
-  /** Entries applied before `start` have an unknown size and count as 0. */
+  /** `start` is the index at which tracking begins. Earlier entries count as 0 bytes. */
   constructor(start: LogIndex) {
     this.#samples = [{ index: start, bytes: 0 }]
   }
@@ -29,7 +29,7 @@ export class AppliedSizes {
     return this.#samples.length
   }
 
-  /** Records the total size at `index`. */
+  /** Records the cumulative size of the commands applied up to `index`. */
   note({ index, bytes }: Sample, keepBytes: number): void {
     const newest = this.#samples[this.#samples.length - 1] as Sample
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / SAMPLES_PER_LIMIT) return

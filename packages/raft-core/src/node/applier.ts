@@ -8,8 +8,8 @@ import type { Proposals } from './proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
 /**
- * Applies committed entries to the state machine, in order, one call at a time (Fig. 2, Rules for
- * Servers, first rule), and resolves the proposals among them.
+ * Applies committed entries to the state machine in log order, and resolves the corresponding
+ * proposals (Fig. 2, Rules for Servers, first rule). State machine calls never overlap.
  */
 export class Applier<Result> {
   readonly #raft: Raft
@@ -98,7 +98,8 @@ export class Applier<Result> {
     const entries = await this.#storage
       .entries(from, to, { maxBytes: this.#options.maxApplyBytes })
       .catch((error: unknown) => {
-        // A snapshot replaced the log during the read, and will be restored next.
+        // The read failed because a received snapshot replaced the log. Skip these entries, since
+        // the snapshot is restored next.
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })
@@ -154,7 +155,7 @@ function checkResults<Result>(
   return results
 }
 
-/** `Entry` extends `Command`, so a batch of only commands needs no copy. */
+/** Returns the command entries. Avoids copying the array if every entry is a command. */
 function commandsAmong(entries: readonly Entry[]): readonly Command[] {
   return entries.every((entry) => entry.type === 'command')
     ? entries

@@ -53,7 +53,7 @@ export function checkMembership(membership: Membership): void {
   if (![voters, outgoing, learners, peers, removed].every((list) => Array.isArray(list)))
     throw wrongType('membership', 'the result of bootstrapMembership(peers)', membership)
   peersFrom('membership.peers', peers)
-  // Encoding checks that the member lists are consistent with each other.
+  // Called only for validation: the encoder throws if the member lists are inconsistent.
   encodeMembership(membership)
 }
 

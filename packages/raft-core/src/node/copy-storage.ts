@@ -13,18 +13,22 @@ const BATCH_BYTES = 4 << 20
 const BATCH_ENTRIES = 4_096
 
 /**
- * Copies the owner, hard state, snapshot and log of a stopped node to an empty storage of any
- * implementation, in bounded memory. The source is only read. A durable state machine's files are
- * not part of the storage: keep them, and start the node with them and the target.
+ * Copies a stopped node's owner ids, hard state, snapshot and log to an empty storage, which may be
+ * a different implementation. Memory use is bounded, and the source is not modified. The files of a
+ * durable state machine are not copied; keep using the existing files.
  *
- * This function loads both storages, so close them afterwards and reopen the target for the node.
- * Once the node has run on the target, never start it on the source: it could vote twice in a term.
+ * Afterwards, close the source and the target, then reopen the target to start the node. Once the
+ * node has run on the target, never use the source again, because the node could vote twice in a
+ * term.
  *
- * Rejects before writing anything with `WRONG_STORAGE` if the source is empty, the target is not
- * empty or cannot store the owner, or either is an incomplete copy; and with the storage's own error
- * if it cannot be loaded, for example because it is in use. After a later failure, abort or crash,
- * delete the target and copy again. From the first write to the last, the target is marked as
- * incomplete, so that `startNode`, `recoverCluster` and `copyStorage` reject it.
+ * Rejects without writing anything in these cases:
+ *
+ * - With `WRONG_STORAGE` if the source is empty, the target is not empty or cannot store owner ids,
+ *   or either storage is an incomplete copy.
+ * - With the storage's own error if loading fails, for example because the storage is in use.
+ *
+ * If the copy is interrupted by an error, abort or crash, delete the target and copy again. The
+ * target stays marked as incomplete, so `startNode`, `recoverCluster` and `copyStorage` reject it.
  *
  * @example
  * await using from = levelStorage({ location: 'data/level', createIfMissing: false })
@@ -89,7 +93,7 @@ async function copySnapshot(from: Storage, to: Storage, signal: AbortSignal): Pr
   try {
     await to.writeSnapshot(snapshot.meta, untilAborted(chunks, signal))
   } finally {
-    // The target may fail before it reads a chunk, which would leave the reader open.
+    // Close the reader explicitly, in case the write failed before reading any chunk.
     await reader.return?.()
   }
 }

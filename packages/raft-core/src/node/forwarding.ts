@@ -47,11 +47,11 @@ export class Forwarding<Result> {
   readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
   /**
-   * The latest term whose leader replicates the log positions of forwarded batches. Only such
-   * leaders are guaranteed to reject a batch from another term.
+   * The latest term in which the leader was seen to report the log positions of forwarded batches.
+   * Leaders on older releases do not report positions, and may accept a batch from another term.
    */
   #termWithReceipts: Term | null = null
-  /** The latest term whose leader deduplicates batches. */
+  /** The latest term in which the leader advertised that it deduplicates resent batches. */
   #termWithDeduplication: Term | null = null
   readonly #losses = new LossDetector()
 
@@ -69,7 +69,7 @@ export class Forwarding<Result> {
     this.#appended = new AppendedBatches(this.#receipts)
   }
 
-  // Follower side.
+  // Methods that run on a follower.
 
   /** Forwards all queued proposals. `now` is the current tick. */
   forward(leader: NodeId, now: number): void {
@@ -170,7 +170,7 @@ export class Forwarding<Result> {
       this.#proposals.markUntraceable(new Set(unknown.map((entry) => entry.term)))
   }
 
-  // Leader side.
+  // Methods that run on the leader.
 
   /** Appends as many commands as the limits allow, and replies with their position. */
   handlePropose(message: Propose): void {
@@ -195,8 +195,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Appends commands, stopping before the first one that exceeds the leader's size limit. That
-   * command is reported as too large only if it is first in the batch.
+   * Appends the batch up to the first oversized command. The reply signals a size error only if the
+   * oversized command is the first in the batch.
    */
   #append({ commands }: Propose): Placement {
     const raft = this.#raft

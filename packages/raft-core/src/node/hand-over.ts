@@ -12,9 +12,10 @@ interface NodeContext {
 }
 
 /**
- * Transfers leadership before shutdown (thesis 3.10). Resolves when another node becomes leader or
- * no voter is responsive. Gives up after an election timeout, since an election would be just as
- * fast. The node keeps running in the meantime, because the successor may need its vote.
+ * Transfers leadership before shutdown (thesis 3.10). Resolves when another node becomes leader, or
+ * when no other voter is responsive. Gives up after an election timeout, because the transfer then
+ * saves no time over a normal election. This node keeps running during the transfer, so that it can
+ * vote for its successor.
  */
 export async function handOver({ raft, scheduler, ticker, options }: NodeContext): Promise<void> {
   const deadline = ticker.now + options.electionTicks

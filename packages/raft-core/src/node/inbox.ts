@@ -8,7 +8,7 @@ export class Inbox {
   readonly #scheduler: Scheduler
   readonly #options: Pick<NodeOptions, 'maxPendingMessages'>
   #messages: Message[] = []
-  /** Uses a set because a peer may be reported several times per iteration. */
+  /** Peers reported as unreachable. The set removes duplicate reports within an iteration. */
   #unreachable = new Set<NodeId>()
   #down = new Set<NodeId>()
   #up = new Set<NodeId>()

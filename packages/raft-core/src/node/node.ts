@@ -82,21 +82,22 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
   transferLeadership(to?: NodeId, options?: Waiting): Promise<void>
 
   /**
-   * Makes a follower forget its leader, so that it can vote without waiting for its election
-   * timeout. Use this when the leader is known to be down. The term is unchanged, and the node
-   * follows the leader again if another message arrives from it.
+   * Makes a follower forget its leader, so that the follower can vote without waiting for its
+   * election timeout. Use this method when the leader is known to be down. The term is unchanged,
+   * and the node resumes following if the leader sends another message.
    *
-   * Resolves with true if the node was following a leader, so always with false on the leader
-   * itself. Rejects with a TypeError if `reads` is `lease`, because voting early would violate the
-   * leader lease.
+   * Resolves with true if the node was following a leader, and false otherwise. Rejects with a
+   * TypeError if `reads` is `lease`, because voting early would violate the leader lease.
    */
   forgetLeader(options?: Waiting): Promise<boolean>
 
   /**
-   * Changes options at runtime, and resolves with the full set of options. `preVote`, `checkQuorum`
-   * and `reads` cannot be changed. With lease reads, neither can `electionTicks`, `tickMs` or
-   * `maxClockDrift`. Pending requests keep their deadlines. If an option is invalid, rejects with a
-   * RangeError that names it, and changes nothing.
+   * Changes options at runtime, and resolves with the full set of options. Pending requests keep
+   * their deadlines.
+   *
+   * `preVote`, `checkQuorum` and `reads` cannot be changed. If lease reads are enabled,
+   * `electionTicks`, `tickMs` and `maxClockDrift` cannot be changed either. An invalid option
+   * causes a RangeError that names the option, and no changes are applied.
    */
   reconfigure(changes: Partial<LiveOptions>, options?: Waiting): Promise<NodeOptions>
 
@@ -153,13 +154,13 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
 /** The node that {@link startNode} returns. */
 export interface StartedNode<Result = unknown> extends RaftNode<Result>, Closable {
   /**
-   * Adds a voter: adds the node as a learner, waits until it has caught up, and promotes it. Call it
-   * on the leader, after starting the new node with `contacts` and an empty storage. If the call
-   * fails, the node may remain a learner: retry to resume, or remove it. Adding an existing voter
-   * has no effect.
+   * Adds a voting member. The new node joins as a learner and is promoted once it has caught up.
+   * Call this method on the leader, after starting the new node with `contacts` and empty storage.
+   * If the call fails, the node may remain a learner; either retry or remove the learner. Adding an
+   * existing voter has no effect.
    *
-   * Rejects as `changeMembership` does, and with `OUTCOME_UNKNOWN` if the new node did not respond
-   * for `requestTimeoutTicks`. Only the signal limits the time for catching up.
+   * Rejects with the same errors as `changeMembership`, and with `OUTCOME_UNKNOWN` if the new node
+   * is unresponsive for `requestTimeoutTicks`. Catch-up has no timeout; use `signal` to set one.
    */
   addMember(peer: Peer, options?: Waiting): Promise<Membership>
 }
@@ -170,8 +171,8 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   readonly transport: Transport
   readonly stateMachine: StateMachine<Result> | DurableStateMachine<Result>
   /**
-   * The initial membership of a new cluster, the same on all its nodes. Used only if the storage is
-   * empty. Omit it on a node that will be added to a running cluster.
+   * The initial membership of a new cluster, which must be identical on all nodes. Used only if the
+   * storage is empty. Omit this option when joining a running cluster.
    */
   readonly membership?: Membership
   /** Existing members to connect to when joining a running cluster. */
@@ -197,9 +198,10 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    */
   readonly copyCommands?: boolean
   /**
-   * Whether a leader transfers leadership before closing, so that the cluster avoids waiting for an
-   * election. The transfer takes at most `electionTicks`. Default true, or false with a custom
-   * `environment`, because closing would block until its clock advances.
+   * Whether a leader transfers leadership before closing, so that the cluster does not wait for an
+   * election timeout. The transfer takes at most `electionTicks`. Default true. With a custom
+   * `environment` the default is false, because `close` would hang if the custom clock did not
+   * advance.
    */
   readonly handOver?: boolean
 }

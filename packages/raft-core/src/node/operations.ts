@@ -76,8 +76,8 @@ export class Operations {
   }
 
   /**
-   * Checks the transfer while this node is still leader. Returns null if it is in progress, and
-   * throws if it timed out.
+   * Polls a leadership transfer while this node is still leader. Returns null if the transfer is in
+   * progress, and throws if it timed out.
    */
   #whileLeader(transferee: NodeId): null {
     if (this.#raft.transferring) return null
@@ -89,7 +89,8 @@ export class Operations {
   }
 
   /**
-   * Checks the transfer after this node stepped down. The outcome depends on which node is elected.
+   * Polls a leadership transfer after this node stepped down. The transfer succeeds if the intended
+   * node is elected.
    */
   #afterLeadership(to: NodeId | null, deadline: number): true | null {
     const { leader, id } = this.#raft

@@ -3,9 +3,9 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 
 /**
- * A special commit index that marks a storage as incomplete while `copyStorage` writes to it. Every
- * storage implementation can store this value. Older releases also refuse to start with it, because
- * it is past the end of the log.
+ * A sentinel commit index that marks the target of `copyStorage` as incomplete. The commit index is
+ * used because every storage implementation persists it. Older releases also reject the sentinel at
+ * startup, because it is past the end of the log.
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 
@@ -21,8 +21,8 @@ export function checkComplete({ hardState }: Stored, name: string): void {
 
 /**
  * Throws `WRONG_STORAGE` if the storage is an incomplete copy or belongs to another node. Using
- * another node's state could cause two votes in one term (§5.2). Accepts storages that are empty or
- * do not record an owner.
+ * another node's state could cause two votes in one term (§5.2). A storage with no recorded owner
+ * passes the ownership check.
  */
 export function checkOwner(stored: Stored, id: NodeId): void {
   checkComplete(stored, 'the storage')

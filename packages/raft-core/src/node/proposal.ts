@@ -30,7 +30,8 @@ export interface Proposal<Result> {
 export const NO_COMMAND: Uint8Array = new Uint8Array(0)
 
 /**
- * Moves a proposal into `stage`. It must not be in another stage, or it could be appended twice.
+ * Moves a proposal into `stage`. The proposal must have left its previous stage, otherwise its
+ * command could be appended twice.
  */
 export function enterStage<Result>(proposal: Proposal<Result>, stage: Stage): void {
   assert(proposal.stage === null, 'a proposal is in one stage at a time')
@@ -60,8 +61,8 @@ export function isAwaited<Result>(proposal: Proposal<Result>): boolean {
 }
 
 /**
- * Rejects the proposal if the caller cancelled it. Returns whether it should still be sent or
- * appended.
+ * Returns whether the proposal should still be forwarded or appended. Rejects cancelled proposals
+ * as a side effect.
  */
 export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   if (!proposal.settled && proposal.isWanted?.() === false)

@@ -23,11 +23,15 @@ export interface Batch<Result> {
   /** The tick at which the batch times out. */
   deadline: number
   /**
-   * True if this node can determine whether the batch committed, even after a leader change. For
-   * that, the leader must reject batches from other terms and replicate each batch's log position.
+   * True if this node can determine whether the batch committed, even after a leader change.
+   * Requires a leader that rejects batches from other terms and replicates each batch's log
+   * position.
    */
   isTraceable: boolean
-  /** The latest send attempt, or null if the leader does not deduplicate batches. */
+  /**
+   * The latest send attempt, or null if the batch cannot be resent because the leader does not
+   * support deduplication.
+   */
   sent: SentCopy | null
 }
 
@@ -43,13 +47,16 @@ type Limits = Pick<
  */
 export class Proposals<Result> {
   readonly #options: Limits
-  /** Proposals waiting for a leader to be elected or to have capacity. */
+  /** Proposals that are waiting because there is no leader or the leader is overloaded. */
   #queue: Proposal<Result>[] = []
   /** Forwarded batches awaiting the leader's reply, by batch id. */
   readonly #forwarded = new Map<number, Batch<Result>>()
   #forwardedBytes = 0
   #queuedBytes = 0
-  /** Appended proposals by log index. A different entry may still commit at that index. */
+  /**
+   * Proposals that were appended to the log, keyed by index. A new leader may still overwrite their
+   * entries.
+   */
   readonly #placed = new Map<LogIndex, Proposal<Result>>()
   /** Total size of the appended commands that are retained for retries. */
   #placedBytes = 0
@@ -185,8 +192,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Requeues proposals that the leader rejected. If the term has advanced, they can be resent
-   * immediately.
+   * Requeues proposals that the leader rejected. Sending pauses briefly, unless a new term has
+   * started.
    */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
     if (proposals[0]?.term === term) this.#isRefused = true
@@ -215,8 +222,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Registers the proposal at `index`. If an earlier proposal had the same index, it fails with
-   * `OUTCOME_UNKNOWN`, because another node may still commit it.
+   * Registers the proposal at `index`. Any earlier proposal at that index fails with
+   * `OUTCOME_UNKNOWN`, because its entry may survive on another node and still commit.
    */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
     const earlier = this.#placed.get(index)
@@ -267,15 +274,18 @@ export class Proposals<Result> {
   }
 
   /**
-   * Marks batches forwarded in these terms as unsafe to retry. Entries of unknown origin have
-   * arrived, and they might include those batches.
+   * Marks batches forwarded in these terms as unsafe to retry. Called when entries arrive without
+   * deduplication records, because those entries might already contain the batches.
    */
   markUntraceable(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
       if (terms.has(batch.term)) batch.isTraceable = false
   }
 
-  /** Makes batches forwarded in `term` time out by `deadline`, unless they can be resent. */
+  /**
+   * Shortens the timeout of batches forwarded in `term` to `deadline`. Batches that can be resent
+   * keep their timeout.
+   */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
       if (batch.term === term && batch.sent === null)
@@ -350,7 +360,7 @@ export class Proposals<Result> {
     }
   }
 
-  /** Rejects expired proposals. Relies on all collections being in arrival order. */
+  /** Rejects expired proposals. Assumes that proposals are stored oldest first. */
   expire(now: number, leader: NodeId | null): void {
     this.#checkQuotas()
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now

@@ -31,13 +31,13 @@ interface ConfirmedReads {
 const RETRY_TICKS = 5
 
 /**
- * Tracks a node's pending reads (thesis 6.4). A read first obtains a read index from the leader,
- * then waits for this node to apply it. Reads from the same run loop iteration are batched into one
+ * Tracks a node's pending reads (thesis 6.4). Each read obtains a read index from the leader, then
+ * waits until this node has applied that index. Reads from the same run loop iteration share one
  * request.
  *
- * A read index is valid for every read that began before it was requested. Any response, however
- * late, therefore completes its own request and all earlier requests, and only the latest request
- * needs retrying. A read never joins a request that was already sent.
+ * A read index is valid for every read that started before the index was requested. A response
+ * therefore also satisfies all earlier requests, so only the latest request needs retrying. New
+ * reads are never added to a request that was already sent.
  */
 export class Reads {
   readonly #options: Pick<NodeOptions, 'maxPendingReads'>
@@ -71,7 +71,10 @@ export class Reads {
     return this.#fresh.length > 0 || (this.#isRetryDue && this.#requests.length > 0)
   }
 
-  /** Waits until this node has applied `index`; if it is null, requests a read index first. */
+  /**
+   * Waits until this node has applied `index`. If `index` is null, first requests a read index from
+   * the leader.
+   */
   read(
     index: LogIndex | null,
     { deadline, signal }: { readonly deadline: number; readonly signal: AbortSignal | undefined },
@@ -103,7 +106,10 @@ export class Reads {
     })
   }
 
-  /** The index that satisfies the consistency level, or null if the leader must provide it. */
+  /**
+   * Returns the index that must be applied to satisfy the consistency level, or null if a new read
+   * index is needed from the leader.
+   */
   indexFor(consistency: Consistency, nowMs: number): LogIndex | null {
     if (consistency === 'linearizable') return null
     if ('atLeast' in consistency) return consistency.atLeast
@@ -113,7 +119,10 @@ export class Reads {
     return requestedAtMs >= sinceMs ? index : null
   }
 
-  /** Sends one request for all new reads, or resends the latest request if there are none. */
+  /**
+   * Sends one read index request for all new reads. If there are no new reads, resends the latest
+   * request.
+   */
   sendRequest(
     raft: Raft,
     { tick, nowMs }: { readonly tick: number; readonly nowMs: number },

@@ -4,8 +4,8 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 
 /**
- * Minimum number of deduplication records to keep. Up to twice as many may be kept. A follower is
- * rarely this many batches behind.
+ * The number of deduplication records kept after pruning, which runs when the list doubles in size.
+ * The value is large enough that lagging followers rarely need a pruned record.
  */
 const KEPT_RECEIPTS = 2_048
 
@@ -14,13 +14,14 @@ const NO_RECEIPTS: readonly Receipt[] = Object.freeze([])
 type LogView = Pick<Raft, 'firstIndex' | 'lastIndex' | 'termAt'>
 
 /**
- * Records which recent log entries were forwarded, and by which follower.
+ * Keeps deduplication records (receipts), which map recent log entries to the follower that
+ * forwarded them.
  *
- * Suppose follower b forwards a command to leader a, which replicates it to c and crashes before
- * replying. Node c is then elected and commits the command. Node b cannot identify the entry by
- * content, because c may have proposed an identical command. A receipt is therefore replicated
- * along with the entries. Receipts are not persisted, so each node also advertises the index from
- * which its receipts are complete.
+ * Suppose follower B forwards a command to leader A, which replicates the command to C and crashes
+ * before replying. C is then elected and commits the command. B cannot recognize its entry by
+ * content, because C may have proposed an identical command. The records are therefore replicated
+ * along with the entries. They are kept only in memory, so each node also advertises the first
+ * index that its records fully cover.
  */
 export class ReceiptTracker {
   readonly #log: LogView

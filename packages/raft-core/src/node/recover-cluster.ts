@@ -19,8 +19,8 @@ import { checkOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
- * Recovery increases the term by this amount to fence off old members that are still running. Their
- * own elections will not reach such a high term.
+ * Recovery increases the term by this amount to fence off old members that are still running. The
+ * gap is too large for the old members to close through normal elections.
  */
 const TERM_STEP = 1_000_000
 
@@ -38,8 +38,8 @@ export interface RecoveryOptions {
    */
   readonly commitUncertain?: boolean
   /**
-   * The survivor's durable state machine, if any, which holds the latest snapshot. Recovery loads
-   * it, so reopen it before starting the node.
+   * The surviving member's durable state machine, if it uses one. Recovery loads the latest
+   * snapshot from this state machine, so reopen the state machine before starting the node.
    */
   readonly stateMachine?: DurableStateMachine
 }
@@ -50,12 +50,12 @@ export interface Recovery {
   readonly membership: Membership
   /** The membership before recovery. The ids of dropped members cannot be reused. */
   readonly previous: Membership
-  /** The log position of the new membership. Everything before it is committed now. */
+  /** The log position of the new membership entry. Recovery commits all earlier entries. */
   readonly position: Position
   /**
-   * The survivor's commit index before recovery. Recovery also commits the later entries before
-   * `position.index`, whether or not the old cluster did. Entries that the old cluster committed at
-   * or after `position.index` are lost.
+   * The surviving member's commit index before recovery. Recovery commits the rest of that member's
+   * log, even entries that the old cluster never committed. Any entries that the old cluster
+   * committed at or after `position.index` are lost.
    */
   readonly knownCommitted: LogIndex
 }
@@ -107,7 +107,7 @@ export async function recoverCluster(
   const membership = recoveredMembership(previous, options.members)
   const position = { term: survivor.term + TERM_STEP, index: survivor.lastIndex + 1 }
   const batch: AppendBatch = {
-    // After a crash the snapshot may be ahead of the log.
+    // Reset the log if a crash left it behind the snapshot.
     reset: append?.reset ?? null,
     entries: [{ ...position, type: 'membership', data: encodeMembership(membership) }],
     // The survivor votes for itself, so that no other node can win this term.

@@ -3,15 +3,18 @@ import type { LogIndex, Term } from '../types.ts'
 import type { Consistency } from './consistency.ts'
 
 export interface Waiting {
-  /** Rejects the call with the abort reason. The request itself may still take effect. */
+  /**
+   * Aborting this signal rejects the call with the abort reason. The request may still take effect.
+   */
   readonly signal?: AbortSignal
 }
 
 export interface ProposeOptions extends Waiting {
   /**
-   * Return false to drop the command. Called just before the command is appended or forwarded,
-   * which may be long after `propose`, and again before a retry after a leader change. Must not
-   * throw. Cheaper than `signal`, but does not reject the call immediately.
+   * A cancellation check: return false to drop the command. The node calls this function just
+   * before appending or forwarding the command, which may be long after `propose`. It is called
+   * again if a leader change causes a retry, and must not throw. It is cheaper than `signal`, but
+   * cancellation is not immediate.
    */
   readonly isWanted?: () => boolean
 }

@@ -9,8 +9,8 @@ import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
 /**
- * An empty snapshot that replaces the storage's snapshot after a durable state machine has imported
- * it.
+ * An empty placeholder snapshot. It overwrites the snapshot in the Raft storage once a durable
+ * state machine has imported the data.
  */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
@@ -23,10 +23,7 @@ export interface RestoredState {
   readonly snapshot: SnapshotMeta | null
   /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /**
-   * The next snapshot is deferred until this many bytes of commands have been applied. 0 if
-   * unknown.
-   */
+  /** The number of command bytes to apply before taking the next snapshot, or 0 if unknown. */
   readonly interval: SnapshotInterval
 }
 

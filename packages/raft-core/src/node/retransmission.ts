@@ -1,10 +1,10 @@
 /**
- * If a forwarded batch is lost and the leader is unchanged, the follower resends it with the same
- * id. Its commands execute at most once, regardless of the order in which the attempts arrive:
+ * If a forwarded batch is lost and the leader is unchanged, the follower resends the batch with the
+ * same id. Three rules ensure at-most-once execution, even if the attempts are reordered:
  *
  * - A follower resends only to a leader that advertises deduplication.
- * - The leader replies to a duplicate from its receipt, or rejects it if the receipt may have been
- *   evicted.
+ * - The leader answers a duplicate with the original log position. If the deduplication record may
+ *   have been evicted, the leader rejects the batch.
  * - After resending, the follower ignores rejections, because another attempt may be accepted.
  *
  * The model in apps/sim/models checks these rules for every interleaving.
@@ -51,7 +51,7 @@ export class LossDetector {
 
   /**
    * Returns the id for a loss-detection probe, or null if no probe is due. Retries reuse the id, so
-   * a reply to any attempt counts.
+   * a reply to any attempt completes the probe.
    */
   takeProbe(now: number, electionTicks: number, createId: () => number): number | null {
     if (now - this.#probedAt < electionTicks) return null

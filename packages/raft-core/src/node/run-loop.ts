@@ -37,8 +37,8 @@ export interface RunLoopDependencies<Result> {
   readonly options: NodeOptions
   readonly trace: Trace | null
   /**
-   * The latest snapshot, and how many bytes the log must grow before the next snapshot (0 if
-   * unknown).
+   * The latest snapshot. `interval` is the log growth in bytes required before the next snapshot,
+   * or 0 if unknown.
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
@@ -66,7 +66,7 @@ export class RunLoop<Result> {
   readonly #proposals: Proposals<Result>
   readonly #forwarding: Forwarding<Result>
   readonly #reads: Reads
-  /** All requests other than commands and reads. */
+  /** Handles administrative requests, such as membership changes. */
   readonly operations: Operations
   readonly #writes: WriteQueue
   readonly #applier: Applier<Result>
@@ -127,7 +127,7 @@ export class RunLoop<Result> {
     this.#scheduler.request()
   }
 
-  // Application requests, called between iterations.
+  // The application calls the following methods between run loop iterations.
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Applied<Result>> {
     this.#scheduler.request()
@@ -208,8 +208,8 @@ export class RunLoop<Result> {
       this.#forwarding.noteLoss(peer, now)
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
-    // Handle peer-down events after messages. Otherwise, a crashed leader's last messages would
-    // make this node follow it again.
+    // Handle peer-down events after messages. Otherwise, queued messages from a crashed leader
+    // would make the leader appear alive again.
     for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
     for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
     this.#scheduler.runJobs()
@@ -328,8 +328,9 @@ export class RunLoop<Result> {
   /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
-      // Check for a due snapshot here, because a busy asynchronous state machine is idle only
-      // between batches. If a snapshot starts, apply the next batch in the next iteration.
+      // Check whether a snapshot is due before applying, because under load an asynchronous state
+      // machine is idle only between batches. If a snapshot starts, defer the batch to the next
+      // iteration.
       if (this.#snapshots.takeIfDue()) return this.#scheduler.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
@@ -355,8 +356,8 @@ export class RunLoop<Result> {
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // Lost batches are normally detected when the term changes. If the same leader reconnects, the
-    // term stays the same, so shorten their timeout instead.
+    // Lost proposal batches are normally detected by a term change. There is no term change if the
+    // same leader reconnects, so shorten the timeout of unacknowledged batches instead.
     this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()

@@ -50,8 +50,8 @@ export class DurableState implements StateSnapshots {
     const { chunks: all, stored } = this.#receiving
     await Promise.race([stored, all.continueWith(chunks)])
     this.#receiving = null
-    // The snapshot interval depends on how many bytes `persist` writes, which is unknown for a
-    // received snapshot.
+    // Return 0 (unknown). The snapshot interval is derived from the result of `persist`, which is
+    // not called for a received snapshot.
     return 0
   }
 
