@@ -39,7 +39,7 @@ export async function checkSnapshot(
 }
 
 function writeTests(test: BenchTest): void {
-  test('a snapshot is stored unchanged, for any chunk size', async (bench) => {
+  test('stores a snapshot unchanged, regardless of chunk size', async (bench) => {
     for (const chunkBytes of [1, 7, 4_096, 65_537, BYTES.byteLength]) {
       const bytes = chunkBytes < 10 ? BYTES.slice(0, 1_000) : BYTES
       await bench.session(async (storage) => {
@@ -176,7 +176,7 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  test('another writeSnapshot discards an interrupted snapshot', async (bench) => {
+  test('starting a new snapshot write discards the partial data of an interrupted write', async (bench) => {
     await bench.session(async (storage) => {
       await setAside(storage)
       await storage.writeSnapshot(metaAt(2), chunksOf(BYTES, 999))
@@ -188,7 +188,7 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  test('reopening discards an interrupted snapshot', async (bench) => {
+  test('reopening the storage discards a partially written snapshot', async (bench) => {
     await bench.session(setAside)
     await bench.session(checkGone)
   })
@@ -202,7 +202,7 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  test('a snapshot does not change the log, even if it is ahead of the log', async (bench) => {
+  test('writing a snapshot leaves the log unchanged, even if the snapshot is ahead of the log', async (bench) => {
     const model = new StorageModel()
     model.append(batchOf({ entries: entriesOf(1, 6, 1) }))
     for (const index of [3, 5, 99]) {
@@ -215,7 +215,7 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('a reset does not change the snapshot', async (bench) => {
+  test('resetting the log does not change the snapshot', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(9), chunksOf(BYTES, 50_000))
       await storage.append(batchOf({ reset: { index: 9, term: 2 } }))
