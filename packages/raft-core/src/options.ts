@@ -10,7 +10,7 @@ export interface ProtocolOptions {
    * one to two times this value without leader contact (§5.2). Default 10.
    */
   readonly electionTicks: number
-  /** The heartbeat interval. Less than `electionTicks`. Default 1. */
+  /** The heartbeat interval, in ticks. Must be less than `electionTicks`. Default 1. */
   readonly heartbeatTicks: number
   /**
    * Hold a pre-vote before each election, so that a node that was partitioned does not disrupt the
@@ -18,10 +18,12 @@ export interface ProtocolOptions {
    */
   readonly preVote: boolean
   /**
-   * Ticks by which to fast-forward the election timer at startup, so that a restarted cluster
-   * elects a leader sooner. If positive, the node also campaigns as soon as it connects to another
-   * voter, until it discovers a leader or an election. Must be less than `electionTicks`. Requires
-   * `preVote`, which prevents the node from disrupting an existing leader. Default 0.
+   * The number of ticks to fast-forward the election timer at startup, so that a restarted cluster
+   * elects a leader sooner. Must be less than `electionTicks`. Default 0.
+   *
+   * With a positive value, the node also campaigns as soon as it connects to another voter, unless
+   * it has already seen a leader or an election. A positive value requires `preVote`, to avoid
+   * disrupting an existing leader.
    */
   readonly initialElectionTickAdvance?: number
   /**
@@ -46,8 +48,8 @@ export interface ProtocolOptions {
    */
   readonly maxClockDrift: number
   /**
-   * The tick interval in milliseconds. The protocol counts ticks, and uses this value only for
-   * leases and to detect process pauses. Default 100.
+   * The tick interval in milliseconds. Timeouts are counted in ticks, so the protocol layer needs
+   * this value only to time leases and detect process pauses. Default 100.
    */
   readonly tickMs: number
   /** Maximum command size in bytes. Default 2 MiB. */
@@ -67,9 +69,9 @@ export interface ProtocolOptions {
    */
   readonly maxInflightBytes: number
   /**
-   * Batching threshold in bytes. While messages to a follower are in flight, the leader delays the
-   * next message by up to one tick to accumulate entries. The required size grows with the number
-   * of in-flight messages, up to this value. Default 16 KiB.
+   * The target size of a replication batch under load, in bytes. If messages to a follower are
+   * already in flight, the leader waits up to one tick for more entries. The more messages are in
+   * flight, the larger the batch it waits for, up to this size. Default 16 KiB.
    */
   readonly minBatchBytes: number
   /**
@@ -93,10 +95,12 @@ export interface ProtocolOptions {
    */
   readonly maxPromotionLag: number
   /**
-   * This node's leader priority, from 0 to 255. Unlike other options, it is meant to differ between
-   * nodes. The leader transfers leadership to a higher-priority voter once that voter has been
-   * stable for five election timeouts. A node with priority 0 campaigns last and, if elected, waits
-   * only one election timeout before transferring. Default 1.
+   * How strongly this node is preferred as leader, from 0 to 255. Set this option per node. Default
+   * 1.
+   *
+   * The leader transfers leadership to a higher-priority voter once that voter has been stable for
+   * five election timeouts. A node with priority 0 campaigns last. If elected anyway, it waits only
+   * one election timeout before transferring leadership.
    */
   readonly leaderPriority?: number
 }
@@ -118,9 +122,9 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxPendingProposals: number
   /**
-   * Maximum bytes of commands waiting for a leader or its reply. Further proposals are rejected,
-   * but a single command may exceed the limit. The same limit applies separately to appended
-   * commands that are retained for retry after a leader change. Default 256 MiB.
+   * The maximum total size of commands that no leader has accepted yet, in bytes. Further proposals
+   * are rejected, but a single command may exceed the limit. The node also keeps up to this many
+   * bytes of accepted commands, so that it can retry them after a leader change. Default 256 MiB.
    */
   readonly maxPendingProposalBytes: number
   /**
@@ -156,8 +160,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly snapshotAgeMs: number
   /**
-   * Ticks to keep a partially received snapshot, so that the leader can resume the transfer.
-   * Default 600.
+   * How long to keep a partially received snapshot so that the leader can resume the transfer, in
+   * ticks. Default 600.
    */
   readonly partialSnapshotTicks: number
   /**

@@ -1,7 +1,9 @@
 import type { MessageType } from './messages.ts'
 import type { LogIndex, Membership, NodeId, Position, Term } from './types.ts'
 
-/** The role of a node (Fig. 4); a `pre-candidate` holds a pre-vote (thesis 9.6). */
+/**
+ * A node's role (Fig. 4). A `pre-candidate` is in the pre-vote phase of an election (thesis 9.6).
+ */
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 interface Event<Type extends string> {

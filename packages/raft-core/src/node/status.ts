@@ -12,8 +12,8 @@ export interface NodeStatus {
   /** The leader of the current term, or null if unknown. */
   readonly leader: NodeId | null
   /**
-   * Set while this voter is campaigning without waiting for the election timeout. That happens
-   * after the leader's process exits, or just after this node starts.
+   * True if this node started an election without waiting for the election timeout, because the
+   * leader's process exited or this node just started.
    */
   readonly isLeaderDown?: true
   /** The index of the first log entry, or `lastIndex + 1` if the log is empty. */
@@ -27,11 +27,11 @@ export interface NodeStatus {
   readonly appliedIndex: LogIndex
   /** The last index of the latest stored snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
-  /** The current membership on this node, committed or not (§6). */
+  /** The latest membership in this node's log, which may not be committed yet (§6). */
   readonly membership: Membership
   /** The log index of the membership. */
   readonly membershipIndex: LogIndex
-  /** This node was removed from the cluster and stops permanently. */
+  /** True if this node was removed from the cluster. A removed node stops permanently. */
   readonly removed: boolean
   /** The replication progress of each peer; empty unless this node is the leader. */
   readonly peers: readonly PeerProgress[]

@@ -4,8 +4,8 @@ import type { Scheduler } from './scheduler.ts'
 
 /**
  * A node's logical clock. All timeouts are measured in ticks. Ticks missed during a process pause
- * are skipped, so that the node first handles queued messages, which may show that the leader is
- * alive.
+ * are skipped. Otherwise, the election timeout could fire before the node reads the leader's queued
+ * messages.
  */
 export class Ticker {
   readonly #environment: Environment

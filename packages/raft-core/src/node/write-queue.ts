@@ -2,8 +2,8 @@ import type { Storage } from '../contracts/storage.ts'
 import type { Position } from '../types.ts'
 
 /**
- * The queue of writes to the log, executed one at a time and in order. During a write the protocol
- * collects the next batch, so that under load one write serves many proposals (group commit).
+ * Executes log writes one at a time, in order. The protocol accumulates the next batch during each
+ * write, so under load many proposals share one write (group commit).
  */
 export class WriteQueue {
   readonly #storage: Storage

@@ -5,12 +5,15 @@ import { changeMembership } from './membership-change.ts'
 import { membership, type RaftState } from './state.ts'
 
 /**
- * Handles members that restart at a new address. Addresses are part of the membership, so a change
- * requires a log entry. The member reports its address to the leader until the membership is
- * updated. See addresses.ts for how it is reached in the meantime.
+ * Handles members that restart at a new address. Addresses are part of the membership, so an
+ * address change requires a log entry. The member keeps reporting its address to the leader until
+ * the membership is updated. See addresses.ts for how peers reach the member until then.
  */
 
-/** Reports this node's address if it differs from the membership. Called on every tick. */
+/**
+ * Sends this node's address to the leader if the membership lists a different address. Called on
+ * every tick.
+ */
 export function reportAddress(raft: RaftState): void {
   const { id, address, leader, term } = raft
   if (address === null || leader === null || !hasOtherAddress(raft, id, address)) return
@@ -27,8 +30,8 @@ export function handleMoved(raft: RaftState, message: Moved): void {
 }
 
 /**
- * Proposes an address change. If another membership change is in progress, this fails and the
- * member retries.
+ * Proposes an address change. The proposal fails if another membership change is in progress, and
+ * the member then retries.
  */
 function move(raft: RaftState, id: NodeId, address: string): void {
   changeMembership(raft, [{ type: 'move', peer: { id, address } }], null)

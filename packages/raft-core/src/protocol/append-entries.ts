@@ -15,7 +15,8 @@ import { continueTransfer, extendTransfer } from './transfer.ts'
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * A leader has all committed entries (§5.4.3), so a conflict means a cluster mismatch or data loss.
+ * A leader has every committed entry (§5.4.3). A conflict at a committed index therefore means that
+ * data was lost or that the nodes belong to different clusters.
  */
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
@@ -71,8 +72,8 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
 /** Handles a log mismatch at `message.index` by probing the last index that may match (§5.3). */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
-  // A rejection is stale if the entry has since been accepted, or if it is not for the latest
-  // probe.
+  // Ignore stale rejections. While probing, only the reply to the latest probe counts. Otherwise, a
+  // rejection is stale if the follower has since accepted that index.
   const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
@@ -82,16 +83,17 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
   becomeProbe(peer, agreed + 1)
 }
 
-// Follower side. The term was already checked, and the sender is the leader.
+// Follower-side handlers. The caller has already verified that the message comes from the current
+// leader.
 
-/** AppendEntries RPC, receiver (Fig. 2, steps 2 to 5). */
+/** Handles an AppendEntries request on the follower (Fig. 2, steps 2 to 5). */
 export function handleAppendEntries(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // A mismatch at a committed index is valid only if this node has compacted that entry, because
-    // committed entries are identical in all logs.
+    // Committed entries are identical in all logs, so the consistency check can fail at a committed
+    // index only if this node has compacted that entry.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = dropKnown(raft, entries)
@@ -124,7 +126,10 @@ function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[]
   return entries.slice(at)
 }
 
-/** Rejects with a hint: the last index where the logs may match (§5.3, end). */
+/**
+ * Rejects an AppendEntries request. The reply includes the last index at which the logs may match
+ * (end of §5.3).
+ */
 function refuse(raft: RaftState, message: AppendEntries): void {
   const { index, term } = message.prevLog
   const hint = raft.log.agreementBefore(index, term)

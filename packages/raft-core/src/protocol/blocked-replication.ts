@@ -5,10 +5,10 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Detects blocked replication. Heartbeats bypass the entry queue, so they can suppress elections
- * even when no entries get through, for example on a path that drops large packets. A timeout
- * cannot distinguish this from a slow link, but message loss can: only a blocked connection keeps
- * failing after each reconnect.
+ * Detects links that deliver heartbeats but not log entries, such as a network path that drops
+ * large packets. The heartbeats prevent elections, although nothing can be replicated. A timeout
+ * would also fire on a link that is merely slow, so detection relies on message loss that continues
+ * across reconnects.
  */
 
 /**

@@ -3,8 +3,9 @@ import { quorumValue } from './quorum.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * CheckQuorum: a leader without replies from a majority for an election timeout steps down. It may
- * have been replaced, and its heartbeats could prevent an election (thesis 6.2).
+ * Returns whether a majority has replied since the last quorum check (CheckQuorum, thesis 6.2). If
+ * not, the leader must step down: it may have been replaced, or its heartbeats may be preventing an
+ * election.
  */
 export function hasActiveQuorum(raft: RaftState): boolean {
   const replied = quorumValue(membership(raft), (id) => {

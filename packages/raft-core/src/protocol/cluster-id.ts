@@ -9,9 +9,9 @@ import { membership, type RaftState } from './state.ts'
  *
  * Two clusters can have logs with equal terms and lengths but different commands, which Raft's
  * consistency check would not detect. The first leader therefore generates a random id and stores
- * it in its no-op, directly after the initial membership. The id is committed like any other entry,
- * so competing candidates cannot establish two ids. Nodes that join later get it from the leader.
- * Clusters created before cluster ids existed have none, and accept any node.
+ * it in the no-op entry that follows the initial membership. That entry is committed normally, so
+ * all nodes agree on one id. Nodes that join later get the id from the leader. Clusters created by
+ * older releases have no id, and skip the check.
  */
 const CLUSTER_ID_INDEX: LogIndex = 2
 
@@ -42,7 +42,7 @@ function clusterIdOf(raft: RaftState): ClusterId | null {
   return raft.commitIndex >= CLUSTER_ID_INDEX ? raft.clusterId : null
 }
 
-/** The cluster id field for messages of leaders and candidates. */
+/** Returns the `clusterId` field to include in messages sent by a leader or candidate. */
 export function ownCluster(raft: RaftState): { readonly clusterId?: ClusterId } {
   const clusterId = clusterIdOf(raft)
   return clusterId === null ? {} : { clusterId }
@@ -73,8 +73,8 @@ function clusterIdIn(message: Message): ClusterId | null {
 }
 
 /**
- * Drops a message from another cluster and notifies the sender. This node keeps running, because
- * its own cluster may need it.
+ * Drops a message from another cluster and notifies the sender. The mismatch is not fatal, because
+ * this node may be a healthy member of its own cluster.
  */
 export function rejectForeign(raft: RaftState, message: Message): void {
   const { id, term } = raft

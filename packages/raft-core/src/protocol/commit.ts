@@ -15,8 +15,8 @@ import { membership, progressOf, type RaftState } from './state.ts'
 export function advanceCommitIndex(raft: RaftState): void {
   assert(raft.role === 'leader', 'only a leader advances the commit index by counting replicas')
   const index = quorumValue(membership(raft), (id) => durableIndexOf(raft, id))
-  // Entries from earlier terms commit only indirectly, with an entry from the current term (§5.4.2,
-  // Fig. 8).
+  // Count replicas only for entries from the current term. Committing such an entry also commits
+  // all earlier entries (§5.4.2, Fig. 8).
   if (index >= raft.termStart) commitUpTo(raft, index)
 }
 
@@ -34,9 +34,9 @@ export function commitUpTo(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Sends the commit index to followers one iteration after it advances. The delay lets client
- * replies go out first, and lets the index piggyback on an append. Returns whether any follower
- * still needs the update.
+ * Sends a new commit index to followers, with a delay of one run loop iteration. The delay lets
+ * client replies go out first, and lets the index piggyback on an AppendEntries message. Returns
+ * whether any follower still needs the update.
  */
 export function sendCommitIndex(raft: RaftState): boolean {
   const isFresh = raft.commitIndex > raft.commitAtLastTurn
@@ -51,12 +51,15 @@ export function sendCommitIndex(raft: RaftState): boolean {
   return false
 }
 
-/** The commit index for one follower: limited to the entries that it has acknowledged. */
+/** Returns the commit index to send to a follower, capped at the follower's match index. */
 export function commitIndexFor(raft: RaftState, peer: Progress): LogIndex {
   return Math.min(peer.matchIndex, raft.commitIndex)
 }
 
-/** Adopts the leader's commit index, which covers only entries that this node has acknowledged. */
+/**
+ * Advances to the commit index sent by the leader. The leader has already capped that index at this
+ * node's last acknowledged entry.
+ */
 export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Heartbeat): void {
   assert(
     commitIndex <= raft.log.lastIndex,
@@ -65,7 +68,10 @@ export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Hear
   commitUpTo(raft, commitIndex)
 }
 
-/** A leader's commit index is current only after it commits an entry in its own term (§8). */
+/**
+ * Whether this leader has committed an entry in its own term. Until then, its commit index may be
+ * stale (§8).
+ */
 export function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.role === 'leader' && raft.commitIndex >= raft.termStart
 }

@@ -30,7 +30,10 @@ function sendHeartbeat(raft: RaftState, peer: Progress): void {
   })
 }
 
-/** Advances a peer's timers, and sends a heartbeat if one is due and needed. */
+/**
+ * Sends the peer a heartbeat if one is due, unless recent AppendEntries messages make it
+ * unnecessary. Called on every tick.
+ */
 export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolean): void {
   const flows = isFlowing(raft, peer)
   if (isHeartbeatDue) {
@@ -52,10 +55,11 @@ function isFlowing({ options }: RaftState, peer: Progress): boolean {
 }
 
 /**
- * AppendEntries can serve as a heartbeat, but its reply waits for the follower's disk. A steady
- * stream of acknowledged appends therefore replaces heartbeats only if:
+ * Returns whether heartbeats are required even during steady replication. AppendEntries can replace
+ * a heartbeat only if all of the following hold:
  *
- * - No read is waiting for a heartbeat round.
+ * - No leadership confirmation is pending (for example, for a read), because AppendEntries replies
+ *   wait for the follower's disk.
  * - `heartbeatTicks + 1 < electionTicks`, because the last append may be one tick old.
  * - Leases are disabled, because only heartbeats renew them.
  */
@@ -69,13 +73,14 @@ export function handleHeartbeatReply(raft: RaftState, message: HeartbeatReply): 
   if (peer !== null) extendLease(raft, peer, message)
 }
 
-// Follower side. The term was already checked, and the sender is the leader.
+// Follower-side handlers. The caller has already verified that the message comes from the current
+// leader.
 
 /**
- * Handles a heartbeat, which has no entries and only commits entries that this node has
- * acknowledged. The reply is sent immediately, so reads never wait for this node's disk. This is
- * safe because the reply only confirms that the node had no newer leader at that moment, which a
- * crash cannot change.
+ * Handles a heartbeat by advancing the commit index and replying. The reply does not wait for
+ * pending disk writes, so a slow disk does not delay reads. Replying early is safe because the
+ * reply makes no claim about durability. It only confirms that this node had not seen a newer
+ * leader.
  */
 export function handleHeartbeat(raft: RaftState, message: Heartbeat): void {
   adoptCommitIndex(raft, message)

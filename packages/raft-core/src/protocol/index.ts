@@ -1,4 +1,4 @@
-/** The pure protocol, for callers that drive it without a node. */
+/** Exports the I/O-free Raft protocol, for callers that implement their own run loop. */
 export { CheckedRaft } from './checked-raft.ts'
 export {
   type Effects,

@@ -2,8 +2,8 @@ import { assert } from '../errors.ts'
 import type { LogIndex } from '../types.ts'
 
 /**
- * Flow control: the AppendEntries messages in flight to one follower, oldest first, with the last
- * index and size of each. A ring buffer.
+ * A ring buffer of the AppendEntries messages in flight to one follower, used for flow control.
+ * Stores each message's last index and size, oldest first.
  */
 export class Inflight {
   #lastIndex: LogIndex[]

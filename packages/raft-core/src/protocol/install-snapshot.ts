@@ -11,8 +11,8 @@ import { progressOf, type RaftState } from './state.ts'
 // Leader side.
 
 /**
- * Requests a snapshot for a follower that needs compacted entries (§7). For an inactive follower,
- * this is deferred until it responds again.
+ * Schedules a snapshot transfer to a follower that needs compacted entries (§7). Does nothing while
+ * the follower is unresponsive.
  */
 export function requestSnapshot(raft: RaftState, peer: Progress): void {
   if (!isActive(raft, peer)) return
@@ -21,8 +21,8 @@ export function requestSnapshot(raft: RaftState, peer: Progress): void {
 }
 
 /**
- * The message that starts the snapshot transfer. Entries after the snapshot are not compacted until
- * the transfer ends.
+ * Creates the InstallSnapshot message that starts a snapshot transfer. Entries after the snapshot
+ * are not compacted until the transfer ends.
  */
 export function announceSnapshot(
   raft: RaftState,
@@ -62,8 +62,8 @@ export function compactableIndex(raft: RaftState): LogIndex {
 // Follower side.
 
 /**
- * Returns whether this node needs the snapshot. If not, replies to the leader with the matching log
- * index.
+ * Returns whether this node needs the offered snapshot. If its entries are already committed here,
+ * acknowledges the snapshot without receiving it.
  */
 export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   if (message.term < raft.term || isForeign(raft, message)) return false
@@ -73,9 +73,9 @@ export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolea
 }
 
 /**
- * Installs a snapshot once it is durable. The snapshot replaces the entire log, unless the log
- * contains its last entry (Fig. 13, steps 6 and 7). Returns whether the state machine must be
- * restored.
+ * Installs a snapshot that is already durable. If the log contains the snapshot's last entry, the
+ * log is kept. Otherwise, the entire log is discarded (Fig. 13, steps 6 and 7). Returns whether the
+ * state machine must be restored.
  */
 export function installSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   const { position, membership, membershipIndex } = message.meta

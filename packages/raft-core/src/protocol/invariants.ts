@@ -150,7 +150,8 @@ export function checkStep(before: Summary, after: Readonly<RaftState>): void {
   assert(after.now >= before.now, 'time never decreases')
   checkEntryStays(before.commit, after, 'a committed entry never changes')
   if (before.isLeader && after.term === before.term)
-    // A former leader must not truncate its log either, until it sees a higher term.
+    // A node must not truncate its log during a term in which it was leader, even after stepping
+    // down.
     checkEntryStays(before.lastLog, after, 'a leader only appends to its log')
   if (before.isLeader && after.role === 'leader') {
     assert(after.term === before.term, 'a leader leads only one term')

@@ -24,8 +24,9 @@ import { isDiskStalled, membership, ownPriority, type RaftState } from './state.
  */
 
 /**
- * Handles a report that a peer is down. Fast failover requires pre-vote, or one false report could
- * depose the leader. `forgetLeader` ensures that no leader lease is violated.
+ * Starts an election immediately if the leader is reported down. Pre-vote must be enabled, because
+ * otherwise a single false report could depose the leader. Does nothing if leader leases are
+ * enabled.
  */
 export function handlePeerDown(raft: RaftState, peer: NodeId): void {
   if (peer !== raft.leader || !raft.options.preVote || !forgetLeader(raft)) return
@@ -33,9 +34,9 @@ export function handlePeerDown(raft: RaftState, peer: NodeId): void {
 }
 
 /**
- * Handles a report that a peer is reachable. A node that has seen no leader since startup assumes a
- * full cluster restart, and campaigns. It does not campaign if the term has changed, because that
- * would disrupt an ongoing or completed election.
+ * Handles a report that a peer is reachable. If this node has seen no leader since startup, it
+ * assumes that the whole cluster restarted, and campaigns. A term change since startup means that
+ * an election has already begun, so the node does not campaign in that case.
  */
 export function handlePeerUp(raft: RaftState, peer: NodeId): void {
   if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
@@ -61,16 +62,16 @@ export function tickLeaderDown(raft: RaftState): void {
 }
 
 /**
- * Breaks the tie between two nodes that campaign during fast failover. The lower-ranked node
- * yields, and the other resends its request.
+ * Breaks the tie when two nodes campaign during fast failover. The lower-ranked node becomes a
+ * follower, and the higher-ranked node resends its pre-vote request.
  */
 export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
   if (raft.leaderDown?.term !== message.term || message.term !== raft.term)
     return handlePreVote(raft, message)
   if (outranks(raft, message)) {
     answerPreVote(raft, message, 'a better candidate campaigns')
-    // Resend the request, because the sender may have rejected it before detecting that the leader
-    // is down.
+    // Resend this node's pre-vote request. The peer may have rejected the first request because it
+    // had not yet detected the leader failure.
     if (raft.role === 'pre-candidate') requestPreVote(raft, message.from)
   } else {
     becomeFollower(raft, raft.term, null)
@@ -79,8 +80,8 @@ export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
 }
 
 /**
- * Whether this node outranks the sender. Both nodes must agree on the result, so priorities are
- * compared only if the message includes one.
+ * Whether this node is a better candidate than the sender. Both nodes must reach the same
+ * conclusion, so priorities are compared only if the message includes the sender's priority.
  */
 export function outranks(raft: RaftState, message: PreVote | RequestVote): boolean {
   const { log } = raft

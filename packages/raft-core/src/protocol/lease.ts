@@ -73,7 +73,10 @@ export function disableLease(raft: RaftState): void {
 
 // Follower side.
 
-/** Records leader contact. This node will not vote for the next election timeout. */
+/**
+ * Records the time of leader contact. If leases are enabled, this node then refuses to vote for one
+ * election timeout.
+ */
 export function grantLease(raft: RaftState): void {
   raft.leaderContactAt = raft.now
 }

@@ -10,7 +10,7 @@ import type { RaftState } from './state.ts'
  * entry is appended, and is reverted if the entry is truncated (§6).
  */
 
-/** Appends to the log. A membership among the entries takes effect immediately (§6). */
+/** Appends entries to the log. Membership entries take effect immediately (§6). */
 export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
   const first = entries[0]
   if (first === undefined) return
@@ -47,7 +47,10 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
   raft.trace?.({ type: 'entries-truncated', node: raft.id, term: raft.term, from: index })
 }
 
-/** Replaces the log with a snapshot. An in-flight write no longer advances the durable index. */
+/**
+ * Discards the log and restarts it after the snapshot's position. Any write in progress belongs to
+ * the old log, so its completion must not advance the durable index.
+ */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)
   raft.effects.reset = position

@@ -9,9 +9,7 @@ import { TermRuns } from './term-runs.ts'
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
-/**
- * Returns the size that an entry counts for in memory limits: its payload plus a fixed overhead.
- */
+/** Returns an entry's size for memory accounting: the payload plus a fixed overhead. */
 export function entryBytes(data: Uint8Array): number {
   return data.length + ENTRY_OVERHEAD_BYTES
 }
@@ -35,7 +33,10 @@ export class Log {
    * slots are unused.
    */
   readonly #entries: Entry[] = []
-  /** `#bytesUpTo[i]` is the size of all entries ever pushed up to and including `#entries[i]`. */
+  /**
+   * Cumulative entry sizes. Element `i` is the total size up to and including `#entries[i]`,
+   * counting evicted entries too.
+   */
   readonly #bytesUpTo: number[] = []
   #head = 0
   #windowStart: LogIndex
@@ -86,7 +87,10 @@ export class Log {
     return this.#unsavedFrom
   }
 
-  /** The term of the entry at `index`, which lies between the compacted position and the end. */
+  /**
+   * Returns the term of the entry at `index`, which must be between `compacted.index` and
+   * `lastIndex`.
+   */
   termAt(index: LogIndex): Term {
     assert(index <= this.#lastIndex, 'termAt is within the log')
     return this.#terms.termAt(index)
@@ -205,7 +209,7 @@ export class Log {
     return this.#slice
   }
 
-  /** Takes the entries that were not yet passed to the storage. */
+  /** Returns the entries that still need to be written, and marks them as submitted to storage. */
   takeUnsaved(): readonly Entry[] {
     const entries = this.slice(this.#unsavedFrom, this.#lastIndex + 1, Number.POSITIVE_INFINITY)
     this.#unsavedFrom = this.#lastIndex + 1

@@ -17,9 +17,9 @@ export type MembershipOutcome =
   | { readonly refused: 'not-leader' | 'pending' | 'invalid'; readonly why: string }
 
 /**
- * Appends a new membership, which takes effect immediately (§6). Only one change may be in
- * progress, and none before this leader has committed an entry from its term: otherwise two
- * independent changes could have majorities that do not overlap.
+ * Appends a new membership, which takes effect immediately (§6). The change is rejected if another
+ * change is in progress, or if this leader has not yet committed an entry in its term. Both checks
+ * prevent concurrent changes from creating disjoint majorities.
  */
 export function changeMembership(
   raft: RaftState,
@@ -67,14 +67,15 @@ function appendMembership(raft: RaftState, next: Membership): LogIndex {
   const index = raft.log.lastIndex + 1
   const data = encodeMembership(next)
   appendToLog(raft, [{ index, term: raft.term, type: 'membership', data }])
-  // After voters are removed, the replies received so far may already form a quorum.
+  // Recheck pending reads, because removing voters may have reduced the quorum size.
   confirmReads(raft)
   return index
 }
 
 /**
- * Whether a learner's log is close enough to the leader's to promote it (thesis 4.2.1). A learner
- * that has acknowledged no entry may not be running at all, however short the log is.
+ * Whether a learner has caught up enough to be promoted (thesis 4.2.1). The learner must have
+ * acknowledged at least one entry. Otherwise, with a short log, even a node that is not running
+ * would qualify.
  */
 export function hasCaughtUp(raft: RaftState, id: NodeId): boolean {
   const peer = progressOf(raft, id)

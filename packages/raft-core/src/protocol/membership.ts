@@ -17,9 +17,9 @@ interface IndexedMembership {
 }
 
 /**
- * The last applied membership and all later ones, oldest first. The latest takes effect as soon as
- * it is appended, even before it commits (§6). Truncating its entry reverts to the previous
- * membership.
+ * Stores the last applied membership and all later memberships, oldest first. A membership takes
+ * effect as soon as its entry is appended, even before it commits (§6). If that entry is truncated,
+ * the previous membership applies again.
  */
 export class MembershipHistory {
   readonly #memberships: IndexedMembership[]
@@ -38,7 +38,7 @@ export class MembershipHistory {
     return this.#newest.index
   }
 
-  /** The latest committed membership for this commit index. */
+  /** Returns the latest membership at or before `commitIndex`. */
   committed(commitIndex: LogIndex): Membership {
     return this.#newestUpTo(commitIndex).membership
   }
@@ -48,7 +48,7 @@ export class MembershipHistory {
     return this.#newestUpTo(commitIndex).index
   }
 
-  /** The membership at the last applied index, which a snapshot must contain. */
+  /** The membership as of the last applied index. Snapshots record this membership. */
   get oldest(): Membership {
     return (this.#memberships[0] as IndexedMembership).membership
   }
@@ -57,7 +57,10 @@ export class MembershipHistory {
     return (this.#memberships[0] as IndexedMembership).index
   }
 
-  /** The address of a node in the latest membership that contains it; null if none does. */
+  /**
+   * Returns the node's most recent address in the membership history, or null if the node is not
+   * listed.
+   */
   addressOf(id: NodeId): string | null {
     const named = this.#memberships.findLast(({ membership }) =>
       membership.peers.some((peer) => peer.id === id),

@@ -6,7 +6,7 @@ import {
   type Peer,
 } from '../types.ts'
 
-/** Computes the next membership (§6), as pure functions. */
+/** Pure functions that compute the next membership (§6). */
 
 /**
  * Returns the membership after `changes`, or the reason they are invalid. The result is a joint
@@ -54,8 +54,8 @@ function refusalOf(change: MembershipChange, state: Current): string | null {
     case 'add-learner': {
       const { id } = change.peer
       if (voters.has(id) || learners.has(id)) return `${id} is already a member`
-      // A new node reusing this id would lack the old node's voting record, and could receive
-      // messages meant for it.
+      // Removed ids cannot be reused. The new node would not know how the old node voted, and could
+      // receive the old node's messages.
       return removed.has(id) ? `${id} was removed, and node ids cannot be reused` : null
     }
     case 'promote-learner':

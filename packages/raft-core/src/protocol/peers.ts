@@ -37,7 +37,10 @@ export function tickLeaving(raft: RaftState): void {
   })
 }
 
-/** Records a reply: any reply of this term shows that the follower still follows this leader. */
+/**
+ * Marks the sender as active. Any reply in the current term shows that the follower still
+ * recognizes this leader.
+ */
 export function recordReply(
   raft: RaftState,
   message: AppendEntriesReply | HeartbeatReply,

@@ -38,7 +38,10 @@ interface Writing {
    */
   lastIndex: LogIndex
   readonly held: readonly Message[]
-  /** Messages created after this write started that can be sent as soon as it completes. */
+  /**
+   * Messages queued after this write started. They need no further write, so they are sent when
+   * this write completes.
+   */
   readonly late: Message[]
 }
 

@@ -36,7 +36,8 @@ const MAX_PROBATION_TIMEOUTS = 320
  */
 const MEMORY_TIMEOUTS = 600
 /**
- * A transfer counts as successful if the target is still leader after this many election timeouts.
+ * A leadership transfer counts as successful if the target is still leader after this many election
+ * timeouts.
  */
 const SUCCESS_TIMEOUTS = 60
 
@@ -79,17 +80,17 @@ function probation(raft: RaftState, { id }: Progress): number {
   return Math.min(timeouts, MAX_PROBATION_TIMEOUTS) * raft.options.electionTicks
 }
 
-// All roles.
+// Functions used in every role.
 
 /**
  * Records a leadership transfer attempt, so that retries back off if the target keeps failing as
- * leader. Every node records attempts, because any node may be elected after a failed one.
+ * leader. Every node keeps this history, because any node may become the next leader.
  */
 export function noteTakeOver(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
   const earlier = raft.takeOvers.get(id)
-  // Ignore a repeat within one election timeout. The old leader sees each transfer twice: when
-  // starting it, and when the target requests its vote.
+  // Count attempts within one election timeout only once. The old leader observes each transfer
+  // twice: at the start, and when the target requests a vote.
   if (earlier !== undefined && earlier.ticksAgo <= raft.options.electionTicks) return
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }
@@ -105,8 +106,8 @@ export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
 // Follower side.
 
 /**
- * Cancels the extra election delay of a priority 0 node if a candidate has an outdated log. In that
- * case, this node may be the only one that can win.
+ * Nodes with priority 0 normally delay campaigning. This function skips the delay if another
+ * candidate has an outdated log, because this node may then be the only electable node.
  */
 export function noteOutdatedCandidate(raft: RaftState, { lastLog }: PreVote | RequestVote): void {
   if (ownPriority(raft) > 0 || raft.role === 'candidate' || hasActiveLeader(raft)) return

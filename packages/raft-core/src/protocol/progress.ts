@@ -21,7 +21,9 @@ export interface Progress {
   nextIndex: LogIndex
   /** The highest commit index sent to the follower. */
   sentCommit: LogIndex
-  /** In the `probe` state, true while a message is in flight, which pauses sending. */
+  /**
+   * True if a probe is in flight. Replication to this follower is paused until the reply arrives.
+   */
   probing: boolean
   readonly inflight: Inflight
   /**
@@ -35,20 +37,23 @@ export interface Progress {
   snapshotIndex: LogIndex
   /** The latest heartbeat round that the follower has acknowledged. */
   ackedRound: number
-  /** The latest round whose reply extended the leader lease. */
+  /** The latest heartbeat round for which this follower granted a lease. */
   leaseRound: number
   /** Ticks since the follower's last reply. Starts at 0 for a new peer. */
   silentTicks: number
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
   /**
-   * When message loss was first and last reported, in ticks since `matchIndex` last advanced (see
+   * The values of `stalledTicks` at the first and the latest report of message loss (see
    * blocked-replication.ts).
    */
   losses: { readonly first: number; readonly last: number } | null
   /** Ticks since AppendEntries was last sent to the follower. */
   idleTicks: number
-  /** Appends were sent and acknowledged during the previous tick: see heartbeat.ts. */
+  /**
+   * True if the follower received and acknowledged entries during the previous tick (see
+   * heartbeat.ts).
+   */
   wasFlowing: boolean
   /** The priority reported in the follower's last reply. */
   priority: number

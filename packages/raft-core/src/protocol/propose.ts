@@ -17,8 +17,8 @@ export interface ProposeOutcome {
 type Refusal = 'not the leader' | 'leadership is being handed over' | 'leadership is in doubt'
 
 /**
- * Appends commands to the leader's log, up to `maxUncommittedBytes` (§5.3): backpressure for
- * clients.
+ * Appends commands to the leader's log (§5.3). Commands that would exceed `maxUncommittedBytes` are
+ * rejected to apply backpressure.
  */
 export function propose(raft: RaftState, commands: readonly Uint8Array[]): ProposeOutcome {
   const { log, term, options } = raft

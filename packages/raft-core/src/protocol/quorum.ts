@@ -23,12 +23,12 @@ export function tally(membership: Membership, voteOf: (id: NodeId) => boolean | 
   return possible > 0 ? 'pending' : 'lost'
 }
 
-/** Whether the node counts for elections and commitment, as an old or a new voter. */
+/** Whether the node is a voter. Includes outgoing voters during joint consensus. */
 export function isVoter(membership: Membership, id: NodeId): boolean {
   return membership.voters.includes(id) || membership.outgoing.includes(id)
 }
 
-/** Whether the node alone is a quorum. */
+/** Whether the node is the only voter. */
 export function isOnlyVoter({ voters, outgoing }: Membership, id: NodeId): boolean {
   return voters.length === 1 && voters[0] === id && outgoing.length === 0
 }

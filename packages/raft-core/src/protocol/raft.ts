@@ -57,7 +57,8 @@ export type { ProtocolMessage } from './step.ts'
 let readState: (raft: Raft) => RaftState
 
 /**
- * The state of a protocol, read-only, for tests and invariant checks.
+ * Returns the internal state of a Raft instance, for tests and invariant checks. Callers must not
+ * modify the state.
  *
  * @internal
  */
@@ -94,7 +95,7 @@ export class Raft {
     if (isOnlyVoter(membership(this.#raft), init.id)) campaignNow(this.#raft)
   }
 
-  // Inputs: time and network.
+  // Timer and network events.
 
   /** Updates the monotonic time, in milliseconds. Used for leases and to detect process pauses. */
   clock(now: number): void {
@@ -113,7 +114,10 @@ export class Raft {
     step(this.#raft, message)
   }
 
-  /** Reports message loss to a peer, so that the leader probes its log again. */
+  /**
+   * Reports that messages to a peer were lost. The leader then probes the peer to find where to
+   * resume replication.
+   */
   peerUnreachable(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
     if (peer !== null) noteLoss(this.#raft, peer)
@@ -121,15 +125,16 @@ export class Raft {
   }
 
   /**
-   * Reports that a peer's process exited. If it was the leader, this node campaigns immediately.
+   * Reports that a peer's process exited. If the peer was the leader, this node campaigns
+   * immediately.
    */
   peerDown(id: NodeId): void {
     handlePeerDown(this.#raft, id)
   }
 
   /**
-   * Reports that a peer became reachable. A leader resends its probe, and a newly started node may
-   * campaign.
+   * Reports that a peer became reachable. If this node is the leader, it resends any pending
+   * replication probe. If this node has just started, it may begin an election.
    */
   peerUp(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
@@ -137,9 +142,9 @@ export class Raft {
     handlePeerUp(this.#raft, id)
   }
 
-  // Inputs: the application.
+  // Application requests.
 
-  /** Appends commands to a leader's log, as many as the quota allows. */
+  /** Appends as many commands to the leader's log as `maxUncommittedBytes` allows. */
   propose(commands: readonly Uint8Array[]): ProposeOutcome {
     return propose(this.#raft, commands)
   }
@@ -174,8 +179,8 @@ export class Raft {
   }
 
   /**
-   * Makes a follower forget its leader, so that it can vote immediately. Returns whether it had a
-   * leader.
+   * Clears a follower's known leader, so that the follower can vote immediately. Returns true if a
+   * leader was cleared.
    */
   forgetLeader(): boolean {
     return forgetLeader(this.#raft)
@@ -189,7 +194,7 @@ export class Raft {
     for (const peer of raft.peers) peer.inflight.resize(options.maxInflightMessages)
   }
 
-  // Inputs: completed effects.
+  // Methods that report completed I/O.
 
   /** Reports that the pending write is durable. */
   appendDone(): void {
@@ -214,14 +219,17 @@ export class Raft {
     raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes)
   }
 
-  /** Delivers the result of a fetch. Pass null if the storage no longer has the entries. */
+  /**
+   * Supplies the entries that the protocol requested from storage. Pass null if the entries no
+   * longer exist.
+   */
   entriesFetched(id: number, entries: readonly Entry[] | null): void {
     handleFetched(this.#raft, id, entries)
   }
 
   /**
-   * The message that starts a snapshot transfer, or null if the follower no longer needs a
-   * snapshot.
+   * Creates the message that starts a snapshot transfer. Returns null if the follower no longer
+   * needs a snapshot.
    */
   announceSnapshot(to: NodeId, meta: SnapshotMeta): InstallSnapshot | null {
     return announceSnapshot(this.#raft, to, meta)
@@ -248,9 +256,9 @@ export class Raft {
   }
 
   /**
-   * Compacts the log up to `index`, retaining entries that a snapshot receiver will need. A driver
-   * that manages retention itself can set `force`. Returns the position to pass to the storage's
-   * `compact`, or null if there is nothing to compact.
+   * Compacts the log up to `index`, but keeps entries needed by followers that are receiving a
+   * snapshot. Set `force` to discard those entries too. Returns the position to pass to
+   * `Storage.compact`, or null if there is nothing to compact.
    */
   compact(index: LogIndex, options?: { readonly force?: boolean }): Position | null {
     const { log, appliedIndex } = this.#raft
@@ -259,7 +267,7 @@ export class Raft {
     return upTo > log.compacted.index ? log.compact(upTo) : null
   }
 
-  // Outputs.
+  // Methods that return the protocol's output.
 
   /**
    * Returns and clears all pending effects. On the leader, first generates replication messages.
@@ -277,9 +285,9 @@ export class Raft {
   }
 
   /**
-   * Returns the entries ready to apply, starting at `from`, or null if they must be read from the
-   * storage. They are committed and locally durable, so the state machine is never ahead of the
-   * log.
+   * Returns the entries that are ready to apply, starting at `from`. Returns null if the entries
+   * are not cached and must be read from storage. Only committed, locally durable entries are
+   * returned, so the state machine never gets ahead of the stored log.
    */
   committedEntries(from: LogIndex, maxBytes: number): readonly Entry[] | null {
     const { log } = this.#raft
@@ -337,7 +345,7 @@ export class Raft {
     return this.#raft.transfer !== null
   }
 
-  /** This node was removed from the cluster and can stop. */
+  /** True if this node was removed from the cluster and can stop. */
   get isRemoved(): boolean {
     return this.#raft.removedAt !== null && this.#raft.role !== 'leader'
   }
@@ -356,7 +364,7 @@ export class Raft {
     return this.#raft.log.termAt(index)
   }
 
-  /** The metadata of a snapshot taken now. */
+  /** The metadata for a snapshot at the current applied index. */
   get snapshotMeta(): SnapshotMeta {
     const raft = this.#raft
     const index = raft.appliedIndex
@@ -368,8 +376,8 @@ export class Raft {
   }
 
   /**
-   * Whether a follower is still waiting for this fetch. Always false after this node loses
-   * leadership.
+   * Whether the storage read with this id is still needed for replication. Always false after this
+   * node loses leadership.
    */
   awaitsFetch(id: number): boolean {
     return this.#raft.peers.some((peer) => peer.fetching === id)

@@ -65,8 +65,8 @@ export function startReadRound(raft: RaftState): boolean {
 }
 
 /**
- * Records a follower's acknowledgement, which proves that it still recognized this leader after the
- * round started.
+ * Records that a follower acknowledged a heartbeat round. The acknowledgement proves that the
+ * follower still recognized this leader after the round started.
  */
 export function acknowledgeRound(raft: RaftState, peer: Progress, round: number): void {
   if (round <= peer.ackedRound) return
@@ -75,7 +75,7 @@ export function acknowledgeRound(raft: RaftState, peer: Progress, round: number)
   confirmReads(raft)
 }
 
-/** Completes the rounds that a majority of the current membership has acknowledged. */
+/** Completes the reads whose heartbeat round a majority has acknowledged. */
 export function confirmReads(raft: RaftState): void {
   const { pending } = raft.reads
   if (pending.length === 0) return
@@ -91,7 +91,7 @@ function confirm(raft: RaftState, reads: readonly PendingRead[], index: LogIndex
   for (const read of reads) settle(raft, read, index)
 }
 
-/** Leadership lost: fails all pending reads, so that their callers can retry. */
+/** Fails all pending reads after this node loses leadership, so that callers can retry. */
 export function failReads(raft: RaftState): void {
   const { reads } = raft
   for (const { reads: lost } of reads.pending) for (const read of lost) settle(raft, read, LOST)

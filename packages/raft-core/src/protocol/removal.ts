@@ -6,24 +6,28 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Handles removed nodes (thesis 4.2.3). The leader keeps replicating to them briefly, so that they
- * receive their removal entry. A node that was down or partitioned at the time would request votes
- * indefinitely, so members reply with a removal notice, which stops it.
+ * Handles removed nodes (thesis 4.2.3). The leader briefly keeps replicating to a removed node, so
+ * that the node learns of its removal. A node that is down or partitioned misses that entry and
+ * would request votes indefinitely. Members therefore answer its requests with a removal notice,
+ * and the node shuts down.
  */
 
 /** How long to keep replying to a removed node after its last request, in election timeouts. */
 const REPLY_TIMEOUTS = 4
 
-/** Limits how many removed nodes this node replies to at once, because each needs a connection. */
+/**
+ * The maximum number of removed nodes to reply to concurrently. Each removed node requires a
+ * connection.
+ */
 const MAX_REMOVED_SENDERS = 16
 
 /**
- * Whether a committed membership has removed this node. False while the leader still replicates to
- * it.
+ * Whether the removal of node `id` is committed. Returns false as long as the leader is still
+ * replicating to that node.
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
-  // Fast path for the leader and tracked peers, which send nearly all messages. Even a leader that
-  // removed itself is accepted until it transfers leadership.
+  // Fast path: nearly all messages come from the leader or from peers that this node replicates to.
+  // A leader that removed itself still counts as a member until it transfers leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }
@@ -47,9 +51,9 @@ export function rejectRemoved(raft: RaftState, message: Message): void {
 }
 
 /**
- * Lets a learner without a leader check whether it was removed. Learners never campaign, so it
- * sends a dummy pre-vote that claims an empty log. Voters never grant that pre-vote, but reply with
- * a removal notice if the learner was removed.
+ * Checks whether this learner was removed, after it loses contact with the leader. Learners never
+ * campaign, so this function sends a dummy pre-vote request with an empty log. Voters never grant
+ * the request, but reply with a removal notice if the learner was removed.
  */
 export function probeForRemoval(raft: RaftState): void {
   if (raft.removedAt !== null) return

@@ -12,8 +12,8 @@ import type { RaftState } from './state.ts'
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 /**
- * The minimum batch size grows with the number of in-flight messages, and reaches `minBatchBytes`
- * at this count.
+ * The number of in-flight messages at which the minimum batch size reaches `minBatchBytes`. With
+ * fewer messages in flight, the minimum is smaller.
  */
 const FULL_FLOOR_MESSAGES = 8
 /**
@@ -53,9 +53,9 @@ function sendNext(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Returns the minimum batch size for the next message. Larger batches are cheaper for both sides,
- * so the minimum grows with the number of in-flight messages. It drops to zero after a tick without
- * an append, so that waiting for replies on a slow link does not delay proposals.
+ * Returns the minimum batch size for the next message. The minimum grows with the number of
+ * in-flight messages, because larger batches are more efficient. If nothing was sent since the last
+ * tick, the minimum is zero, which bounds the batching delay on slow links.
  */
 function batchFloor({ options }: RaftState, { inflight, idleTicks }: Progress): number {
   if (inflight.count < 2 || idleTicks > 0) return 0
@@ -73,7 +73,10 @@ function nextEntries(raft: RaftState, peer: Progress): readonly Entry[] {
   return log.slice(peer.nextIndex, log.lastIndex + 1, Math.min(options.maxMessageBytes, room))
 }
 
-/** Sends entries without waiting for the reply to earlier ones: pipelining (thesis 10.2.1). */
+/**
+ * Sends entries without waiting for earlier messages to be acknowledged (pipelining, thesis
+ * 10.2.1).
+ */
 function sendEntries(raft: RaftState, peer: Progress, entries: readonly Entry[]): void {
   sendAppend(raft, peer, entries)
   const end = peer.nextIndex + entries.length
@@ -102,8 +105,9 @@ function fetchEntries(raft: RaftState, peer: Progress): void {
 }
 
 /**
- * Handles a fetch result, which is null if the storage no longer has the entries. Stale results are
- * ignored: their id no longer matches once the follower progresses or the term changes.
+ * Sends entries that were read from storage to the follower that needs them. `entries` is null if
+ * they no longer exist. The result is ignored if the follower's progress or the term changed during
+ * the read.
  */
 export function handleFetched(raft: RaftState, id: number, entries: readonly Entry[] | null): void {
   const peer = raft.peers.find((candidate) => candidate.fetching === id)
@@ -117,14 +121,15 @@ export function handleFetched(raft: RaftState, id: number, entries: readonly Ent
 }
 
 /**
- * Recovers from undetected message loss, once per heartbeat. If a follower responds but its
- * matchIndex does not advance, the leader sends an empty append to check its log. Resending the
- * entries could congest a slow link on which they are still in flight.
+ * Recovers from undetected message loss. Runs once per heartbeat. If a follower responds but its
+ * match index does not advance, the leader checks the follower's log with an empty AppendEntries.
+ * Large entries are not resent, because they may still be in flight on a slow link.
  */
 export function recoverLostMessage(raft: RaftState, peer: Progress): void {
   const { log, options } = raft
   if (peer.silentTicks > options.heartbeatTicks) return
-  // A follower whose next entry is compacted gets a snapshot from `replicate` instead.
+  // The follower's next entry was compacted. Unpause replication so that `replicate` sends a
+  // snapshot.
   if (peer.nextIndex <= log.compacted.index) {
     peer.probing = false
     return

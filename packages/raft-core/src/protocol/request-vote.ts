@@ -24,7 +24,7 @@ export function mayCampaign(raft: RaftState): boolean {
   return isVoter(memberships.current, id) || isVoter(memberships.committed(commitIndex), id)
 }
 
-/** Starts an election, with a pre-vote first if the option is set (§5.2; thesis 9.6). */
+/** Starts an election, beginning with a pre-vote if `preVote` is enabled (§5.2; thesis 9.6). */
 export function campaign(raft: RaftState): void {
   if (raft.options.preVote) requestPreVotes(raft)
   else requestVotes(raft, { transfer: false })
@@ -81,7 +81,7 @@ export function countOwnVote(raft: RaftState): void {
   countVotes(raft)
 }
 
-/** RequestVote RPC, receiver (Fig. 2). The term was already checked. */
+/** Handles a RequestVote request (Fig. 2). The caller has already checked the term. */
 export function handleRequestVote(raft: RaftState, message: RequestVote): void {
   const refusal = refusesVote(raft, message)
   if (refusal === null) castVote(raft, message.from)
@@ -104,15 +104,16 @@ function castVote(raft: RaftState, candidate: NodeId): void {
 }
 
 /**
- * The reason to reject the vote, or null to grant it (Fig. 2, RequestVote, receiver steps 1 and 2).
+ * Returns the reason for rejecting the vote request, or null if the vote should be granted (Fig. 2,
+ * RequestVote, steps 1 and 2).
  */
 function refusesVote(raft: RaftState, message: RequestVote): string | null {
   assert(message.term <= raft.term, 'the term rule runs before RequestVote')
   if (message.term < raft.term) return 'the term is over'
   if (raft.votedFor !== null && raft.votedFor !== message.from)
     return 'already voted for another candidate'
-  // The term already has a leader, so this vote could not elect anyone; granting it would only
-  // delay this node's own election.
+  // The candidate cannot win, because this term already has a leader. Granting the vote would
+  // needlessly reset this node's election timer.
   if (raft.leader !== null && raft.leader !== message.from) return 'the term has a leader'
   if (isLeaseGranted(raft) && !message.transfer) return 'a leader lease is in force'
   // The candidate's log must contain every entry that may be committed (§5.4.1).
@@ -121,16 +122,17 @@ function refusesVote(raft: RaftState, message: RequestVote): string | null {
 }
 
 /**
- * Replies with whether this node would vote for the sender. It does not record a vote or reset the
- * election timer, or unelectable candidates could delay every election.
+ * Replies to a pre-vote request. No vote is recorded. The election timer is not reset, because
+ * unelectable candidates could otherwise keep delaying elections.
  *
- * Learners also reply, because they may not have received their promotion yet.
+ * Learners also reply, because a learner may have been promoted by an entry that it has not
+ * received yet.
  */
 export function handlePreVote(raft: RaftState, message: PreVote): void {
   answerPreVote(raft, message, refusesPreVote(raft, message))
 }
 
-/** Grants the pre-vote, unless there is a reason to reject it. */
+/** Sends a pre-vote reply. The pre-vote is granted if `refusal` is null. */
 export function answerPreVote(raft: RaftState, message: PreVote, refusal: string | null): void {
   traceVote(raft, message, refusal)
   sendWhenDurable(raft, {
@@ -159,9 +161,10 @@ export function hasActiveLeader(raft: RaftState): boolean {
 }
 
 /**
- * Clears the follower's leader so that it can vote immediately, for use when the leader is known to
- * be down. The term is unchanged, and the leader's next message restores it. Returns whether a
- * leader was cleared. Has no effect on the leader, or on a follower that granted a lease.
+ * Clears a follower's known leader, so that the follower can vote immediately. Use when the leader
+ * is known to be down. The term is unchanged, and the node resumes following if the leader sends
+ * another message. Returns true if a leader was cleared. Has no effect on the leader, or if leases
+ * are enabled.
  */
 export function forgetLeader(raft: RaftState): boolean {
   if (raft.role !== 'follower' || raft.leader === null || raft.options.reads === 'lease')

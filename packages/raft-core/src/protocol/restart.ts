@@ -15,7 +15,8 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   const end = Math.max(stored.lastIndex, snapshotIndex)
   if (stored.hardState.commitIndex > end || appliedIndex > end)
     throw new InvariantError('the log ends before the commit index: entries were lost')
-  // The node crashed between storing a snapshot and resetting the log that it replaces.
+  // If the log does not match the snapshot, the node crashed while installing the snapshot. Finish
+  // the installation by resetting the log.
   if (snapshot !== null && !raft.log.matches(snapshot.position)) resetLog(raft, snapshot.position)
   else
     for (const entry of stored.memberships)
@@ -25,15 +26,16 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   detectRemoval(raft)
   adoptTermOfLog(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
-  // The node may have granted a lease just before it stopped, so assume that one is still valid.
+  // The node may have granted a leader lease just before it stopped, so assume that the lease is
+  // still valid.
   if (!neverRan) grantLease(raft)
   if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
 }
 
 /**
- * Advances the term to match the log. The snapshot and hard state are written separately, so after
- * a crash the snapshot can have a higher term. This node followed that term's leader, but did not
- * vote in it.
+ * Raises the current term to the term of the last log position. The snapshot and hard state are
+ * written separately, so a crash can leave the snapshot with a higher term. The vote is cleared,
+ * because this node never voted in the higher term.
  */
 function adoptTermOfLog(raft: RaftState): void {
   const { term } = raft.log.last
@@ -44,8 +46,9 @@ function adoptTermOfLog(raft: RaftState): void {
 }
 
 /**
- * All initial members write the same first entry, so it starts out committed. After that, the log
- * alone defines the membership.
+ * Writes the initial membership as the first log entry. The entry is committed immediately, because
+ * every initial member writes an identical entry. From then on, the membership comes only from the
+ * log.
  */
 function bootstrapCluster(raft: RaftState, founders: Membership): void {
   raft.term = 1

@@ -9,17 +9,20 @@ import { trackPeers } from './peers.ts'
 import { failReads } from './read-index.ts'
 import { ownPriority, type RaftState } from './state.ts'
 
-/** Adopts `term` if it is newer, and follows `leader`, null if unknown (Fig. 4). */
+/**
+ * Becomes a follower, and adopts `term` if it is newer (Fig. 4). `leader` is null if the leader is
+ * unknown.
+ */
 export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | null): void {
   assert(term >= raft.term, 'a term never decreases')
   if (term > raft.term) {
     raft.term = term
-    // A vote is valid for one term, and within that term it never changes.
+    // Clear the vote only when the term changes, because a node may vote only once per term.
     raft.votedFor = null
     raft.effects.hardStateChanged = true
   } else if (raft.role === 'follower' && raft.leader === leader) return
-  // Reset the election timer only when stepping down. If a follower reset it on every higher term,
-  // unelectable candidates could prevent it from ever campaigning.
+  // Reset the election timer only when stepping down. If every higher term reset the timer,
+  // unelectable candidates could prevent this node from ever campaigning.
   if (raft.role !== 'follower') restartElectionTimer(raft)
   changeRole(raft, 'follower', leader)
 }
@@ -48,7 +51,8 @@ export function becomeCandidate(raft: RaftState): void {
 }
 
 /**
- * Takes leadership and appends a no-op: committing it commits all entries before it (§5.4.2, §8).
+ * Becomes leader and appends a no-op entry. Committing the no-op also commits all earlier entries
+ * (§5.4.2, §8).
  */
 export function becomeLeader(raft: RaftState): void {
   assert(raft.role === 'candidate', 'only a candidate becomes leader')

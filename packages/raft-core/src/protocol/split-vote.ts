@@ -10,9 +10,9 @@ const SPLIT_VOTE_TICKS = 2
 
 /**
  * Breaks the tie with another candidate in the same term (§5.2). Randomized timeouts resolve split
- * votes only if the round-trip time is much shorter than the election timeout. Instead, the
- * higher-ranked candidate uses the minimum timeout and the other uses the maximum. If the leader is
- * known to be down, the higher-ranked candidate retries even sooner.
+ * votes poorly on high-latency networks, so the candidates choose their timeouts by rank. The
+ * better candidate (see `outranks`) uses the minimum election timeout, and the other uses the
+ * maximum. If the leader is known to be down, the better candidate retries even sooner.
  */
 export function noteRival(raft: RaftState, message: RequestVote): void {
   if (raft.role !== 'candidate' || message.term !== raft.term) return

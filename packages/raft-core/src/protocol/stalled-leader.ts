@@ -17,16 +17,16 @@ import { startTransfer } from './transfer.ts'
  */
 export function advanceClock(raft: RaftState, now: number): void {
   const elapsed = now - raft.now
-  // Ignore a clock that steps back.
+  // Ignore backward clock jumps.
   if (elapsed <= 0) return
   raft.now = now
   if (raft.role === 'leader' && elapsed >= electionMs(raft)) confirmLeadership(raft)
 }
 
 /**
- * Starts a new heartbeat round after a pause, because replies buffered during the pause are stale.
- * The leader does not step down, since it may not have been replaced yet. It rejects proposals
- * until a majority replies, because they would be lost if there is a new leader.
+ * Reconfirms leadership after a process pause by starting a new heartbeat round. Replies buffered
+ * during the pause are stale and do not count. The node stays leader, but rejects proposals until a
+ * majority replies. Those proposals would be lost if another leader had been elected.
  */
 function confirmLeadership(raft: RaftState): void {
   raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'process' })
@@ -45,15 +45,15 @@ export function isUnconfirmed(raft: RaftState): boolean {
   return false
 }
 
-/** Advances the duration of the write in progress by one tick. */
+/** Counts how many ticks the current disk write has taken. */
 export function tickWrite({ effects }: RaftState): void {
   if (effects.writing !== null) effects.writing.ticks += 1
 }
 
 /**
- * A leader with a stalled disk transfers leadership to the most up-to-date voter. If the transfer
- * has not succeeded after another election timeout, the leader steps down, so that the others can
- * hold an election. The only voter keeps leadership.
+ * Transfers leadership to the most up-to-date voter if the leader's disk is stalled. If the
+ * transfer has not succeeded after another election timeout, the leader steps down to allow an
+ * election. Does nothing in a single-voter cluster.
  */
 export function tickStalledDisk(raft: RaftState): void {
   const { writing } = raft.effects

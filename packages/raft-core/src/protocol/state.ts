@@ -7,7 +7,10 @@ import { MembershipHistory, NO_MEMBERSHIP } from './membership.ts'
 import { createPendingEffects, type PendingEffects } from './pending-effects.ts'
 import type { Progress } from './progress.ts'
 
-/** Server state, in the order of Figure 2. Only modules in this directory may modify it. */
+/**
+ * A node's Raft state, with fields ordered as in Figure 2 of the Raft paper. Only modules in this
+ * directory may modify the state.
+ */
 export interface RaftState {
   readonly id: NodeId
   options: ProtocolOptions
@@ -17,15 +20,15 @@ export interface RaftState {
   /** The address that this node advertises, or null to use its address in the membership. */
   readonly address: string | null
 
-  // Server variables: persistent.
-  /** See cluster-id.ts. */
+  // Persistent state on all servers.
+  /** The cluster id, or null if unknown (see cluster-id.ts). */
   clusterId: ClusterId | null
   term: Term
   votedFor: NodeId | null
   readonly log: Log
   readonly memberships: MembershipHistory
 
-  // Server variables: volatile. `appliedIndex <= commitIndex <= log.lastIndex`.
+  // Volatile state on all servers. Invariant: `appliedIndex <= commitIndex <= log.lastIndex`.
   commitIndex: LogIndex
   appliedIndex: LogIndex
   role: Role
@@ -49,14 +52,14 @@ export interface RaftState {
    */
   leaderContactAt: number
 
-  // Candidate variables.
+  // Volatile state on candidates.
   readonly votes: Map<NodeId, boolean>
   /** Set while this node campaigns because the leader of `term` is down (see leader-down.ts). */
   leaderDown: { readonly term: Term; ticksLeft: number } | null
   /** The term at startup, or null once a leader is known (see leader-down.ts). */
   startedInTerm: Term | null
 
-  // Leader variables.
+  // Volatile state on leaders.
   peers: Progress[]
   /**
    * `commitIndex` at the end of the previous iteration. Later commits have not been announced in a
@@ -77,19 +80,21 @@ export interface RaftState {
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
 
-  /** How many ticks the state machine has been stalled while committed entries are waiting. */
+  /**
+   * Ticks for which committed entries have been pending without the state machine making progress.
+   */
   unappliedTicks: number
   /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
   /** Recent leadership transfer attempts, by target node (see priority.ts). */
   readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
-  // Removal (thesis 4.2.3): see removal.ts.
+  // State for handling removed nodes (thesis 4.2.3). See removal.ts.
   /** The log index of the committed membership that removed this node; null for a member. */
   removedAt: LogIndex | null
   /**
-   * Removed nodes that recently sent a request, mapped to the remaining ticks during which they get
-   * replies.
+   * Removed nodes that recently sent a request. Each value is the number of ticks until this node
+   * disconnects from the sender.
    */
   readonly removedSenders: Map<NodeId, number>
   /** Members that reported another cluster id: see cluster-id.ts. */
@@ -100,7 +105,7 @@ export interface RaftState {
   readonly effects: PendingEffects
 }
 
-/** Linearizable reads that wait for the leader (thesis 6.4). */
+/** Linearizable reads that are waiting for leadership confirmation (thesis 6.4). */
 export interface Reads {
   /**
    * The sequence number of the latest heartbeat round, which is sent to followers. It only
@@ -109,7 +114,7 @@ export interface Reads {
   round: number
   /** Reads that arrived after the current round started, and must wait for the next round. */
   waiting: PendingRead[]
-  /** Rounds that wait for a majority, oldest first. */
+  /** Heartbeat rounds not yet acknowledged by a majority, oldest first. */
   readonly pending: ReadRound[]
   count: number
 }
@@ -119,8 +124,8 @@ export interface Lease {
   /** Start times of recent heartbeat rounds, oldest first. */
   readonly rounds: { readonly round: number; readonly sentAt: number }[]
   /**
-   * Set once TimeoutNow is sent, because its recipient may campaign at any later point in this
-   * term.
+   * True if the lease is disabled for the rest of the term. Set when TimeoutNow is sent, because
+   * the recipient may then start an election at any time.
    */
   isDisabled: boolean
 }
@@ -128,9 +133,12 @@ export interface Lease {
 export interface Transfer {
   readonly to: NodeId
   elapsed: number
-  /** TimeoutNow was sent to the transferee. */
+  /** True once TimeoutNow was sent to the transfer target. */
   readonly timeoutNowSent: boolean
-  /** True if a disk stall triggered the transfer. It is cancelled if the disk recovers in time. */
+  /**
+   * True if a disk stall triggered the leadership transfer. Such a transfer is cancelled if the
+   * disk recovers in time.
+   */
   readonly isForced: boolean
 }
 
@@ -157,15 +165,18 @@ export interface RaftInit {
    */
   readonly bootstrap: Membership | null
   /**
-   * The last index already applied to the state machine, restored from its own disk or a snapshot.
-   * Entries up to this index are known to be committed.
+   * The last index already reflected in the state machine at startup. Entries up to this index are
+   * known to be committed.
    */
   readonly appliedIndex: LogIndex
   /** Returns a uniform random number in [0, 1). Used for election timeouts and the cluster id. */
   readonly random: () => number
-  /** The address of this node, if it may have changed: see address-change.ts. */
+  /** This node's advertised address. Set it if the address in the membership may be outdated. */
   readonly address?: string | null
-  /** Monotonic time in milliseconds. Required for leases, with regular calls of `clock`. */
+  /**
+   * The current monotonic time in milliseconds. Required for lease reads, which also need regular
+   * calls to `clock`.
+   */
   readonly now?: number
   readonly trace?: Trace | null
 }

@@ -27,7 +27,7 @@ import { becomeFollower } from './roles.ts'
 import { noteRival } from './split-vote.ts'
 import { isDiskStalled, type RaftState } from './state.ts'
 
-/** The messages that the protocol handles; the node handles forwarded proposals. */
+/** All messages except those for proposal forwarding, which the node layer handles. */
 export type ProtocolMessage = Exclude<Message, { readonly type: 'propose' | 'propose-reply' }>
 
 /** Handles a message: checks its term, then dispatches on its type. */
@@ -51,10 +51,10 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
 }
 
 /**
- * A partitioned or removed node may campaign with an inflated term. While this node has an active
- * leader, it neither votes for such a candidate nor adopts its term (thesis 4.2.3), except during a
- * leadership transfer. A member with a higher term still rejects the leader's messages, which
- * propagates the term to the leader.
+ * Whether to ignore a vote request because this node has an active leader (thesis 4.2.3). Ignoring
+ * the request stops a partitioned or removed node with a higher term from forcing an election.
+ * Leadership transfers are exempt. The leader still learns of a member's higher term when that
+ * member rejects the leader's messages.
  */
 function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   if (message.type !== 'pre-vote' && (message.type !== 'request-vote' || message.transfer))
@@ -62,7 +62,7 @@ function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   return raft.options.checkQuorum && message.term > raft.term && hasActiveLeader(raft)
 }
 
-/** The sender, if the message is of a type that only leaders send. */
+/** Returns the sender's id if only leaders send this message type, otherwise null. */
 function leaderOf(message: ProtocolMessage): NodeId | null {
   const { type } = message
   const speaks =
@@ -116,7 +116,7 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
       if (!follow(raft, message)) return
       return handleHeartbeat(raft, message)
     case 'install-snapshot':
-      // The driver receives the snapshot stream that follows: see `wantsSnapshot`.
+      // The snapshot data is received outside the protocol layer (see `wantsSnapshot`).
       follow(raft, message)
       return
     case 'append-entries-reply':
@@ -141,7 +141,8 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
 /** Follows the leader of this term and resets the election timer (§5.2). */
 function follow(raft: RaftState, message: ProtocolMessage): boolean {
   if (raft.role === 'leader') {
-    // A term has at most one leader (Election Safety), so the sender is not a valid member.
+    // The sender claims to be leader in this node's term. A term has at most one leader (Election
+    // Safety), so the message is invalid.
     ignore(raft, message, 'this node leads the term')
     return false
   }
@@ -152,7 +153,7 @@ function follow(raft: RaftState, message: ProtocolMessage): boolean {
   return true
 }
 
-/** TimeoutNow, receiver: campaigns immediately and without pre-vote (thesis 3.10). */
+/** Handles TimeoutNow by starting an election immediately, without a pre-vote (thesis 3.10). */
 function handleTimeoutNow(raft: RaftState, message: ProtocolMessage): void {
   if (raft.role !== 'follower') return ignore(raft, message, 'only a follower takes over')
   if (!mayCampaign(raft)) return ignore(raft, message, 'only a voter takes over')

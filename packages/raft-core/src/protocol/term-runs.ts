@@ -2,10 +2,10 @@ import { assert } from '../errors.ts'
 import type { LogIndex, Position, Term, TermRun } from '../types.ts'
 
 /**
- * The term of every entry in the log, run-length encoded: a log of millions of entries has only a
- * few runs. With this table, votes, consistency checks and conflict hints never read the disk.
+ * A run-length encoded table of the term of every log entry. The table stays small even for
+ * millions of entries, so term lookups never need to read the disk.
  *
- * Covers `compacted.index` (its term is kept although its entry is not) up to the last index.
+ * It covers the range from `compacted.index` to the last index, inclusive.
  */
 export class TermRuns {
   /** Runs are sorted by both `from` and `term`. The first run starts at the compacted position. */

@@ -6,8 +6,8 @@ import { isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
 
 /**
- * Timeout for a transfer caused by a slow disk, in election timeouts. Allows extra time for a large
- * message to reach the successor.
+ * The timeout for a leadership transfer triggered by a slow disk, in election timeouts. It is
+ * longer than usual so that large in-flight messages can reach the target.
  */
 const FORCED_TIMEOUTS = 3
 
@@ -46,15 +46,17 @@ export function continueTransfer(raft: RaftState): void {
 }
 
 /**
- * Resets the leadership transfer timeout when the target acknowledges entries, provided that all
- * remaining entries have been sent. Waiting for a target that is further behind would block
- * proposals for too long.
+ * Resets the leadership transfer timeout when the target acknowledges entries. The timeout is reset
+ * only if the whole log has been sent to the target, because a long catch-up would block proposals.
  */
 export function extendTransfer({ transfer, log }: RaftState, peer: Progress): void {
   if (transfer?.to === peer.id && peer.nextIndex > log.lastIndex) transfer.elapsed = 0
 }
 
-/** Aborts a transfer after an election timeout without progress, and accepts proposals again. */
+/**
+ * Aborts a leadership transfer that has made no progress for an election timeout. The leader then
+ * accepts proposals again.
+ */
 export function tickTransfer(raft: RaftState): void {
   const { transfer, options } = raft
   if (transfer === null) return

@@ -2,7 +2,10 @@
 export class AddressRotation {
   readonly #addresses: readonly string[]
   #at = 0
-  /** Errors collected since the last success or complete rotation. */
+  /**
+   * Connection errors so far. Cleared after a successful connection, or once every address has
+   * failed.
+   */
   #failures: string[] = []
 
   /** Takes one address, or several separated by commas, in the order in which they are tried. */
@@ -24,8 +27,9 @@ export class AddressRotation {
   }
 
   /**
-   * Advances to the next address. Returns null if it should be tried immediately, or the combined
-   * error messages once every address has failed.
+   * Records a failure and advances to the next address. Returns null if untried addresses remain,
+   * in which case the caller should retry immediately. Otherwise, returns the combined error
+   * messages.
    */
   failed(why: string): string | null {
     const isOnly = this.#addresses.length === 1

@@ -1,10 +1,10 @@
 /** A network endpoint: a TCP port or a Unix domain socket. */
 export type Place =
-  /** A host name or an IP address; an IPv6 address without brackets. */
+  /** `host` is a host name or an IP address. IPv6 addresses have no brackets. */
   { readonly host: string; readonly port: number } | { readonly path: string }
 
 export type Address = Place & {
-  /** Whether the URL scheme requires TLS; null without a scheme. */
+  /** Whether the URL scheme requires TLS, or null if the address has no scheme. */
   readonly secure: boolean | null
 }
 

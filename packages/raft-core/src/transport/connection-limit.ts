@@ -12,9 +12,9 @@ export interface InboundSocket {
 }
 
 /**
- * Limits inbound connections. At the limit, a new connection evicts the oldest one that has not
- * completed its handshake. Peers complete the handshake promptly, so idle or half-open connections
- * cannot lock them out.
+ * Limits inbound connections. At the limit, a new connection evicts the oldest connection with an
+ * incomplete handshake. Real peers complete the handshake promptly, so idle or half-open
+ * connections cannot lock peers out.
  */
 export class ConnectionLimit {
   readonly #options: Pick<ResolvedNetworkOptions<object>, 'maxConnections' | 'trace'>
@@ -27,7 +27,9 @@ export class ConnectionLimit {
     this.#options = options
   }
 
-  /** Registers a new connection. Returns false if the limit is reached and it was closed. */
+  /**
+   * Registers a new connection. If there is no capacity, closes the connection and returns false.
+   */
   admit(socket: InboundSocket): boolean {
     const { maxConnections } = this.#options
     const limit = `the limit of ${maxConnections} connections is reached`

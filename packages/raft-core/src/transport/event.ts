@@ -11,5 +11,5 @@ export type TransportEvent =
     }
   /** An inbound connection was rejected: it is not from a peer, or violated the protocol. */
   | { readonly type: 'connection-refused'; readonly remote: string; readonly why: string }
-  /** A message that can never be sent: it is too large or invalid. */
+  /** An outgoing message was dropped because it is too large or invalid. */
   | { readonly type: 'message-refused'; readonly peer: NodeId; readonly why: string }

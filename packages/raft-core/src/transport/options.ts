@@ -42,7 +42,7 @@ export interface NetworkTransportOptions<Tls extends object> {
    * replaces the oldest one that has not completed its handshake. Default 512.
    */
   readonly maxConnections?: number
-  /** The timeout for connecting and the handshake. Default 5000. */
+  /** The timeout for connecting and completing the handshake, in milliseconds. Default 5000. */
   readonly handshakeTimeoutMs?: number
   /**
    * The keepalive interval. A connection that is unresponsive for several intervals is closed.

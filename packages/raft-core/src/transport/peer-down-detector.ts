@@ -12,8 +12,8 @@ const CONNECT_REFUSED = /\bconnect (ECONNREFUSED|ENOENT)\b/
 const CONNECT_TIMEOUT = /\bconnect ETIMEDOUT\b/
 
 /**
- * How a connection attempt failed. A proxy whose backend is down accepts the connection, then hangs
- * up without sending data.
+ * How a connection attempt failed. `hung up` means that the connection was accepted and then closed
+ * without data, which is typical of a proxy whose backend is down.
  */
 export type Failure = 'refused' | 'hung up' | 'other'
 
@@ -24,8 +24,7 @@ export type Failure = 'refused' | 'hung up' | 'other'
 export class PeerDownDetector {
   readonly #round = new Set<Failure>()
   /**
-   * How many times in a row all of the peer's addresses were tried without any sign that it is
-   * running.
+   * The number of consecutive rounds of connection attempts that found no sign of the peer running.
    */
   #rounds = 0
 
@@ -51,9 +50,9 @@ export class PeerDownDetector {
 }
 
 /**
- * Whether the error means that the connection was refused. Node aggregates the errors for a host
- * with several IP addresses. Unusable addresses are ignored, but a timeout is inconclusive, because
- * the peer may be listening there.
+ * Whether the error means that the connection was refused. For a host with several IP addresses,
+ * Node.js reports an AggregateError. At least one address must then have refused the connection,
+ * and no address may have timed out. After a timeout, the peer could still be listening.
  */
 export function isRefusal(reason: unknown): boolean {
   const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)

@@ -10,8 +10,9 @@ import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
 
 /**
- * Each peer uses separate connections for control messages, bulk messages and snapshots. If
- * `maxConnections` is below this number, the bulk connection is disabled.
+ * Each peer uses three connections: one for control messages, one for log entries and proposals
+ * (bulk messages), and one for snapshots. The bulk connection is disabled if `maxConnections` is
+ * too low for three connections per peer.
  */
 const CONNECTIONS_PER_PEER = 3
 
@@ -22,9 +23,12 @@ const CONNECTIONS_PER_PEER = 3
  */
 export interface Wire<Tls extends object> {
   /**
-   * Creates the inbound side. `onChange` is called when a peer's connection opens or closes.
-   * `onGreeting` is called before a message connection opens, if the handshake includes an
-   * incarnation id. `offersBulk` returns whether peers should open a separate bulk connection.
+   * Creates the listeners for inbound connections.
+   *
+   * - `onChange` is called when a peer's connection opens or closes.
+   * - `onGreeting` receives the peer's incarnation id, if the handshake includes one. It is called
+   *   before the connection is reported as open.
+   * - `offersBulk` returns whether peers should open a separate connection for bulk messages.
    */
   createInbound(
     handlers: TransportHandlers,
@@ -53,20 +57,23 @@ export interface WireInbound<Tls extends object> {
   setSecureContext(tls: Tls): void
   /** Whether the peer has an inbound message connection to this node. */
   isHeard(peer: NodeId): boolean
-  /** May be called during `listen`, and again after it. */
+  /**
+   * Closes the listeners and connections. May be called while `listen` is pending, and again after
+   * `listen` completes.
+   */
   close(why: Error): Promise<void>
 }
 
 /**
- * The outbound connections for the messages to one peer.
+ * The outbound connections that carry messages to one peer.
  *
  * @internal
  */
 export interface WireLink {
   readonly reconnector: Reconnector
   /**
-   * Whether the peer accepted a separate connection for bulk messages. A transport may omit this
-   * property if its snapshot code does not use it.
+   * Whether the peer accepted a separate connection for bulk messages. Needed only if the
+   * transport's `sendSnapshot` depends on this value.
    */
   readonly hasBulk?: boolean
   send(message: Message): void

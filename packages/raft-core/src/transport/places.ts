@@ -8,7 +8,7 @@ export type Listening = Place & {
   readonly secure?: boolean
 }
 
-/** An endpoint to listen on, with TLS resolved. */
+/** An endpoint to listen on, with an explicit TLS setting. */
 export type ListeningPlace = Place & { readonly secure: boolean }
 
 /** The TLS settings of a node. */
@@ -19,7 +19,10 @@ export interface Security {
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
 }
 
-/** Throws a RangeError if there is no endpoint, or if one requires TLS without a certificate. */
+/**
+ * Resolves the listen endpoints. Throws a RangeError if the list is empty, or if an endpoint
+ * requires TLS but no certificate is configured.
+ */
 export function placesToListen(
   listen: Listening | readonly Listening[],
   security: Security,
@@ -31,7 +34,10 @@ export function placesToListen(
   return places
 }
 
-/** Like Node, accepts the port as a string, since it often comes from an environment variable. */
+/**
+ * Validates a listen endpoint. As in Node.js, the port may be a string, because ports often come
+ * from environment variables.
+ */
 function checkPlace(place: Listening): void {
   const { host, port, path } = Object(place) as Record<string, unknown>
   if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')
@@ -47,8 +53,8 @@ function isSecure({ secure }: Listening, { tls, mixed }: Security): boolean {
 }
 
 /**
- * The endpoint of a peer, and whether to use TLS. Throws an Error with the reason if the address
- * cannot be used.
+ * Parses a peer address and determines whether to connect with TLS. Throws if the address is
+ * invalid or conflicts with the TLS settings.
  */
 export function placeToCall(
   address: string,

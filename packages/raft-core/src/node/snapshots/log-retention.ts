@@ -17,7 +17,7 @@ interface Round {
   ticks: number
 }
 
-/** A snapshot transfer. Its size is 0 until the follower has accepted it. */
+/** A snapshot transfer. `totalBytes` is 0 until the follower accepts the transfer. */
 interface Transfer {
   readonly position: { readonly index: LogIndex }
   readonly totalBytes: number
@@ -33,19 +33,23 @@ interface Dependencies {
 
 /**
  * Compacts the log (§7), but retains the entries that a follower needs after receiving a snapshot.
- * Under sustained writes, the follower would otherwise need another snapshot as soon as it
+ * Otherwise, under sustained writes, the follower would need another snapshot as soon as it
  * installed the first.
  *
  * The follower catches up in rounds (thesis 4.2.1). The first round sends the snapshot, and each
- * later round sends the entries that existed when it began. Retention stops once a round takes less
- * than an election timeout. It also stops if the log grows by much more than the snapshot size in
- * one round: the follower cannot keep up, a new snapshot is cheaper, and the log could fill the
- * leader's disk.
+ * later round sends the log as of the start of that round. The entries are released when either:
+ *
+ * - A round takes less than an election timeout, so the follower has caught up.
+ * - The log grows by much more than the snapshot size in one round. A new snapshot is then cheaper
+ *   than the log, which could also fill the leader's disk.
  */
 export class LogRetention {
   readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
-  /** The index up to which the log would be compacted if no follower needed it. */
+  /**
+   * The compaction target. Compaction stops short of this index while a follower needs earlier
+   * entries.
+   */
   #compactableIndex: LogIndex = 0
 
   constructor(parts: Dependencies) {
@@ -60,7 +64,7 @@ export class LogRetention {
     this.#followers.delete(id)
   }
 
-  /** Compacts the log up to `index`, deferring any entries that a follower still needs. */
+  /** Compacts the log up to `index`. Entries that a follower still needs are compacted later. */
   compactUpTo(index: LogIndex): void {
     this.#compactableIndex = index
     this.#compact()
@@ -71,7 +75,10 @@ export class LogRetention {
     this.#compact()
   }
 
-  /** Returns whether the log is still retained for this follower. */
+  /**
+   * Updates the follower's catch-up progress, and returns whether to keep retaining log entries for
+   * it.
+   */
   #advance(id: NodeId): boolean {
     const { raft, applier, options, trace } = this.#parts
     const follower = this.#followers.get(id)
@@ -103,7 +110,10 @@ export class LogRetention {
     return { target, bytesAtStart: this.#parts.applier.bytesApplied, ticks: 0 }
   }
 
-  /** Undefined if the follower was removed, or this node is no longer the leader. */
+  /**
+   * Returns the follower's match index, or undefined if the follower was removed or this node is no
+   * longer leader.
+   */
   #matchIndexOf(id: NodeId): LogIndex | undefined {
     return this.#parts.raft.peers.find((peer) => peer.id === id)?.matchIndex
   }

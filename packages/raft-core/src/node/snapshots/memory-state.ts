@@ -8,8 +8,9 @@ import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
- * Snapshot handling for an in-memory state machine. Each snapshot contains the full state. To bound
- * write amplification, the next snapshot is deferred until the log has grown by the same size.
+ * Handles snapshots for an in-memory state machine. Each snapshot contains the full state. To limit
+ * write amplification, the log must grow by the size of the previous snapshot before the next
+ * snapshot is taken.
  */
 export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
@@ -88,7 +89,10 @@ export class MemoryState implements StateSnapshots {
   }
 }
 
-/** Restores the latest stored snapshot into the state machine. Resolves with its size. */
+/**
+ * Restores the state machine from the latest stored snapshot. Resolves with the snapshot size in
+ * bytes.
+ */
 export async function restoreSnapshot(
   storage: Storage,
   machine: StateMachine,

@@ -15,10 +15,13 @@ import {
   watchFailure,
 } from './snapshot-stream.ts'
 
-/** Limits queued transfers, which pile up if a write hangs and the leader keeps retrying. */
+/**
+ * The maximum number of pending snapshot transfers. Transfers accumulate if a disk write hangs and
+ * the leader keeps retrying.
+ */
 const MAX_PENDING_TRANSFERS = 4
 
-/** An error from the incoming stream. It is not fatal to this node. */
+/** A non-fatal error from an incoming snapshot stream. */
 export interface StreamFailure {
   readonly failure: unknown
 }
@@ -65,7 +68,10 @@ export class SnapshotReceiver {
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
 
-  /** True while a transfer is active or queued. Local snapshots are suspended during that time. */
+  /**
+   * True if an incoming snapshot transfer is active or queued. The node takes no snapshots of its
+   * own during that time.
+   */
   get isReceiving(): boolean {
     return this.#count > 0
   }
@@ -83,8 +89,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts a transfer from a former leader. If that process hangs, its stream would block the new
-   * leader's snapshot indefinitely.
+   * Aborts a snapshot transfer whose sender is no longer leader. Otherwise, a hung former leader
+   * could block the new leader's snapshot indefinitely.
    */
   #endStreamOfFormerLeader(): void {
     const { leader } = this.#raft
@@ -100,8 +106,8 @@ export class SnapshotReceiver {
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     if (this.#count >= MAX_PENDING_TRANSFERS)
       return { failure: new Error('an earlier snapshot is still being stored: check the disk') }
-    // A sender runs one transfer at a time, so a new transfer means that it gave up on the previous
-    // one.
+    // A leader sends this node one snapshot at a time, so a new transfer means that the previous
+    // transfer was abandoned.
     if (this.#stream?.from === message.from)
       this.#stream.end.abort(new Error('the sender has restarted the snapshot transfer'))
     this.#count += 1

@@ -30,7 +30,10 @@ interface Sending extends Counter {
   source: Pick<WatchedStream, 'hasFailed' | 'close'>
   /** True once the transfer has completed or failed. */
   isOver: boolean
-  /** When `bytes` last changed. */
+  /**
+   * The last observed byte count and the tick at which it changed. Used to detect stalled
+   * transfers.
+   */
   progress: { readonly bytes: number; readonly tick: number }
   readonly controller: AbortController
   readonly backoff: TransferBackoff
@@ -63,10 +66,13 @@ interface Dependencies {
  */
 export class SnapshotSender {
   readonly #parts: Dependencies
-  /** Followers waiting for a backoff to expire or an earlier transfer to finish. */
+  /** Followers whose snapshot transfer is delayed by backoff or by an earlier transfer. */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
-  /** Backoff state per follower, kept from a failed transfer until replication resumes. */
+  /**
+   * Retry backoff per follower. An entry is added when a snapshot transfer fails, and removed when
+   * log replication resumes.
+   */
   readonly #backoffs = new Map<NodeId, TransferBackoff>()
   #resumableUntil = 0
 
@@ -78,7 +84,10 @@ export class SnapshotSender {
     })
   }
 
-  /** True if a transfer is in progress, or was recently interrupted and may resume. */
+  /**
+   * True if the current snapshot is being sent, or a recently interrupted transfer may still
+   * resume.
+   */
   get isNeeded(): boolean {
     return this.#sending.size > 0 || this.#parts.ticker.now < this.#resumableUntil
   }
@@ -95,7 +104,10 @@ export class SnapshotSender {
     return false
   }
 
-  /** The progress of the transfer to this follower; null if there is none. */
+  /**
+   * Returns the progress of the snapshot transfer to this follower, or null if no transfer is
+   * active.
+   */
   progressOf(to: NodeId): SnapshotProgress | null {
     const sending = this.#sending.get(to)
     return sending === undefined
@@ -155,7 +167,8 @@ export class SnapshotSender {
       this.#sending.delete(to)
       this.#resumableUntil = ticker.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
-      // Skip the report if the protocol has already requested another transfer.
+      // Report the outcome to the protocol, unless the protocol has already requested a newer
+      // transfer.
       if (!this.#requested.has(to)) raft.snapshotSent(to, failure === null)
     })
   }
@@ -169,8 +182,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Resolves with null if the follower has stored the entire snapshot. Throws if the stored
-   * snapshot cannot be read, which is fatal.
+   * Streams the snapshot to the follower. Resolves with null on success, or with the cause of a
+   * failed transfer. Throws a fatal error if the local snapshot cannot be read.
    */
   async #stream(
     message: InstallSnapshot,
@@ -193,8 +206,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Opens the snapshot at the receiver's resume offset, or at the start if its partial data does
-   * not match.
+   * Opens the snapshot at the receiver's resume offset. Starts from the beginning if the receiver's
+   * partial data does not match this snapshot.
    */
   async #open(sending: Sending, { base, ...held }: HeldSnapshot): Promise<SnapshotRest> {
     if (held.bytes > 0) {

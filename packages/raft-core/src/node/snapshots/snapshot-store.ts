@@ -15,7 +15,7 @@ export class SnapshotStore {
   #newest: SnapshotMeta | null
   #interval: SnapshotInterval
   #unfinished: Unfinished | null = null
-  /** The write in progress. It never rejects. */
+  /** Resolves when the current snapshot write finishes, even if the write fails. */
   #writing: Promise<unknown> | null = null
 
   constructor(
@@ -45,7 +45,10 @@ export class SnapshotStore {
     return this.#interval
   }
 
-  /** The base for an incremental snapshot, or null if only full snapshots are supported. */
+  /**
+   * Describes the local snapshot so that a sender can omit existing data. Null if incremental
+   * snapshots are not supported.
+   */
   get base(): Uint8Array | null {
     return this.#snapshots.base()
   }
@@ -82,7 +85,7 @@ export class SnapshotStore {
     this.#newest = meta
   }
 
-  /** Keeps the bytes received before the last write failed. */
+  /** Records a partially received snapshot, so that its transfer can resume. */
   keep(unfinished: Unfinished): void {
     this.#unfinished = unfinished
   }

@@ -10,7 +10,9 @@ import type { HeldSnapshot } from '../../contracts/transport.ts'
 import type { Position } from '../../types.ts'
 
 const CHECKSUM_BYTES = 4
-/** Large chunks are split, because the sender measures progress per chunk. */
+/**
+ * Chunks larger than this are split, so that the sender can track progress at a fine granularity.
+ */
 const MAX_CHUNK_BYTES = 256 << 10
 
 export const NOTHING_HELD: HeldSnapshot = Object.freeze({ bytes: 0, checksum: 0 })
@@ -70,7 +72,7 @@ export function prefetchFirst(
 ): AsyncIterableIterator<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]()
   const first = Promise.resolve(source.next())
-  // Prevent an unhandled rejection. The consumer receives the error when it reads.
+  // Prevent an unhandled rejection. The error is thrown later, when the first chunk is read.
   first.catch(() => {})
   const requested = [first]
   return {
@@ -212,7 +214,10 @@ export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal):
   })
 }
 
-/** Whether two snapshots contain the same state. Their bytes may still differ. */
+/**
+ * Whether two log positions are equal. Snapshots at the same position hold the same state, but may
+ * be encoded differently.
+ */
 export function isSame(a: Position, b: Position): boolean {
   return a.index === b.index && a.term === b.term
 }

@@ -51,8 +51,8 @@ export class Snapshots {
     readonly writes: WriteQueue
     readonly applier: Restorer & AppliedState
     /**
-     * The latest snapshot, and how many bytes the log must grow before the next snapshot (0 if
-     * unknown).
+     * The latest snapshot. `interval` is the log growth in bytes required before the next snapshot,
+     * or 0 if unknown.
      */
     readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   }) {
@@ -76,12 +76,14 @@ export class Snapshots {
     return this.#store.index
   }
 
-  /** The progress of the transfer to this follower; null if there is none. */
+  /**
+   * Returns the progress of the snapshot transfer to this follower, or null if no transfer is
+   * active.
+   */
   sendingTo(to: NodeId): SnapshotProgress | null {
     return this.#sender.progressOf(to)
   }
 
-  /** Call once per tick. */
   tick(): void {
     this.#sender.tick()
     this.#retention.tick()

@@ -8,8 +8,8 @@ import type { SnapshotMeta } from '../../types.ts'
 export type SnapshotInterval = number
 
 /**
- * Common interface to snapshots (§7), whether the storage or the state machine holds them. `take`
- * and `write` never run concurrently.
+ * Abstracts over where snapshots are kept: in the Raft storage or in a durable state machine (§7).
+ * `take` and `write` never run concurrently.
  */
 export interface StateSnapshots {
   /**
@@ -17,7 +17,7 @@ export interface StateSnapshots {
    * that time.
    */
   readonly isReadingState: boolean
-  /** Starts any preparation required before `take`. Returns undefined if there is none. */
+  /** Prepares the state machine for a snapshot. Returns undefined if no preparation is needed. */
   prepare?(): Promise<void> | undefined
   /** Whether a snapshot can be taken now. Assumed true if omitted. */
   canTake?(): boolean
@@ -37,9 +37,15 @@ export interface StateSnapshots {
   ): Promise<SnapshotInterval>
   /** Discards the bytes kept from a failed `write`. */
   dropUnfinished(): Promise<void>
-  /** The base for an incremental snapshot, or null if only full snapshots are supported. */
+  /**
+   * Describes the local snapshot so that a sender can omit existing data. Returns null if
+   * incremental snapshots are not supported.
+   */
   base(): Uint8Array | null
-  /** Reads the latest snapshot, incrementally if the receiver's `base` is given. */
+  /**
+   * Reads the latest snapshot. If `base` describes the receiver's snapshot, data that the receiver
+   * already has may be omitted.
+   */
   read(base?: Uint8Array): Promise<StoredSnapshot | null>
   /** Restores the state from the latest snapshot. */
   restore(): Promise<void>

@@ -117,7 +117,8 @@ export class SnapshotTaker {
   #begin(): boolean {
     if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return false
     if (this.#store.unfinished !== null) {
-      // Discard the partially received snapshot first, because only one can be written at a time.
+      // Discard the partially received snapshot first, because only one snapshot can be written at
+      // a time.
       this.#lifetime.spawn(this.#store.drop().then(() => this.#scheduler.request()))
       return false
     }
@@ -136,9 +137,9 @@ export class SnapshotTaker {
   }
 
   /**
-   * Whether a snapshot was requested, or the entry, byte or age threshold is reached. Thresholds
-   * are doubled during a transfer and shortly after an interrupted one, because a new snapshot
-   * would invalidate the follower's partial copy.
+   * Returns true if a snapshot was requested, or if the entry count, size or age threshold is
+   * reached. The thresholds are doubled while the current snapshot is being sent to a follower, and
+   * briefly afterwards. A new snapshot would prevent an interrupted transfer from resuming.
    */
   #isDue(): boolean {
     if (this.#requestedIndex > this.#store.index) return true

@@ -1,6 +1,6 @@
 import type { NodeOptions } from '../../options.ts'
 
-/** A transfer without progress is aborted after this many election timeouts. */
+/** A snapshot transfer is aborted if it makes no progress for this many election timeouts. */
 const STALL_TIMEOUTS = 30
 const MAX_STALL_DOUBLINGS = 5
 /** The longest delay before a retry, in election timeouts. */
@@ -34,8 +34,8 @@ export class TransferBackoff {
   }
 
   /**
-   * Schedules the next attempt. The first connection failure is retried immediately, while the
-   * transfer can still be resumed.
+   * Schedules the next attempt. The first connection failure is retried immediately, because a
+   * transfer can be resumed only for a limited time.
    */
   noteFailure(now: number, { isStall }: { readonly isStall: boolean }): void {
     const { electionTicks } = this.#options
