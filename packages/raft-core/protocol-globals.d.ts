@@ -1,4 +1,4 @@
-// The only platform globals that the protocol code may use. The codec needs them, and they have no
+// The only platform globals that protocol code may use. They are required by the codec and have no
 // side effects.
 declare class TextEncoder {
   encode(text: string): Uint8Array

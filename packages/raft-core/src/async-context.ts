@@ -14,8 +14,8 @@ interface AsyncHooks {
 const hooks = /* @__PURE__ */ builtinModule('node:async_hooks') as AsyncHooks | undefined
 
 /**
- * Binds `action` to the current async context. Equivalent to `AsyncResource.bind`, which is too
- * slow to call per request.
+ * Binds `action` to the current async context. A faster equivalent of `AsyncResource.bind`,
+ * suitable for calling on every request.
  *
  * @internal
  */

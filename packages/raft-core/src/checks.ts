@@ -5,12 +5,17 @@
  * @packageDocumentation
  */
 
-/** The error for an argument of the wrong type: `id must be a string, not number`. */
+/**
+ * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.
+ */
 export function wrongType(name: string, expected: string, value: unknown): TypeError {
   return new TypeError(`${name} must be ${expected}, not ${typeOf(value)}`)
 }
 
-/** Requires an object. Rejects arrays, and also promises, which indicate a missing `await`. */
+/**
+ * Throws unless `value` is an object. Arrays and promises are rejected; a promise usually indicates
+ * a missing `await`.
+ */
 export function checkObject(name: string, value: unknown): void {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || 'then' in value)
     throw wrongType(name, 'an object', value)

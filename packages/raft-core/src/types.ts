@@ -2,8 +2,8 @@
 import { wrongType } from './checks.ts'
 
 /**
- * The permanent id of a node: a short, opaque string that is never reused for another node, not
- * even after this one was removed (thesis 4.1). Compared as a string; at most 255 bytes of UTF-8.
+ * A node's permanent id: an opaque string of at most 255 UTF-8 bytes. Ids must never be reused,
+ * even after a node is removed (thesis 4.1).
  */
 export type NodeId = string
 
@@ -15,14 +15,12 @@ export type ClusterId = number
 /** A Raft term, which is a non-negative safe integer. Terms act as a logical clock (§5.1). */
 export type Term = number
 
-/**
- * An index in the log: a safe integer; the first entry has index 1, and 0 means "none" (Fig. 2).
- */
+/** A log index, as a safe integer. The first entry has index 1, and 0 means no entry (Fig. 2). */
 export type LogIndex = number
 
 /**
- * A log position: two logs that contain the same position are identical up to it (Log Matching,
- * §5.3).
+ * The term and index of a log entry. If two logs contain the same position, they are identical up
+ * to that position (Log Matching, §5.3).
  */
 export interface Position {
   readonly term: Term
@@ -33,15 +31,16 @@ export interface Position {
 export const ORIGIN: Position = Object.freeze({ term: 0, index: 0 })
 
 /**
- * The type of an entry decides what happens when it is applied.
+ * The type of a log entry.
  *
- * - `command`: the state machine applies `data`.
- * - `no-op`: nothing; a new leader commits one to learn the commit index (§8).
- * - `membership`: `data` is an encoded {@link Membership}, in effect since it was appended (§6).
+ * - `command`: `data` is a command for the state machine.
+ * - `no-op`: appended by a new leader to establish the commit index (§8).
+ * - `membership`: `data` is an encoded {@link Membership}, which takes effect as soon as it is
+ *   appended (§6).
  */
 export type EntryType = 'command' | 'no-op' | 'membership'
 
-/** A log entry. `data` belongs to the log after it is proposed and must not be changed. */
+/** A log entry. `data` must not be modified after the entry is proposed. */
 export interface Entry {
   readonly index: LogIndex
   readonly term: Term
@@ -55,15 +54,15 @@ export interface HardState {
   /** The candidate that this node voted for in `term`, or null. */
   readonly votedFor: NodeId | null
   /**
-   * The commit index at the time of the write. It may be stale, because a commit alone does not
-   * trigger a write. It lets a restarted node apply committed entries before contacting a leader.
+   * The last persisted commit index, which lets a restarted node apply entries before contacting a
+   * leader. The value may be stale, because advancing the commit index does not trigger a write.
    */
   readonly commitIndex: LogIndex
 }
 
 /**
- * The node and cluster that own a storage. A node using another node's storage could vote twice in
- * a term (§5.2).
+ * Identifies the node and cluster that a storage belongs to. Checked at startup, because a node
+ * using another node's storage could vote twice in a term (§5.2).
  */
 export interface Owner {
   readonly node: NodeId
@@ -85,9 +84,9 @@ export interface Peer {
 }
 
 /**
- * The members of a cluster (the paper says configuration). Elections and commitment need a majority
- * of `voters` and, during a joint change, also of `outgoing` (joint consensus, §6). All lists are
- * sorted by id and without duplicates.
+ * The cluster membership, called the configuration in the Raft paper. Elections and commits require
+ * a majority of `voters`. During joint consensus, they also require a majority of `outgoing` (§6).
+ * The member lists are sorted by id and contain no duplicates.
  */
 export interface Membership {
   readonly voters: readonly NodeId[]
@@ -106,13 +105,13 @@ export interface Membership {
   readonly removed: readonly Peer[]
 }
 
-/** The maximum number of removed nodes in a membership. */
+/** The maximum length of a membership's `removed` list. */
 export const MAX_REMOVED = 1_024
 
 /** Metadata for a snapshot that includes all entries up to `position.index` (§7). */
 export interface SnapshotMeta {
   readonly position: Position
-  /** The membership as of `position`, never a later one. */
+  /** The membership in effect at `position`. */
   readonly membership: Membership
   /** The log index of `membership`, at most `position.index`; 0 if it was never in the log. */
   readonly membershipIndex: LogIndex
@@ -142,8 +141,8 @@ export function bootstrapMembership(peers: readonly Peer[]): Membership {
 }
 
 /**
- * One step of a membership change. The steps of one request take effect together, by joint
- * consensus if they change more than one voter (§6).
+ * One step of a membership change. All steps in a request are applied atomically. Joint consensus
+ * is used if more than one voter changes (§6).
  */
 export type MembershipChange =
   /**

@@ -6,7 +6,9 @@ import { Disk } from './support/disk.ts'
 import { text, voters } from './support/messages.ts'
 import { ListMachine, TestStorage, World } from './support/world.ts'
 
-/** This package does not depend on Node's type definitions. */
+/**
+ * Load the module dynamically, because this package does not include the Node.js type definitions.
+ */
 const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
   AsyncLocalStorage: new () => {
     run<Result>(store: string, action: () => Result): Result

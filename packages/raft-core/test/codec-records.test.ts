@@ -87,7 +87,10 @@ interface Kind {
   readonly values: fc.Arbitrary<unknown>
   readonly encode: (value: unknown) => Uint8Array
   readonly decode: (bytes: Uint8Array) => unknown
-  /** Whether the record is sent between nodes, so that an older node may receive it. */
+  /**
+   * True if the record is sent between nodes, and may therefore reach a node that runs an older
+   * release.
+   */
   readonly isReplicated: boolean
 }
 

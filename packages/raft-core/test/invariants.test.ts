@@ -21,7 +21,7 @@ function overrideLog(raft: RaftState, says: Partial<Record<keyof Log, unknown>>)
 const BEFORE_ALL = { term: 0, index: -1 }
 const BEYOND_THE_LOG = { matchIndex: 9, nextIndex: 10 }
 
-/** Converts the state into a valid follower of b. */
+/** Modifies the state so that the node is a valid follower of node b. */
 function follower(raft: RaftState): RaftState {
   return Object.assign(raft, { role: 'follower', leader: 'b', peers: [] })
 }

@@ -19,7 +19,7 @@ function report(cluster: Cluster, ...ids: readonly NodeId[]): void {
   cluster.collect()
 }
 
-/** Lists the leaders elected after node a, with their terms. */
+/** Lists the leaders that succeeded the initial leader, with their terms. */
 function successors({ servers }: Cluster): string[] {
   return [...servers.values()]
     .filter(({ id, raft }) => id !== 'a' && raft.role === 'leader')

@@ -34,7 +34,7 @@ class ReferenceLog {
     return (this.entries[index - this.compacted.index - 1] as Entry).term
   }
 
-  /** The entries in [from, to) that are in the window. */
+  /** Returns the cached entries in [from, to). */
   between(from: number, to: number): readonly Entry[] {
     const start = Math.max(from, this.window)
     return this.entries.filter(({ index }) => index >= start && index < to)

@@ -24,7 +24,7 @@ const changes = fc.array(change, { minLength: 1, maxLength: 5 })
 
 type Standing = 'voter' | 'learner' | 'removed'
 
-/** Any membership that is not joint, with at least one voter. */
+/** Generates a non-joint membership with at least one voter. */
 const current: fc.Arbitrary<Membership> = fc
   .array(fc.constantFrom<Standing | null>('voter', 'voter', 'learner', 'removed', null), {
     minLength: ids.length,

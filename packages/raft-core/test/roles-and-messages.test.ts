@@ -54,7 +54,10 @@ const messages: Record<Type, (term: Term) => Message> = {
   moved: (term) => moved({ from: 'b', term, address: 'at-b' }),
 }
 
-/** A member of {a, b, c} at term 5 that has received no message for an election timeout. */
+/**
+ * Creates a node in the given role, in term 5 of a three-node cluster. The node has received no
+ * messages for an election timeout.
+ */
 function inRole(role: Role): Server {
   const a = server({ term: role === 'follower' || role === 'pre-candidate' ? 5 : 4 })
   if (role === 'leader') a.lead()
@@ -211,7 +214,7 @@ const table: Record<Role, Record<Type, Expected>> = {
     'pre-vote-reply': noElection,
     'request-vote': { same: 'no', stale: 'no', newer: ALIVE },
     'request-vote-reply': noElection,
-    // The entry takes the place of the no-op, so the log does not grow.
+    // The new entry overwrites the old leader's no-op, so the log does not grow.
     'append-entries': { same: LEADS, stale: REFUSES, newer: 'follower of 6, follows b, accepts' },
     'append-entries-reply': { ...noAnswers, same: 'commits, commit' },
     commit: { ...tells, same: LEADS },

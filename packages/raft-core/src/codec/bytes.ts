@@ -1,5 +1,6 @@
 /**
- * The primitives of all binary formats: little-endian and bounds-checked, for Node and browsers.
+ * Little-endian, bounds-checked readers and writers used by all binary formats. They work in
+ * Node.js and browsers.
  */
 import { checkBytes, checkString } from '../checks.ts'
 import { recognizeCopies } from '../copies.ts'
@@ -35,8 +36,8 @@ export class Reader {
   #offset = 0
 
   /**
-   * Reads from `bytes`, which must not change while the reader or any view that it returned is in
-   * use.
+   * Creates a reader for `bytes`. Do not modify the buffer while the reader or any returned view is
+   * in use.
    */
   constructor(bytes: Uint8Array) {
     checkBytes('the input of a decoder', bytes)
@@ -78,8 +79,9 @@ export class Reader {
   }
 
   /**
-   * Reads a u32 item count, and checks it against the remaining input to bound allocations.
-   * `leastBytes` is the minimum item size, at least 1.
+   * Reads a u32 item count. Throws if the remaining input is too short for that many items, which
+   * prevents oversized allocations. `leastBytes` is the minimum size of one item, and must be
+   * positive.
    */
   count(leastBytes: number): number {
     const count = this.u32()
@@ -132,10 +134,7 @@ export class Writer {
   #view: DataView
   #length = 0
 
-  /**
-   * Creates a writer with the given initial capacity. The buffer is reallocated only if that is
-   * exceeded.
-   */
+  /** Creates a writer with the given initial capacity. The buffer grows as needed. */
   constructor(capacityBytes: number = 64) {
     this.#bytes = new Uint8Array(capacityBytes)
     this.#view = new DataView(this.#bytes.buffer)
@@ -234,8 +233,8 @@ export class Writer {
   }
 
   /**
-   * Reserves space for `length` bytes. Call this method before reading `#bytes` or `#view`, because
-   * it may replace both.
+   * Reserves space for `length` bytes. May reallocate `#bytes` and `#view`, so read those fields
+   * only after this call.
    */
   #reserve(length: number): number {
     const at = this.#length

@@ -24,8 +24,8 @@ export function entryRunBytes(entries: readonly Entry[]): number {
 }
 
 /**
- * Writes at `offset` into `target`, which must be large enough. Throws a RangeError if the entries
- * are not consecutive.
+ * Writes the entries to `target` at `offset`. The buffer must be large enough. Throws a RangeError
+ * if the entries are not consecutive.
  */
 export function writeEntryRun(
   target: Uint8Array,

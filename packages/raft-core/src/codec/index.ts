@@ -1,4 +1,4 @@
-/** The versioned binary formats of storages and transports. */
+/** Versioned binary formats used by storage and transport implementations. */
 export { CodecError, Reader, Writer } from './bytes.ts'
 export { crc32 } from './crc32.ts'
 export { type EntryRun, entryRunBytes, readEntryRun, writeEntryRun } from './entry-run.ts'

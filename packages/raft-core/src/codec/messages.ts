@@ -69,7 +69,7 @@ const FIXED_BYTES = 64
 const COMMAND_OVERHEAD_BYTES = 4
 const NO_RUN = { entries: Object.freeze([]) as readonly Entry[], length: 0 }
 
-/** The two ends of the connection that delivered a message. */
+/** The ids of a message's sender and receiver, taken from the connection. */
 export interface Ends {
   readonly from: NodeId
   readonly to: NodeId
@@ -112,8 +112,8 @@ export function encodeMessageParts(
 }
 
 /**
- * Decodes a message; null if its type is known only to later versions. Entries and commands are
- * views into `bytes`. Throws a {@link CodecError}, and no other error, for invalid input.
+ * Decodes a message, or returns null if the message type was added in a newer version. Entry and
+ * command data are views into `bytes`. Invalid input always throws a {@link CodecError}.
  */
 export function decodeMessage(bytes: Uint8Array, ends: Ends): Message | null {
   const reader = new Reader(bytes)

@@ -13,9 +13,9 @@ export interface ApplyBench<Machine extends Applying> {
   /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Asserts that both state machines have the same state, and return the same results for the
-   * commands from offset `from` onwards. `last` is the log position before those commands; its
-   * index defaults to `from`.
+   * Asserts that both state machines have the same state and return the same results for the
+   * remaining commands. `from` is the offset of the first remaining command. `last` is the log
+   * position of the preceding entry, whose index defaults to `from`.
    */
   checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
@@ -143,8 +143,8 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
 }
 
 /**
- * Takes a snapshot the way a node does. If later commands could alter the snapshot, reads all of it
- * before returning.
+ * Takes a snapshot as a node would. If the snapshot reads live state, buffers all chunks before
+ * returning.
  */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()

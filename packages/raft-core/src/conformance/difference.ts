@@ -1,6 +1,7 @@
 /**
- * Describes the first difference in type or content between two values, or returns null. A Buffer
- * is a Uint8Array, an undefined property equals a missing one, and maps and sets are unordered.
+ * Describes the first difference in type or content between two values, or returns null if they are
+ * equal. Buffers are compared as Uint8Arrays, undefined properties are treated as missing, and the
+ * order of maps and sets is ignored.
  */
 export function firstDifference(
   actual: unknown,

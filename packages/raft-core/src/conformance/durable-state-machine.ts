@@ -19,11 +19,15 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * At least twelve command payloads, in a valid order. States are compared through command
-   * results, so results should depend on earlier commands. Include some commands that fail.
+   * At least twelve command payloads, in a valid order. The suite detects state differences by
+   * comparing command results, so each result should depend on earlier commands. Include some
+   * commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Returns additional state to compare by value. May return a promise. */
+  /**
+   * Returns a value, or a promise of a value, that describes the state. The suite compares these
+   * values in addition to command results.
+   */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
 
@@ -459,7 +463,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
     })
 }
 
-/** Creates a new node from this machine's latest snapshot, which ends at `index`. */
+/** Creates a new node from the state machine's latest snapshot, which ends at `index`. */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')

@@ -1,4 +1,4 @@
-/** In-memory fakes for the components that a node needs besides the one under test. */
+/** In-memory fakes for the node components that are not under test. */
 import { LogOutline } from '../contracts/log-outline.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
@@ -36,7 +36,7 @@ export function fakeStorage(): Storage {
 /** The outbound half of a transport. */
 export type Sender = Pick<Transport, 'setPeers' | 'send' | 'sendSnapshot'>
 
-/** Calls the handlers of the running nodes directly. */
+/** Creates a fake sender that delivers messages by calling the recipient's handlers directly. */
 export function fakeSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sender {
   return {
     setPeers() {},

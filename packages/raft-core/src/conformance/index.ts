@@ -1,4 +1,4 @@
-/** Conformance suites for storages, transports and state machines. */
+/** Conformance suites for storage, transport and state machine implementations. */
 export {
   transportConformance,
   type TransportConformance,

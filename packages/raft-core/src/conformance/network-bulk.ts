@@ -1,4 +1,7 @@
-/** Tests for transports that carry bulk messages on a second connection. */
+/**
+ * Tests for transports that send log entries and proposals (bulk messages) on a separate
+ * connection.
+ */
 import type { Propose } from '../messages.ts'
 import { check, checkEqual } from './check.ts'
 import type {

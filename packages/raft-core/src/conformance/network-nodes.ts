@@ -35,7 +35,7 @@ export type OpenNetworkTransport = (options: SuiteOptions) => NetworkTransport<S
 
 /** Suite options: the transport under test and platform-specific helpers. */
 export interface NetworkTransportConformance {
-  /** Registers a test with any test runner. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   readonly open: OpenNetworkTransport
   /** Returns an unused address on 127.0.0.1. */
@@ -48,8 +48,9 @@ export interface NetworkTransportConformance {
   /** A new key with a self-signed certificate for `name` at this IPv4 address. */
   readonly certify: (name: string, ip: string) => Certified
   /**
-   * Starts a TCP proxy to this address. The proxy lists its connections, oldest first. Provide it
-   * to test a transport that uses a separate bulk connection and supports `onDown`.
+   * Starts a TCP proxy to the given address. The proxy must list its connections, oldest first.
+   * Provide this function if the transport supports `onDown` and sends log entries on a separate
+   * connection.
    */
   readonly startProxy?: (
     address: string,

@@ -1,4 +1,7 @@
-/** Tests for network transports: the transport contract and the additional features. */
+/**
+ * Conformance tests for network transports, covering the transport contract and network features
+ * such as TLS.
+ */
 import type { Transport } from '../contracts/transport.ts'
 import { parseAddress } from '../transport/address.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'

@@ -12,9 +12,11 @@ type Machine = StateMachine | DurableStateMachine
 
 /** The components under test. Omitted components are replaced with fakes. */
 export interface Components {
-  /** Called each time a node starts. */
+  /** Opens a node's storage. Called each time the node starts. */
   readonly openStorage?: (id: NodeId) => Promise<Storage> | undefined
-  /** Called each time a node starts, with its previous state machine after a restart. */
+  /**
+   * Opens a node's state machine. On a restart, `previous` is the instance from before the restart.
+   */
   readonly openMachine?: (id: NodeId, previous: Machine | undefined) => Machine | Promise<Machine>
   /** Connected transports, which stay open while their nodes restart. */
   readonly network?: Cluster
@@ -85,7 +87,7 @@ export class RaftCluster implements AsyncDisposable {
     for (const resource of resources) await resource?.[Symbol.asyncDispose]()
   }
 
-  /** Makes a node with an up-to-date log start an election. */
+  /** Makes the given node start an election. The node's log must be up to date. */
   campaign(id: NodeId): void {
     const { term } = this.node(id).status()
     const from = NODE_IDS.find((other) => other !== id)!

@@ -1,4 +1,7 @@
-/** The end-to-end test of every suite: three Raft nodes run on the implementation under test. */
+/**
+ * An end-to-end test shared by the conformance suites. It runs a three-node cluster on the
+ * implementation under test.
+ */
 import type { Command } from '../contracts/state-machine.ts'
 import type { NodeId } from '../types.ts'
 import { type ApplyBench, applyBench, applyEach, type Applying } from './applying.ts'
@@ -23,7 +26,10 @@ const ROLES = [
 /** The test proposes an initial batch, one batch for each row of `ROLES`, and a final batch. */
 const BATCHES = ROLES.length + 2
 
-/** Compares all results and final states with those of a state machine outside the cluster. */
+/**
+ * Runs commands through a cluster, and checks the results and final states against a standalone
+ * reference state machine.
+ */
 export async function checkReplication(
   components: Components,
   bench: ApplyBench<Applying> = applyBench({

@@ -18,15 +18,20 @@ export interface StateMachineConformance<Result> {
   /** Creates an empty state machine. */
   readonly create: () => StateMachine<Result> | Promise<StateMachine<Result>>
   /**
-   * At least twelve command payloads, in a valid order. States are compared through command
-   * results, so results should depend on earlier commands. Include some commands that fail.
+   * At least twelve command payloads, in a valid order. The suite detects state differences by
+   * comparing command results, so each result should depend on earlier commands. Include some
+   * commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Returns additional state to compare by value. May return a promise. */
+  /**
+   * Returns a value, or a promise of a value, that describes the state. The suite compares these
+   * values in addition to command results.
+   */
   readonly observe?: (machine: StateMachine<Result>) => unknown
   /**
-   * Simulates a restart: closes the state machine and returns a new instance on the same persistent
-   * data. Enables the tests of `durableIndex`. Omit it for a state machine in memory.
+   * Simulates a restart by closing the state machine and returning a new instance on the same
+   * persistent data. Enables the `durableIndex` tests. Omit this function for an in-memory state
+   * machine.
    */
   readonly reopen?: (
     machine: StateMachine<Result>,

@@ -1,8 +1,8 @@
 import type { Storage, Stored } from '../contracts/storage.ts'
 
-/** Test fixture that opens storages on one disk. */
+/** Test fixture that opens storage instances on one disk. */
 export interface Bench {
-  /** Opens the disk, loads, runs `body`, and disposes the storage. */
+  /** Opens and loads the storage, runs `body`, then disposes the storage. */
   session<T>(body: (storage: Storage, stored: Stored) => Promise<T>): Promise<T>
   /** Opens the storage. The test must dispose it or simulate a crash. */
   open(): Promise<Storage>

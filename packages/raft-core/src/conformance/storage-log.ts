@@ -69,8 +69,8 @@ function startTests(test: BenchTest): void {
 
 function appendTests(test: BenchTest): void {
   /**
-   * Appends the batches, and compares the storage with the model after each one, before and after
-   * reopening.
+   * Appends each batch and checks the storage against the reference model, both before and after
+   * reopening the storage.
    */
   const history = async (
     bench: Bench,
@@ -306,8 +306,8 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  // An SQL storage that binds four parameters per entry cannot insert this batch in one SQLite or
-  // PostgreSQL statement.
+  // This batch is large enough to exceed the per-statement parameter limits of SQLite and
+  // PostgreSQL, assuming four parameters per entry.
   test('20,000 entries can be appended in one batch and compacted in one call', async (bench) => {
     const model = new StorageModel()
     const batch = batchOf({ entries: entriesOf(1, 20_001, 1), hardState: HARD_STATE })

@@ -141,7 +141,7 @@ async function checkReads(model: StorageModel, storage: Storage): Promise<void> 
     checkEqual(await collect(snapshot.chunks), model.snapshot?.bytes, 'the snapshot’s bytes')
 }
 
-/** Model-based tests with random histories, reproducible by their seed. */
+/** Model-based tests that run seeded random operation sequences. */
 export function historyTests(test: BenchTest): void {
   for (const seed of [1, 2, 3, 4])
     test(`a random operation sequence matches the reference model (seed ${seed})`, async (bench) => {
@@ -221,7 +221,7 @@ async function randomStep(random: Random, model: StorageModel, storage: Storage)
   }
 }
 
-/** A random valid batch for the state of the model. */
+/** Generates a random batch that is valid in the model's current state. */
 export function randomBatch(random: Random, model: StorageModel): AppendBatch {
   const reset =
     random(12) === 0

@@ -20,7 +20,7 @@ export type { TransportNetwork } from './transport-cluster.ts'
 
 /** Options for {@link transportConformance}. The optional functions enable additional tests. */
 export interface TransportConformance {
-  /** Registers a test with any test runner. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   readonly open: () => Promise<TransportNetwork>
   /** The number of 64 KiB messages needed to overflow one peer's send queue. */

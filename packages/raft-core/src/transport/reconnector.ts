@@ -39,16 +39,17 @@ export interface ReconnectorParts extends PeerReports {
     readonly trace: (event: TransportEvent) => void
   }
   /**
-   * Makes one connection attempt. The caller reports its outcome to the {@link Reconnector}; an
-   * exception counts as a failure.
+   * Starts one connection attempt. Report the outcome to the {@link Reconnector}. If this function
+   * throws, the attempt counts as failed.
    */
   readonly call: (address: string) => void
   readonly environment?: Environment
 }
 
 /**
- * Reconnects to one peer: tries its addresses in turn, with exponential backoff after all have
- * failed. A persistent failure is traced once.
+ * Keeps reconnecting to one peer. Tries each of the peer's addresses in order, and backs off
+ * exponentially once every address has failed. Repeated identical failures emit only one trace
+ * event.
  */
 export class Reconnector {
   /** All addresses, as passed to the constructor. */
@@ -84,7 +85,7 @@ export class Reconnector {
     }
   }
 
-  /** Stops reconnecting. The caller must abort an attempt in progress itself. */
+  /** Stops reconnecting. Does not abort a connection attempt that is already in progress. */
   close(): void {
     this.#isClosed = true
     this.#stopWaiting?.()
@@ -97,8 +98,8 @@ export class Reconnector {
   }
 
   /**
-   * Skips the backoff and connects immediately. Call this when the peer's inbound connection opens
-   * (the peer is up) or closes (it may be down).
+   * Skips the backoff and connects immediately. Call this method when an inbound connection from
+   * the peer opens or closes, because the peer may have just started or stopped.
    */
   hurry(): void {
     if (this.#stopWaiting === null) return
@@ -119,7 +120,8 @@ export class Reconnector {
   }
 
   /**
-   * Reports a failed attempt. Tries the next address immediately, or backs off if all have failed.
+   * Reports a failed connection attempt. Tries the next address immediately, or backs off if every
+   * address has failed.
    */
   failed(reason: unknown): void {
     this.#fail(reason, isRefusal(reason) ? 'refused' : 'other')
@@ -186,8 +188,9 @@ export class Reconnector {
   }
 
   /**
-   * Reports the peer as down, unless it is still connected to this node. If it is, the failed
-   * connection attempts are due to a proxy, a firewall or a duplicate node id.
+   * Reports the peer as down, unless it still has an inbound connection to this node. In that case
+   * the peer is running, and the outbound failures are caused by a proxy, a firewall or a duplicate
+   * node id.
    */
   #reportDown(): void {
     const { peer, onDown, isHeard } = this.#parts

@@ -3,8 +3,8 @@ import { text, timeoutNow } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 /**
- * A network in which a node is reachable only at its own address; a message to another address is
- * reported as lost.
+ * Makes each node reachable only at the address given in `places`. Messages sent to any other
+ * address are reported as lost.
  */
 function reachAt(world: World, places: Record<string, string>): void {
   world.loses = ({ from, to }) => {

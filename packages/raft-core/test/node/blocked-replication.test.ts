@@ -3,8 +3,8 @@ import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 /**
- * Starts a cluster in which the given followers receive heartbeats from leader a, but not its
- * latest entry.
+ * Starts a cluster in which the given followers receive the leader's heartbeats but not its latest
+ * entry.
  */
 async function withBlocked(...ids: readonly string[]): Promise<World> {
   const world = await World.of(['a', 'b', 'c'])

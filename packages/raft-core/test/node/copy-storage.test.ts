@@ -80,7 +80,8 @@ test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', asyn
     () => copyStorage(from, partial),
   ])
     await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
-  // The protocol's own startup check, which earlier releases rely on, also rejects the copy.
+  // The protocol's startup check also rejects the incomplete copy, so older releases cannot start
+  // from it either.
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 

@@ -159,8 +159,8 @@ describe('state machine failures', () => {
 describe('reading entries from disk for a follower', () => {
   test('tolerates a new leader overwriting the entries during the read', async () => {
     await using world = await World.of(ids)
-    // Isolate the leader so that followers miss its new entries. After a restart, it must read them
-    // from disk.
+    // Isolate the leader so that followers miss its new entries. After a restart, the leader must
+    // read those entries from disk.
     world.isolate('a')
     for (const word of ['x', 'y', 'z']) watchOutcome(world.at('a').node.propose(text(word)))
     await world.settle()

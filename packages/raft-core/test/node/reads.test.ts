@@ -373,7 +373,8 @@ describe('lease reads', () => {
     const led = ['b', 'c'].find((id) => world.at(id).node.status().role === 'leader')!
     watchOutcome(world.at(led).node.propose(text('newer')))
     await world.settle()
-    // Node a was paused throughout, and this read is its first action on resuming.
+    // The old leader was paused the whole time, and this read is the first request it handles after
+    // resuming.
     const outcome = reading(world, 'a')
     await world.settle()
     expect(world.at('a').node.status().role).toBe('leader')

@@ -7,7 +7,9 @@ import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 
-/** Node a's disk after losing b and c. It has five entries, three of them known to be committed. */
+/**
+ * Creates the disk of the only surviving node. The log has five entries, and the commit index is 3.
+ */
 function survivor(): Disk {
   const disk = diskWith({ term: 4, terms: [2, 2, 3, 4] })
   disk.append({

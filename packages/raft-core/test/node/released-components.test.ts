@@ -1,7 +1,7 @@
 /**
- * Backward compatibility with components written for the first release. The storage has no owner
- * support and always appends asynchronously. The state machine persists its state up to
- * `durableIndex`.
+ * Tests backward compatibility with components written for the first release. The storage does not
+ * record node or cluster ids, and always appends asynchronously. The state machine persists its
+ * state up to `durableIndex`.
  */
 import { expect, test } from 'vitest'
 import { startNode } from '../../src/node/node.ts'

@@ -266,8 +266,8 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
     world.heal()
     await world.tick(12)
-    // Each attempt delivers seven bytes but advances by only three. The receiver holds back the
-    // last four, which could be the checksum.
+    // Each attempt delivers seven bytes, but the resume offset advances by only three. The receiver
+    // does not store the last four bytes, because they could be the checksum.
     expect(world.offsets).toEqual([0, 3, 6, 9])
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
     expect(world.at('c').storage.unfinished).toEqual([])

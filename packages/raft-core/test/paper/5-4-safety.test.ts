@@ -124,7 +124,7 @@ describe('Figure 8', () => {
     }
   }
 
-  /** Lets s1 replicate to s3 only up to its entry of term 2, as in (c). */
+  /** Replicates s1's log to s3, stopping at the term 2 entry, as in Figure 8(c). */
   function replicateTheOldEntry(cluster: Cluster): void {
     const { raft } = cluster.at('s1')
     for (const peer of ['s2', 's3']) {

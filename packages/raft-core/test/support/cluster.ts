@@ -170,7 +170,9 @@ export class Cluster {
     this.collect()
   }
 
-  /** Election Safety, Leader Completeness, Log Matching and State Machine Safety (Fig. 3). */
+  /**
+   * Checks Election Safety, Leader Completeness, Log Matching and State Machine Safety (Fig. 3).
+   */
   check(): void {
     const servers = [...this.servers.values()]
     const leaders = servers.filter(({ id, raft }) => raft.role === 'leader' && !this.#down.has(id))

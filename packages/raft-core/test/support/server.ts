@@ -110,7 +110,10 @@ export class Server {
     this.#start()
   }
 
-  /** Runs an input, executes its effects, and returns its result. */
+  /**
+   * Calls `run` on the Raft instance, executes the resulting effects, and returns the result of
+   * `run`.
+   */
   input<Value>(run: (raft: Raft) => Value): Value {
     const value = run(this.raft)
     this.#executeEffects()
@@ -254,7 +257,7 @@ export class Server {
     return this.takeSent()
   }
 
-  /** The terms of the entire log, as the protocol sees it, after the compacted position. */
+  /** The term of each uncompacted entry in the protocol's log. */
   get terms(): readonly Term[] {
     const terms: Term[] = []
     for (let index = this.raft.firstIndex; index <= this.raft.lastIndex; index++)

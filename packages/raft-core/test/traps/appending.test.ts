@@ -56,8 +56,8 @@ describe('committing (§5.3, §5.4.2)', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(3)
-    // The log conflicts with the snapshot's last entry, so it is discarded, including unwritten
-    // entries.
+    // The log conflicts with the snapshot's last entry, so the whole log is discarded, including
+    // unwritten entries.
     a.receiveSnapshot(installSnapshot({ from: 'c', term: 3, at: [3, 3] }), text('[]'))
     const next = appendEntries({ from: 'c', term: 3, prev: [3, 3], entries: commands(4, 3) })
     a.receive(next)

@@ -25,8 +25,8 @@ describe('reads (thesis 6.4)', () => {
     cluster.propose('b', 'x=2')
     cluster.stabilize()
     cluster.at('a').readIndex(1)
-    // The delayed replies may confirm the first read, but not the second, which started after b was
-    // elected.
+    // The delayed replies may confirm the first read. They must not confirm the second read, which
+    // started after the new leader was elected.
     cluster.at('a').receive(...late)
     expect(cluster.at('a').reads).toHaveLength(1)
     cluster.heal()
@@ -54,7 +54,7 @@ describe('reads (thesis 6.4)', () => {
   test('a new leader defers reads until its commit index is current', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
-    // a commits x and crashes before it announces the commit index.
+    // The leader commits x, then crashes before announcing the commit index.
     cluster.propose('a', 'x')
     cluster.deliver(ofType('append-entries'))
     cluster.deliver(to('a'))
