@@ -159,7 +159,7 @@ describe('message round trip', () => {
     )
   })
 
-  test('works with any number of reserved header bytes', () => {
+  test('a message round-trips with any number of reserved header bytes', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(40), (message, reserveBytes) => {
         const encoded = encodeMessage(message, { reserveBytes })
@@ -168,7 +168,7 @@ describe('message round trip', () => {
     )
   })
 
-  test('encodeMessageParts produces the same bytes without copying large commands', () => {
+  test('encodeMessageParts matches encodeMessage but does not copy large commands', () => {
     const large = new Uint8Array(8_192).fill(7)
     const enlarged = (data: Uint8Array): Uint8Array => (data.length % 2 === 0 ? large : data)
     fc.assert(
@@ -292,7 +292,7 @@ describe('a message from an older version', () => {
     expect(() => decodeMessage(encoded.slice(0, -9), ENDS)).toThrow(CodecError)
   })
 
-  test('offers no incremental snapshot before version 5', () => {
+  test('messages before version 5 have no incremental snapshot flag', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(message.type === 'install-snapshot')
@@ -306,7 +306,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('has no batch retry metadata before version 7', () => {
+  test('messages before version 7 have no batch retry metadata', () => {
     const asVersion6 = (message: Message) =>
       decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
     const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
@@ -335,7 +335,7 @@ describe('a message from an older version', () => {
     },
   )
 
-  test('has no `receipts` field before version 6', () => {
+  test('messages before version 6 have no `receipts` field', () => {
     const node = fc.string({ minLength: 1 })
     const batches = fc.array(fc.record({ node, id: integer, accepted: fc.nat(), first: position }))
     const carrier = fc.oneof(messageOf('heartbeat'), messageOf('append-entries'))
@@ -351,7 +351,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('has no cluster id before version 4', () => {
+  test('messages before version 4 have no cluster id', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
         fc.pre(NAMED.includes(message.type))
@@ -363,7 +363,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('decodes normally if the format of its message type has not changed', () => {
+  test('an older message decodes normally if its format is unchanged', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(
@@ -383,7 +383,7 @@ describe('a message from a newer version', () => {
     return bytes
   }
 
-  test('is decoded without its unknown fields', () => {
+  test('unknown fields are ignored when decoding', () => {
     fc.assert(
       fc.property(anyMessage, added, (message, more) => {
         expect(decodeMessage(later(message, more), message)).toEqual(message)
@@ -391,7 +391,7 @@ describe('a message from a newer version', () => {
     )
   })
 
-  test('decodes to null if its type is unknown', () => {
+  test('an unknown message type decodes to null', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 100, max: 255 }), added, (message, type, more) => {
         expect(decodeMessage(later(message, more).with(1, type), message)).toBeNull()
@@ -399,7 +399,7 @@ describe('a message from a newer version', () => {
     )
   })
 
-  test('throws if its known fields are truncated', () => {
+  test('decoding throws if known fields are truncated', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const bytes = later(message, new Uint8Array())
@@ -414,14 +414,14 @@ describe('a message from a newer version', () => {
 describe('entries', () => {
   const first = entry(5, 2)
 
-  test('are decoded as zero-copy views', () => {
+  test('entry data is decoded without copying', () => {
     const encoded = encodeMessage(append([first]))
     const decoded = decodeMessage(encoded, ENDS)
     if (decoded?.type !== 'append-entries') throw new Error('another message')
     expect(decoded.entries[0]?.data.buffer).toBe(encoded.buffer)
   })
 
-  test('use the same layout on the wire and in storage', () => {
+  test('entries have the same layout on the wire and in storage', () => {
     fc.assert(
       fc.property(messageOf('append-entries'), (message) => {
         if (message.type !== 'append-entries') throw new Error('another message')

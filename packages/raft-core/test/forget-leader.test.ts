@@ -36,7 +36,7 @@ describe('a follower that forgets its leader', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('follows the leader again after its next message', () => {
+  test('follows the leader again when the leader sends another message', () => {
     const a = follower()
     a.input((raft) => raft.forgetLeader())
     a.receive(heartbeat({ from: 'b', term: 2 }))

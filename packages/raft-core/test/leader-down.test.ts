@@ -68,7 +68,7 @@ describe('fast failover when the leader is reported down', () => {
 })
 
 describe('elects a leader immediately in a five-node cluster', () => {
-  test('retries two ticks after a split vote', () => {
+  test('retries the election two ticks after a split vote', () => {
     const cluster = ledByA(FIVE)
     cluster.crash('a')
     for (const id of ['d', 'e']) cluster.at(id).input((raft) => raft.forgetLeader())
@@ -123,7 +123,7 @@ describe('a false leader-down report', () => {
       expect([raft.leader, raft.term]).toEqual(['a', 2])
   })
 
-  test('is disregarded once another message arrives from the leader', () => {
+  test('the report is ignored once another message arrives from the leader', () => {
     const cluster = ledByA(THREE)
     report(cluster, 'b')
     expect(cluster.at('b').raft.isLeaderDown).toBe(true)
@@ -197,7 +197,7 @@ describe('newly started nodes', () => {
     )
   })
 
-  test("receive the leader's log as soon as it connects", () => {
+  test('a new node receives the log as soon as the leader connects', () => {
     const cluster = new Cluster(THREE)
     cluster.isolate('c')
     cluster.elect('a')
@@ -212,14 +212,14 @@ describe('newly started nodes', () => {
     return a.raft.role
   }
 
-  test('do not campaign on new connections once they have seen a leader', () => {
+  test('a node that has seen a leader does not campaign when a peer connects', () => {
     const a = server({ terms: [1] }, EARLY)
     a.receive(heartbeat({ from: 'b', to: 'a', term: a.raft.term }))
     a.input((raft) => raft.forgetLeader())
     expect(reaches(a, 'c')).toBe('follower')
   })
 
-  test('campaign only after connecting to a voter', () => {
+  test('a new node campaigns early only after connecting to a voter', () => {
     const a = server({ terms: [1] }, EARLY)
     expect([reaches(a, 'stranger'), reaches(a, 'b')]).toEqual(['follower', 'pre-candidate'])
   })
@@ -227,7 +227,7 @@ describe('newly started nodes', () => {
   test.each<[string, ServerOptions]>([
     ['without initialElectionTickAdvance', {}],
     ['if they may have granted a lease', { ...EARLY, reads: 'lease' }],
-  ])('wait for the timeout %s', (_, options) => {
+  ])('a new node waits for the election timeout (case: %s)', (_, options) => {
     expect(reaches(server({ terms: [1] }, options), 'b')).toBe('follower')
   })
 

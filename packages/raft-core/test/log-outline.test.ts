@@ -70,7 +70,7 @@ describe('LogOutline', () => {
     expect(outline.stored()).toMatchObject({ lastIndex: 4, termRuns: [], memberships: [] })
   })
 
-  test('restarts after the reset position', () => {
+  test('a reset restarts the log after the given position', () => {
     const outline = outlineOf(LOG, batch([entry(10, 6)], { index: 9, term: 5 }))
     expect(outline.stored()).toEqual({
       compacted: { index: 9, term: 5 },
@@ -80,7 +80,7 @@ describe('LogOutline', () => {
     })
   })
 
-  test('is equal to the stored log it was created from', () => {
+  test('round-trips stored log metadata', () => {
     const stored = outlineOf(LOG).stored()
     expect(new LogOutline(stored).stored()).toEqual(stored)
   })

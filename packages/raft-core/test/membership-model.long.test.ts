@@ -149,7 +149,7 @@ describe('a membership change (§6)', () => {
     )
   })
 
-  test('keeps its lists sorted and disjoint, with an address for every member', () => {
+  test('keeps the member lists sorted and disjoint, with an address for every member', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -178,7 +178,7 @@ describe('a membership change (§6)', () => {
     expect(applyChanges(before, asked, caughtUp)).toMatchObject({ voters: ['a', 'b'] })
   })
 
-  test('is rejected if it is empty', () => {
+  test('an empty membership change is rejected', () => {
     expect(typeof applyChanges(voters('a', 'b', 'c'), [], caughtUp)).toBe('string')
   })
 

@@ -45,7 +45,7 @@ describe('options', () => {
     expect(resolveOptions({ tickMs: undefined } as never)).toEqual(defaults)
   })
 
-  test('a change does not affect other options', () => {
+  test('changing one option does not affect other options', () => {
     const current = resolveOptions({ electionTicks: 30, keepEntries: 0 })
     const next = changeOptions(current, { heartbeatTicks: 3, tickMs: undefined } as never)
     expect(next).toEqual({ ...current, heartbeatTicks: 3 })

@@ -53,7 +53,7 @@ describe('priority-based leadership transfer', () => {
     expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['c', 1])
   })
 
-  test('starts after one election timeout if the leader has priority 0', () => {
+  test('a leader with priority 0 transfers leadership after one election timeout', () => {
     expect(ticksUntilLeader(ledByA({ a: 0, b: 1, c: 0 }), 'b')).toBe(T)
   })
 
@@ -188,7 +188,7 @@ describe('leadership transfer backoff', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  test('doubles up to a limit for a crash-looping node, and resets after stable leadership', () => {
+  test('the backoff doubles up to a limit for a crash-looping node, and resets once the node is stable', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
@@ -196,7 +196,7 @@ describe('leadership transfer backoff', () => {
     expect(crashAndReturn(cluster)).toBe(5)
   })
 
-  test('resets after the node has been down for a long time', () => {
+  test('the backoff resets after the target node has been down for a long time', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     crashAndReturn(cluster)
     cluster.crash('a')
@@ -205,7 +205,7 @@ describe('leadership transfer backoff', () => {
     expect(ticksUntilLeader(cluster, 'a')).toBeLessThan(6 * T)
   })
 
-  test('applies even if the leader has priority 0', () => {
+  test('the backoff applies even if the leader has priority 0', () => {
     const cluster = ledByA({ a: 0, b: 1, c: 0 })
     for (let round = 0; round < 3; round++) {
       expect(ticksUntilLeader(cluster, 'b')).toBe(T * 2 ** round)
@@ -213,7 +213,7 @@ describe('leadership transfer backoff', () => {
     }
   })
 
-  test('persists across a leader change', () => {
+  test('the backoff persists across a leader change', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 2 })
     ticksUntilLeader(cluster, 'c')
     cluster.elect('b')
@@ -222,7 +222,7 @@ describe('leadership transfer backoff', () => {
 })
 
 describe('a node with priority 0', () => {
-  test('campaigns after all others', () => {
+  test('campaigns later than higher-priority nodes', () => {
     const cluster = ledByA({ a: 1, b: 0, c: 1 })
     cluster.crash('a')
     ticksUntil(cluster, () => leaderOf(cluster) !== 'a')
@@ -230,7 +230,7 @@ describe('a node with priority 0', () => {
     expect(cluster.at('b').events.map(({ type }) => type)).not.toContain('election-started')
   })
 
-  test('is elected without delay if only its log is up to date, then transfers leadership', () => {
+  test('is elected promptly if no other node is up to date, then transfers leadership', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 0 }, { random: () => 0 })
     cluster.propose('a', 'x')
     cluster.deliver(to('c'))
@@ -249,7 +249,7 @@ describe('a node with priority 0', () => {
     expect(raft.role).toBe('follower')
   })
 
-  test('ranks last among the responsive transfer targets', () => {
+  test('is the last choice among responsive nodes for a leadership transfer', () => {
     const cluster = ledByA({ a: 3, b: 0, c: 2, d: 1, e: 1 })
     cluster.crash('c')
     cluster.tick(4)

@@ -32,7 +32,7 @@ function referenceValue(of: readonly NodeId[], valueOf: (id: NodeId) => number):
 describe('quorumValue', () => {
   const values = fc.record(Object.fromEntries(ids.map((id) => [id, fc.nat(5)])))
 
-  test('is the value that a majority of both memberships has reached', () => {
+  test('returns the highest value reached by a majority of both the old and the new voters', () => {
     fc.assert(
       fc.property(half, half, values, (voters, outgoing, value) => {
         const valueOf = (id: NodeId) => value[id] as number
@@ -77,7 +77,7 @@ describe('tally', () => {
     Object.fromEntries(ids.map((id) => [id, fc.constantFrom(true, false, null)])),
   )
 
-  test('reports a win with both majorities, and a loss once a win is impossible', () => {
+  test('reports a win once the old and new voters both have a majority, and a loss once a win is impossible', () => {
     fc.assert(
       fc.property(half, half, ballots, (voters, outgoing, ballot) => {
         const halves = [voters, outgoing].filter((of) => of.length > 0)

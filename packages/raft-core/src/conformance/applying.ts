@@ -98,7 +98,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
-  test('the same commands in the same order give the same state and the same results on every node', async () => {
+  test('identical command sequences produce identical states and results', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')
@@ -111,7 +111,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(a, await bench.after(bench.half), bench.half)
   })
 
-  test('an invalid command returns a result', async () => {
+  test('an invalid command returns a result instead of throwing', async () => {
     const a = await bench.after(bench.half)
     const b = await bench.after(bench.half)
     let index = bench.half

@@ -147,7 +147,7 @@ class Node<Disk, Result> implements Member {
 function persistTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkEquivalent } = bench
 
-  test('an empty disk opens as an empty state, without a snapshot', async () => {
+  test('a state machine on an empty disk starts with an empty state and no snapshot', async () => {
     const node = bench.create()
     checkEqual(await node.open(), null, 'the snapshot')
     checkEqual(await node.machine.readSnapshot(), null, 'the snapshot to read')
@@ -207,7 +207,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(old), old)
   })
 
-  test('a state without new commands can be persisted', async () => {
+  test('persist succeeds even if no commands were applied since the last snapshot', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -223,7 +223,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
 function readTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkEquivalent } = bench
 
-  test('readSnapshot returns the latest snapshot without later commands', async () => {
+  test('readSnapshot excludes commands applied after the latest snapshot', async () => {
     const node = bench.create()
     await node.open()
     for (const count of [1, half]) {
@@ -312,7 +312,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('an adopted snapshot can be persisted and sent to another node', async () => {
+  test('a state restored from a received snapshot can be persisted and sent to another node', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))
@@ -358,7 +358,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('the current state stays in use until adopt is called', async () => {
+  test('a received snapshot does not replace the live state until adopt() is called', async () => {
     const node = await behind()
     const bytes = await snapshotOf(all)
     let at = 2

@@ -82,11 +82,15 @@ function deliveryTests(test: PairTest): void {
     },
   )
 
-  test('a 2 MiB message is delivered without a round trip', NO_KEEPALIVE, async (pair) => {
-    await deliver(pair, 1)
-    pair.newest().toClient.bytesPerMs = 0
-    await deliver(pair, 2 << 20)
-  })
+  test(
+    'a 2 MiB message is delivered without waiting for a response from the receiver',
+    NO_KEEPALIVE,
+    async (pair) => {
+      await deliver(pair, 1)
+      pair.newest().toClient.bytesPerMs = 0
+      await deliver(pair, 2 << 20)
+    },
+  )
 
   test('a slow message or snapshot does not trigger the keepalive timeout', {}, async (pair) => {
     const { a, b, newest, connections } = pair

@@ -74,7 +74,7 @@ type Bench = ApplyBench<StateMachine>
 function snapshotTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
-  test('a snapshot contains the state after the last apply, not later changes', async () => {
+  test('a snapshot excludes commands applied after it was taken', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
@@ -98,7 +98,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
   })
 
-  test('returned chunks are not modified', async () => {
+  test('snapshot chunks are not modified after they are yielded', async () => {
     const machine = await bench.after(half)
     const kept: Uint8Array[] = []
     const copies: Uint8Array[] = []
@@ -178,7 +178,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(second, await bench.after(half), half)
   })
 
-  test('a snapshot taken before a restore is not affected by it', async () => {
+  test('restoring state does not alter a snapshot that was taken earlier', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await machine.restore(await snapshotOf(await bench.after(0)))

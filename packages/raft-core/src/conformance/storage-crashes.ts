@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('an acknowledged batch with a single field survives a crash', async (bench) => {
+  test('a batch that sets only one field survives a crash once acknowledged', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },
@@ -135,7 +135,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function compactionTests(test: BenchTest): void {
-  test('a crash after compaction may restore entries but leaves no gap', async (bench) => {
+  test('compacted entries may reappear after a crash, but the log has no gaps', async (bench) => {
     const entries = [...entriesOf(1, 40, 1), ...entriesOf(40, 101, 3)]
     const compaction = { index: 60, term: 3 }
     for (const resolved of [true, false]) {

@@ -150,7 +150,7 @@ export function historyTests(test: BenchTest): void {
       check(model.lastIndex > 0, 'the random operations should have made progress')
     })
 
-  test('indexes and terms are exact across 2^31 and 2^32, and up to 2^53', async (bench) => {
+  test('stores large indexes and terms exactly (around 2^31, 2^32 and 2^53)', async (bench) => {
     const random = seededRandom(6)
     const model = new StorageModel()
     for (const limit of [2 ** 31, 2 ** 32, 2 ** 53 - 10_000]) {
@@ -168,7 +168,7 @@ export function historyTests(test: BenchTest): void {
     }
   })
 
-  test('reopening after every call gives the same results', async (bench) => {
+  test('matches the reference model when the storage is reopened after every call', async (bench) => {
     const random = seededRandom(5)
     const model = new StorageModel()
     for (let steps = 40; steps > 0; steps--) {

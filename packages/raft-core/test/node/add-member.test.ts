@@ -15,7 +15,7 @@ async function startWorld(): Promise<World> {
   return world
 }
 
-test('an unresponsive node remains a learner, and a retry promotes it', async () => {
+test('an unresponsive node remains a learner until addMember is retried', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   const first = watchOutcome(node.addMember(d))

@@ -8,7 +8,7 @@ const batches = fc.array(fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLeng
 })
 const START = 7
 
-test('the size after a compaction is close to the limit', () => {
+test('the log size after compaction is close to keepBytes', () => {
   fc.assert(
     fc.property(batches, fc.constantFrom(0, 1, 500, 5_000, 1 << 20), (applied, keepBytes) => {
       const sizes = new AppliedSizes(START)

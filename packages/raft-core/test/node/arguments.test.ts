@@ -81,7 +81,7 @@ describe('defensive copies', () => {
     [{}, '123'],
     [{ copyCommands: false }, '333'],
   ])(
-    'proposing 1, 2 and 3 from one reused buffer (options: %j, expected commands: %s)',
+    'proposes commands from a reused buffer (options: %j, expected commands: %s)',
     async (options, applied) => {
       await using world = await World.of(['a', 'b'], options)
       const buffer = new Uint8Array(1)

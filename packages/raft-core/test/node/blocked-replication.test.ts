@@ -36,7 +36,7 @@ test('the leader does not step down if replication is slow after a single reconn
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
 })
 
-test('the leader does not step down if only a minority is blocked', async () => {
+test('the leader does not step down if replication fails only for a minority', async () => {
   await using world = await withBlocked('c')
   for (let i = 0; i < 3; i++) await reconnect(world)
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })

@@ -102,7 +102,7 @@ describe('cluster id isolation', () => {
     expect(world.at('a').node.status().leader).toBe('d')
   })
 
-  test('a node whose committed entries conflict with its leader stops with an InvariantError', async () => {
+  test("a node stops with an InvariantError if its committed entries conflict with the leader's log", async () => {
     await using world = await World.of(['a', 'b', 'c'])
     watchOutcome(world.at('a').node.propose(text('acknowledged')))
     await world.settle()

@@ -106,7 +106,7 @@ test.each<[string, (disk: Disk) => unknown]>([
   ['a vote', (disk) => (disk.hardState = { term: 1, votedFor: 'b', commitIndex: 0 })],
   ['a snapshot', (disk) => (disk.snapshot = source().disk.snapshot)],
   ['a log', (disk) => disk.append({ ...NOTHING, reset: { index: 1, term: 1 } })],
-])('a target with %s is rejected and not changed', async (_, fill) => {
+])('rejects a target that contains %s, without modifying the target', async (_, fill) => {
   const to = empty()
   fill(to.disk)
   const before = contentOf(to)

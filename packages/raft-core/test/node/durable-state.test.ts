@@ -109,7 +109,7 @@ describe('a durable state machine', () => {
     await expect(a.node.stopped).resolves.toBe(a.machine.persists.failure)
   })
 
-  test('fails node startup if its state is missing', async () => {
+  test('node startup fails if the durable state is missing', async () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -143,7 +143,7 @@ describe('migration from an in-memory state machine', () => {
     expect(again.machine.state).toEqual(before.machine.state)
   })
 
-  test('cannot be reversed, because the storage no longer has a snapshot', async () => {
+  test('switching back to an in-memory state machine fails because the storage has no snapshot', async () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -176,7 +176,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.received).toEqual(['stored'])
   })
 
-  test('receives a resumed transfer as one continuous stream', async () => {
+  test('receives a resumed snapshot transfer as one continuous stream', async () => {
     const { world, c } = await lagging()
     await using _ = world
     let attempts = 0
@@ -188,7 +188,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('gets a stream error when a transfer is abandoned', async () => {
+  test('gets a stream error when a snapshot transfer is abandoned', async () => {
     const { world, c } = await lagging({ partialSnapshotTicks: 20 })
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -205,7 +205,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.events.filter(({ type }) => type === 'node-failed')).toEqual([])
   })
 
-  test('gets a stream error when the node stops during a transfer', async () => {
+  test('gets a stream error when the node stops during a snapshot transfer', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -217,7 +217,7 @@ describe('a follower with a durable state machine', () => {
     await expect(c.node.stopped).resolves.toBe(null)
   })
 
-  test('discards a partially received snapshot before taking its own', async () => {
+  test('discards a partially received snapshot before taking a local snapshot', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.breaks = () => new Error('cut')

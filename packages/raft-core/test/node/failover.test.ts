@@ -49,7 +49,7 @@ describe('a forwarded proposal during failover', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(['x'])
   })
 
-  test('completes along with pending reads after an unresponsive leader times out', async () => {
+  test('pending proposals and reads complete after an unresponsive leader is replaced', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcomes = [propose(world, 'b', 'x'), watchOutcome(world.at('c').node.read())]
@@ -69,7 +69,7 @@ describe('a forwarded proposal during failover', () => {
     )
   })
 
-  test('is not mistaken for a proposal sent before the follower restarted', async () => {
+  test('a new proposal is not confused with a proposal sent before the follower restarted', async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')
@@ -120,7 +120,7 @@ describe('a forwarded proposal during failover', () => {
     ])
   })
 
-  test('is applied exactly once if the original message is delayed until the old leader is re-elected', async () => {
+  test('a delayed proposal is applied exactly once even if the old leader is re-elected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'propose'
     propose(world, 'b', 'x')
@@ -205,7 +205,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('fails with OUTCOME_UNKNOWN after an election timeout if the leader is too old to deduplicate retries', async () => {
+  test('times out with OUTCOME_UNKNOWN if the leader runs a release without retry deduplication', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

@@ -62,7 +62,7 @@ describe('write failures', () => {
       expect(outcome.error()).toMatchObject({ code: 'STOPPED', cause: broken })
   })
 
-  test('the storage is not called again', async () => {
+  test('the node stops calling the storage after a write fails', async () => {
     await using world = await World.of(['a'])
     const { storage, node } = world.at('a')
     storage.appends.failure = broken

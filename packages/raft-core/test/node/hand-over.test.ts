@@ -33,14 +33,14 @@ describe('closing a leader', () => {
     await Promise.all([first, close(world, 'a')])
   })
 
-  test('tries another voter if the first is unresponsive', async () => {
+  test('tries another successor if the first choice is unresponsive', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     world.isolate('b')
     expect(await close(world, 'a')).toBe(3)
     expect(world.at('c').node.status().role).toBe('leader')
   })
 
-  test('abandons the transfer after three heartbeats if no other node is running', async () => {
+  test('abandons the leadership transfer after three heartbeats if no other node is running', async () => {
     await using world = await World.of(['a', 'b'], OPTIONS)
     expect(await close(world, 'b')).toBe(0)
     expect(await close(world, 'a')).toBe(3)
@@ -55,7 +55,7 @@ describe('closing a leader', () => {
     },
   )
 
-  test('completes even if the disk fails during the transfer', async () => {
+  test('completes even if the disk fails during the leadership transfer', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     const { node, storage } = world.at('a')
     storage.appends.failure = new Error('EIO')

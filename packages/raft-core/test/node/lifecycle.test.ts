@@ -191,7 +191,7 @@ describe('dispose', () => {
 })
 
 describe('timing', () => {
-  test('after a pause, received messages are handled before the election timeout', async () => {
+  test('after a process pause, queued messages are handled before the election timer fires', async () => {
     await using world = await World.of(ids, { preVote: false, checkQuorum: false })
     const { term } = world.at('b').node.status()
     for (let stall = 0; stall < 10; stall++) {

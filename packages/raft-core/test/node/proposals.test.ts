@@ -57,7 +57,7 @@ describe('a successful proposal', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(words)
   })
 
-  test('is batched into one write with other proposals from the same iteration', async () => {
+  test('proposals from the same run loop iteration share one disk write', async () => {
     await using world = await World.of(ids)
     world.at('a').storage.appends.isShut = true
     for (let i = 0; i < 100; i++) propose(world, 'a', `${i}`)
@@ -124,7 +124,7 @@ describe('a proposal that does not take effect', () => {
     }
   })
 
-  test('fails with PROPOSAL_DROPPED if a new leader overwrites it and it cannot be retried', async () => {
+  test('an overwritten proposal that cannot be retried fails with PROPOSAL_DROPPED', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
     propose(world, 'a', 'again')
@@ -162,7 +162,7 @@ describe('a proposal with an unknown outcome', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
-  test('fails with OUTCOME_UNKNOWN if a snapshot covers its index', async () => {
+  test('a proposal fails with OUTCOME_UNKNOWN if a received snapshot covers its log index', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     world.isolate('a')
     const outcome = propose(world, 'a', 'lost?')
@@ -230,7 +230,7 @@ describe('propose: signals', () => {
 })
 
 describe('a proposal whose isWanted returns false', () => {
-  test('is dropped while it waits for a leader', async () => {
+  test('a cancelled proposal is dropped if it is still waiting for a leader', async () => {
     await using world = await World.of(ids)
     world.isolate(...ids)
     await world.tick(25)
@@ -247,7 +247,7 @@ describe('a proposal whose isWanted returns false', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(['y'])
   })
 
-  test('is dropped while the leader applies backpressure', async () => {
+  test('a cancelled proposal is dropped if it is still queued because of backpressure', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     world.loses = ({ type }) => type === 'append-entries-reply'
     propose(world, 'a', 'x'.repeat(400))

@@ -167,7 +167,7 @@ describe('read', () => {
     await expect(world.at('a').node.read()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('releases timed-out reads when the state machine hangs', async () => {
+  test('frees timed-out reads even if the state machine hangs', async () => {
     await using world = await World.of(['a'], { requestTimeoutTicks: 3, maxPendingReads: 10 })
     const { machine } = world.at('a')
     machine.isAsync = true
@@ -237,7 +237,7 @@ describe('read { atLeast }', () => {
     expect(outcome.error()).toMatchObject({ code: 'UNAVAILABLE', leader: 'a' })
   })
 
-  test('an aborted read is released at the next tick', async () => {
+  test('an aborted read is removed from the queue on the next tick', async () => {
     await using world = await World.of(ids, { maxPendingReads: 2 })
     const give = async (): Promise<unknown> => {
       const controller = new AbortController()
@@ -350,7 +350,7 @@ describe('lease reads', () => {
 
   const rounds = (world: World): number => only(world.sent, 'heartbeat').length
 
-  test('need no message on the leader, and one request on a follower', async () => {
+  test('a lease read sends no messages on the leader and one request on a follower', async () => {
     await using world = await leased()
     const before = world.sent.length
     const own = reading(world, 'a')
@@ -398,7 +398,7 @@ describe('lease reads', () => {
     expect(served).toEqual([true, true, true, true, true, true, true, true, false, false])
   })
 
-  test('the lease is checked when the read is served, not at the start of the iteration', async () => {
+  test('lease validity is checked at the time the read is served', async () => {
     let sleep = (): void => {}
     const trace = (event: RaftEvent): void => {
       if (event.type === 'message-received' && event.node === 'a') sleep()

@@ -52,7 +52,7 @@ test('overwriting log entries replaces their deduplication records, regardless o
   expect(select(1, 5)).toEqual({ completeFrom: 1, batches: [kept, replacing] })
 })
 
-test('the origin of a forwarded batch is not misreported after partial log compaction', () => {
+test('partial log compaction does not corrupt the deduplication records of forwarded batches', () => {
   const { log, append, select } = open()
   append(1, 1, 3)
   log.firstIndex = 2

@@ -76,7 +76,7 @@ describe('recoverCluster', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 1_000_005 })
   })
 
-  test('resets the log if the snapshot is ahead of it', async () => {
+  test('resets the log if the snapshot is ahead of the log', async () => {
     const disk = survivor()
     const meta = {
       position: { term: 4, index: 50 },

@@ -35,7 +35,7 @@ describe('a removed node', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
   })
 
-  test('is notified by any member, even after a restart and without pre-vote', async () => {
+  test('any member can report the removal, even after a restart with pre-vote disabled', async () => {
     await using world = await removedC({ isAway: true })
     await world.restart('c', { preVote: false })
     await world.tick(40)
@@ -67,7 +67,7 @@ describe('a removed node', () => {
     expect(seen.map((status) => status.removed).indexOf(true)).toBe(seen.length - 1)
   })
 
-  test('stops again after a restart', async () => {
+  test('a removed node stops again if it is restarted', async () => {
     await using world = await removedC({ isAway: false })
     await world.tick(3)
     const { storage } = world.at('c')

@@ -16,7 +16,7 @@ async function missingC(): Promise<World> {
 }
 
 describe('replaceMember', () => {
-  test('adds the new node as a learner, then promotes it and removes the old one in one joint change', async () => {
+  test('adds the new node as a learner, then swaps it for the old member in one joint change', async () => {
     await using world = await missingC()
     const { node, events } = world.at('a')
     const outcome = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))

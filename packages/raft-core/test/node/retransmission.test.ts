@@ -29,7 +29,7 @@ async function expectOnce(world: World): Promise<void> {
 }
 
 describe('an unacknowledged forwarded batch', () => {
-  test('is resent on the next tick after a reported loss', async () => {
+  test('a batch is resent one tick after the transport reports message loss', async () => {
     await using world = await World.of(ids)
     const outcome = await proposeLosing(world, isBatch)
     world.heal()
@@ -47,7 +47,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('is resent only after the loss is confirmed, if the batch is large', async () => {
+  test('a large batch is resent only after its loss is confirmed', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x'.repeat(5_000))))
@@ -78,7 +78,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('is applied only once if the first attempt arrives last', async () => {
+  test('a batch is applied only once if the original arrives after the retry', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, isBatch)
     await expectOnce(world)
@@ -128,7 +128,7 @@ describe('batch retransmission', () => {
     expect(copies(world)).toHaveLength(1)
   })
 
-  test('is skipped if no caller is waiting', async () => {
+  test('a batch is not resent if no caller is waiting for the result', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     let isWanted = true

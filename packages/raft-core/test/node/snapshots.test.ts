@@ -46,7 +46,7 @@ describe('graceful shutdown', () => {
 })
 
 describe('taking snapshots', () => {
-  test('a snapshot is taken at the threshold, and the log is compacted except for keepEntries', async () => {
+  test('takes a snapshot at the threshold and retains the last keepEntries log entries', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 10, keepEntries: 3 })
     await proposeAll(world, 'a', 7)
     expect(world.at('a').storage.disk.snapshot).toBe(null)
@@ -57,7 +57,7 @@ describe('taking snapshots', () => {
     expect(world.at('a').node.status()).toMatchObject({ snapshotIndex: 10, firstIndex: 8 })
   })
 
-  test('keepBytes limits the kept entries if they are large', async () => {
+  test('keepBytes limits the size of the log retained after a snapshot', async () => {
     const options = { snapshotEntries: 10, keepEntries: 8, keepBytes: 1000 }
     await using world = await World.of(['a'], options)
     for (const size of [400, 400, 400, 400, 400, 400, 400, 0]) {
@@ -249,7 +249,7 @@ describe('sending and installing snapshots', () => {
     expect(again.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('an interrupted transfer is retried', async () => {
+  test('an interrupted snapshot transfer is retried', async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => (++attempts < 3 ? new Error('cut') : null)
@@ -260,7 +260,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').events.some(({ type }) => type === 'node-failed')).toBe(false)
   })
 
-  test('an interrupted transfer is resumed', async () => {
+  test('an interrupted snapshot transfer is resumed', async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
@@ -306,7 +306,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a transfer is not resumed if the leader has a different snapshot of the same index', async () => {
+  test("a snapshot transfer restarts if the leader's snapshot has the same index but different bytes", async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => {
@@ -324,7 +324,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a transfer is not resumed after partialSnapshotTicks', async () => {
+  test('a partially received snapshot expires after partialSnapshotTicks', async () => {
     await using world = await lagging({ partialSnapshotTicks: 20 })
     world.breaks = () => new Error('cut')
     world.heal()
@@ -340,7 +340,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a corrupted transfer is discarded and restarted', async () => {
+  test('a corrupted snapshot transfer is discarded and restarted', async () => {
     await using world = await lagging()
     let attempts = 0
     world.alters = () => ++attempts === 1
@@ -352,7 +352,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').events.some(({ type }) => type === 'node-failed')).toBe(false)
   })
 
-  test("a stalled transfer from the old leader does not block the new leader's transfer", async () => {
+  test("a stalled snapshot transfer from the old leader does not block the new leader's snapshot", async () => {
     await using world = await lagging()
     world.stalls = ({ from }) => from === 'a'
     world.heal()
@@ -363,7 +363,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('b').machine.state)
   })
 
-  test('during a transfer the next snapshot is delayed', async () => {
+  test('the leader defers taking a new snapshot while sending the current snapshot', async () => {
     await using world = await lagging()
     const before = world.at('a').node.status().snapshotIndex
     world.at('c').storage.snapshotWrites.isShut = true
@@ -377,7 +377,7 @@ describe('sending and installing snapshots', () => {
     await world.tick(5)
   })
 
-  test('a follower restores a stored snapshot if it restarts before applying it', async () => {
+  test('a follower that restarts before applying a received snapshot restores it at startup', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotReads.isShut = true
     world.heal()
@@ -390,7 +390,7 @@ describe('sending and installing snapshots', () => {
     expect(again.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('the leader keeps the entries after the snapshot during the transfer', async () => {
+  test('the leader retains later log entries while sending a snapshot', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotWrites.isShut = true
     world.heal()
@@ -416,7 +416,7 @@ describe('restarts', () => {
     expect(again.machine.state).toEqual(before)
   })
 
-  test('a durable state machine is not restored, and applies only newer entries', async () => {
+  test('a state machine with a durableIndex skips the snapshot and applies only newer entries', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 2 })
     await proposeAll(world, 'a', 9)
     await proposeAll(world, 'a', 2)

@@ -43,7 +43,7 @@ test('the leader limits how much log it keeps for a follower that is receiving a
   expect(world.at('c').machine.state).toHaveLength(122)
 })
 
-test('the log is retained after the transfer, until the follower has caught up', async () => {
+test('the leader retains its log after a snapshot transfer until the follower catches up', async () => {
   await using world = await withLaggingFollower()
   world.at('c').storage.snapshotWrites.isShut = true
   await world.tick(5)
@@ -58,7 +58,7 @@ test('the log is retained after the transfer, until the follower has caught up',
   expect([world.streams.length, countRetained(world)]).toEqual([1, 0])
 })
 
-test('a stalled transfer is aborted, reported, and retried with twice the timeout', async () => {
+test('a stalled snapshot transfer is aborted, reported, and retried with twice the timeout', async () => {
   await using world = await withLaggingFollower()
   world.stalls = () => true
   await world.tick(5)
@@ -75,14 +75,14 @@ test('a stalled transfer is aborted, reported, and retried with twice the timeou
   expect(world.at('c').machine.state).toHaveLength(32)
 })
 
-test('failed transfers are retried with exponential backoff', async () => {
+test('failed snapshot transfers are retried with exponential backoff', async () => {
   await using world = await withLaggingFollower()
   world.abandons = () => 'opened'
   await world.tick(200)
   expect(world.streams).toHaveLength(8)
 })
 
-test('a follower whose snapshot write hangs queues a bounded number of transfers', async () => {
+test("queued snapshot transfers are bounded if the follower's disk hangs", async () => {
   await using world = await withLaggingFollower()
   world.at('c').storage.snapshotWrites.isShut = true
   await world.tick(5)

@@ -89,7 +89,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('commits on a quorum of followers, but waits for its own write before applying', () => {
+  test('commits once a quorum of followers acknowledges, but applies only after the local write completes', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -348,7 +348,7 @@ describe('Figure 7', () => {
     expect(cluster.at('s').state).toEqual(cluster.at('f').state)
   })
 
-  test('followers with more up-to-date logs do not vote for the candidate', () => {
+  test('a follower refuses to vote for a candidate whose log is behind its own', () => {
     const cluster = start()
     cluster.elect('s')
     const refusals = ids.filter((id) =>

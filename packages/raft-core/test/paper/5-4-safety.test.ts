@@ -60,7 +60,7 @@ describe('§5.4.1 election restriction', () => {
     ])
   })
 
-  test('a vote takes into account entries that are not durable yet', () => {
+  test('a voter includes unpersisted entries when comparing logs', () => {
     const a = server({}, { ...plain, slowDisk: true })
     const entries = commands(2, 1)
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries }))
@@ -145,7 +145,7 @@ describe('Figure 8', () => {
     }
   }
 
-  test('(c) an entry of term 2 on a majority is not committed by the leader of term 4', () => {
+  test('(c) the term 4 leader does not commit a term 2 entry just because a majority stores it', () => {
     const cluster = untilC()
     replicateTheOldEntry(cluster)
     expect(cluster.at('s3').terms).toEqual([1, 2])

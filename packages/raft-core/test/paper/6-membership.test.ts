@@ -115,7 +115,7 @@ describe('§6 joint consensus combines both memberships', () => {
     },
   )
 
-  test('a candidate loses if either majority rejects it', () => {
+  test('a candidate loses if a majority of either the old or the new voters rejects it', () => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'c', term: 2 }))
@@ -125,7 +125,7 @@ describe('§6 joint consensus combines both memberships', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('a pre-vote needs both majorities', () => {
+  test('a pre-vote needs a majority of both the old and the new voters', () => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']) })
     a.tick(20)
     a.receive(preVoteReply({ from: 'b', term: 1 }), preVoteReply({ from: 'c', term: 1 }))
@@ -134,7 +134,7 @@ describe('§6 joint consensus combines both memberships', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('a read needs both majorities to confirm the leader', () => {
+  test('a read needs confirmation from a majority of both the old and the new voters', () => {
     const a = inJoint()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'd', term: 2, round: 1 }))
@@ -195,7 +195,7 @@ describe('§6 memberships in the log', () => {
     expect(asked.map((message) => message.to)).not.toContain('c')
   })
 
-  test('a joint membership is committed by both majorities', () => {
+  test('committing a joint membership needs a majority of both the old and the new voters', () => {
     const a = inJoint()
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
@@ -232,7 +232,7 @@ describe('§6 memberships in the log', () => {
     expect(halves(cluster.at('b').raft.membership)).toEqual(['abc', ''])
   })
 
-  test('a server with the joint membership needs both majorities to win', () => {
+  test('a candidate in joint consensus needs a majority of both the old and the new voters', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)
@@ -318,7 +318,7 @@ describe('§6 memberships in the log', () => {
     expect(['d', 'e'].map((id) => cluster.at(id).raft.role)).toContain('leader')
   })
 
-  test('the cluster serves client requests throughout the change', () => {
+  test('the cluster serves client requests throughout a membership change', () => {
     const cluster = led()
     change(cluster, 'a', replaceTwo)
     for (let count = 0; count < 6; count++) {
@@ -331,7 +331,7 @@ describe('§6 memberships in the log', () => {
 })
 
 describe('§6 new servers', () => {
-  test('join as learners and receive the log', () => {
+  test('new servers join as learners and receive the log', () => {
     const cluster = led()
     cluster.propose('a', 'x')
     change(cluster, 'a', [{ type: 'add-learner', peer: { id: 'd', address: '' } }])
@@ -339,7 +339,7 @@ describe('§6 new servers', () => {
     expect(cluster.at('d').state).toEqual(['x'])
   })
 
-  test('do not count towards commits, reads or CheckQuorum', () => {
+  test('learners do not count towards commits, reads or CheckQuorum', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -358,7 +358,7 @@ describe('§6 new servers', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('do not count in elections', () => {
+  test('learners do not count in elections', () => {
     const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
     const a = new Server({ membership: { ...members, learners: ['d'] }, preVote: false })
     expect(only(a.tick(20), 'request-vote').map((message) => message.to)).not.toContain('d')
@@ -366,7 +366,7 @@ describe('§6 new servers', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('cannot be promoted until they have caught up', () => {
+  test('learners cannot be promoted until they have caught up', () => {
     const a = server({ terms: [1, 1, 1, 1] }, { maxPromotionLag: 1 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 6 }))
@@ -411,7 +411,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     return a
   }
 
-  test('replicates entries, including its own removal, but does not count itself', () => {
+  test('replicates its own removal without counting itself towards the quorum', () => {
     const a = led3()
     const removals = only(a.takeSent(), 'append-entries').filter((sent) => sent.entries.length > 0)
     expect(removals.map((sent) => [sent.to, sent.entries.length])).toEqual([

@@ -42,7 +42,7 @@ describe('§7 log compaction: taking snapshots', () => {
     expect(a.raft.snapshotMeta).toMatchObject({ membership: later, membershipIndex: 3 })
   })
 
-  test('a membership from a snapshot has the same log index as on other servers', () => {
+  test('a membership restored from a snapshot keeps its original log index', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.crash()
@@ -107,7 +107,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.disk.entries).toEqual([])
   })
 
-  test('a log that contains the last included entry keeps the entries following it', () => {
+  test("keeps later entries if the log contains the snapshot's last entry", () => {
     const a = server({ terms: [1, 1, 1] })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 1, at: [1, 3] }), state)
     expect([a.raft.firstIndex, a.raft.lastIndex]).toEqual([1, 4])
@@ -138,7 +138,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.persist()).toMatchObject([{ type: 'append-entries-reply', accepted: true, index: 9 }])
   })
 
-  test('continues with the entries after the snapshot', () => {
+  test('accepts new entries after installing a snapshot', () => {
     const a = server()
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 2, at: [1, 9] }), state)
     const [reply] = a.receive(
@@ -206,7 +206,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     })
   })
 
-  test('sends heartbeats but no entries during the transfer', () => {
+  test('sends heartbeats but no entries during a snapshot transfer', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.propose('x')
@@ -225,7 +225,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     ])
   })
 
-  test("treats the follower's acknowledgement as completing the transfer", () => {
+  test("treats the follower's acknowledgement as the end of the snapshot transfer", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
@@ -234,7 +234,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.peer('b').matchIndex).toBe(5)
   })
 
-  test("retries a failed transfer after the follower's next reply", () => {
+  test("retries a failed snapshot transfer after the follower's next reply", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.snapshotsDue = []

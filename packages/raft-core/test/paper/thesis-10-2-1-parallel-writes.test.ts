@@ -21,7 +21,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.entries).toHaveLength(2)
   })
 
-  test('one write is in progress at a time, and later entries form the next one (group commit)', () => {
+  test('entries proposed during a disk write are batched into the next write (group commit)', () => {
     const a = leader()
     a.slowDisk = true
     a.propose('1')

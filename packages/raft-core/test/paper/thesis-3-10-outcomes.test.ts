@@ -14,7 +14,7 @@ function leader(options: ServerOptions = {}): Server {
 
 describe('thesis 3.10 valid transferees', () => {
   test.each(['a', 'd', 'x'])(
-    'rejects a transfer to the leader itself, a learner or a non-member (%s)',
+    'rejects a leadership transfer to the leader itself, a learner or a non-member (target: %s)',
     (successor) => {
       const a = leader()
       const addLearner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
@@ -26,7 +26,7 @@ describe('thesis 3.10 valid transferees', () => {
     },
   )
 
-  test('rejects a transfer to an outgoing voter', () => {
+  test('rejects a leadership transfer to an outgoing voter', () => {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),
       voters: ['a', 'd', 'e'],
@@ -39,7 +39,7 @@ describe('thesis 3.10 valid transferees', () => {
     expect(a.input((raft) => raft.transferLeadership('d'))).toBe('d')
   })
 
-  test('selects an active voter even immediately after a quorum check', () => {
+  test('finds an active successor even immediately after a quorum check', () => {
     const a = leader()
     for (let tick = 0; tick < 10; tick++) {
       a.receive(heartbeatReply({ from: 'c', term: 2 }))
@@ -54,7 +54,7 @@ describe('thesis 3.10 valid transferees', () => {
     expect(a.input((raft) => raft.transferLeadership(null))).toBe('c')
   })
 
-  test('a new request replaces the transfer in progress', () => {
+  test('a new leadership transfer replaces the transfer in progress', () => {
     const a = leader()
     a.propose('x')
     a.input((raft) => raft.transferLeadership('b'))
@@ -79,7 +79,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     expect(cluster.at('a').votedFor).toBe('b')
   })
 
-  test('aborting a transfer prematurely only causes an extra election', () => {
+  test('aborting a leadership transfer too early causes at most an extra election', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -99,7 +99,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x', 'y'])
   })
 
-  test('a transferee without all entries loses the election, and nothing is lost', () => {
+  test('a transfer target with an incomplete log loses the election without data loss', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cut(['a', 'b'])
@@ -114,7 +114,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x'])
   })
 
-  test('reads are still confirmed by heartbeats during a transfer', () => {
+  test('reads are still confirmed by heartbeats during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     a.readIndex(1)

@@ -36,7 +36,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(a.input((raft) => raft.transferLeadership(null))).toBe('c')
   })
 
-  test('brings the transferee up to date first', () => {
+  test('brings the target up to date before transferring leadership', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cut(['a', 'c'])
@@ -51,13 +51,13 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('c').state).toEqual(['x'])
   })
 
-  test('rejects commands during the transfer', () => {
+  test('rejects commands during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('c'))
     expect(a.propose('x')).toMatchObject({ accepted: 0, why: 'leadership is being handed over' })
   })
 
-  test('is aborted after an election timeout, and then commands are accepted again', () => {
+  test('aborts a leadership transfer after an election timeout and accepts commands again', () => {
     const a = leader({ electionTicks: 5 })
     expect(a.input((raft) => raft.transferLeadership('b'))).toBe('b')
     for (let i = 0; i < 5; i++) {
@@ -91,7 +91,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('can only be started by the leader', () => {
+  test('only the leader can start a leadership transfer', () => {
     expect(server().input((raft) => raft.transferLeadership('b'))).toBe(null)
   })
 
@@ -107,7 +107,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ])
   })
 
-  test('a voter with an active leader votes only for the transferee', () => {
+  test('a voter with an active leader votes only for the target of a leadership transfer', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', to: 'a', term: 2, commit: 1 }))
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))).toEqual([])
@@ -143,7 +143,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('transfer state is reset when the same node is re-elected', () => {
+  test('leadership transfer state is reset when the same node is re-elected', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))

@@ -68,7 +68,7 @@ describe('replies to a removed node', () => {
     expect(a.peers?.map(({ id }) => id)).toEqual(['a', 'b'])
   })
 
-  test('a leader that removed itself is followed until it has transferred leadership', () => {
+  test('followers accept a removed leader until it transfers leadership', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, without('b'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 2 }))
@@ -99,7 +99,7 @@ describe('a node that is notified of its removal', () => {
     ['from a non-member', { from: 'x', index: 9, membership: without('a') }],
   ].map(([why, rest]) => [why as string, { from: 'b', term: 1, ...(rest as object) } as never])
 
-  test.each(stray)('ignores a notice %s', (_, news) => {
+  test.each(stray)('ignores a removal notice %s', (_, news) => {
     const a = server()
     a.receive(removed(news))
     expect(a.raft.isRemoved).toBe(false)
@@ -123,7 +123,7 @@ describe('a node that is notified of its removal', () => {
     expect(a.raft.isRemoved).toBe(true)
   })
 
-  test('a leader that removed itself leads until it has transferred leadership', () => {
+  test('a leader that removed itself stays leader until the leadership transfer completes', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: a.raft.lastIndex }))

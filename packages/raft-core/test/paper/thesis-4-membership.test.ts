@@ -50,7 +50,7 @@ function leader(options: ServerOptions = {}): Server {
 }
 
 describe('thesis 4.1 safety', () => {
-  test('a change of one voter takes effect immediately, without joint consensus', () => {
+  test('a single-voter membership change takes effect immediately, without joint consensus', () => {
     const a = leader()
     expect(ask(a, [addVoter('d')])).toEqual({ index: 3 })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
@@ -60,7 +60,7 @@ describe('thesis 4.1 safety', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('no change starts before the previous one is committed', () => {
+  test('rejects a membership change until the previous change is committed', () => {
     const a = leader()
     ask(a, [addVoter('d')])
     expect(ask(a, [addVoter('e')])).toMatchObject({ refused: 'pending' })
@@ -71,7 +71,7 @@ describe('thesis 4.1 safety', () => {
     expect(ask(a, [addVoter('e')])).toEqual({ index: 4 })
   })
 
-  test('rejects changes until the leader commits an entry in its own term', () => {
+  test('rejects membership changes until the leader commits an entry in its own term', () => {
     const a = server()
     a.lead()
     expect(ask(a, [remove('c')])).toMatchObject({ refused: 'pending' })
@@ -79,7 +79,7 @@ describe('thesis 4.1 safety', () => {
     expect(ask(a, [remove('c')])).toEqual({ index: 3 })
   })
 
-  test('a new leader waits for its no-op even if all earlier entries are committed', () => {
+  test("membership changes wait for a new leader's no-op even if all earlier entries are committed", () => {
     const a = server({ term: 4, commit: 3, terms: [1, 1] })
     a.lead()
     expect(a.raft.commitIndex).toBe(3)
@@ -96,7 +96,7 @@ describe('thesis 4.1 safety', () => {
     expect(a.raft.membershipIndex).toBe(1)
   })
 
-  test('a server falls back correctly when several memberships are truncated together', () => {
+  test('a server reverts to the correct membership when several membership entries are truncated', () => {
     const a = server()
     const entries = [
       membershipEntry(2, 2, voters('a', 'b')),
@@ -134,7 +134,7 @@ describe('thesis 4.1 safety', () => {
     ])
   })
 
-  test('a server without a membership accepts entries and votes, but never campaigns', () => {
+  test('a server without a membership accepts entries and grants votes, but never campaigns', () => {
     const a = new Server({ preVote: false })
     expect(a.tick(100)).toEqual([])
     expect(a.receive(requestVote({ from: 'b', term: 2, last: [0, 0] }))).toMatchObject([
@@ -152,7 +152,7 @@ describe('thesis 4.1 safety', () => {
     expectNoCampaign(a)
   })
 
-  test('the leader replicates to a new server as soon as the change is in its log', () => {
+  test('the leader replicates to a new server as soon as the membership entry is appended', () => {
     const a = leader()
     ask(a, [addVoter('d')])
     expect(only(a.takeSent(), 'append-entries').map((message) => message.to)).toContain('d')
@@ -205,13 +205,13 @@ describe('thesis 4.1 change validation', () => {
     expect(ask(server(), [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
-  test('rejects changes during a leadership transfer', () => {
+  test('rejects membership changes during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     expect(ask(a, [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
-  test('a member with a new address keeps its vote and its progress', () => {
+  test("an address change preserves a member's voting rights and replication progress", () => {
     const a = leader()
     const { matchIndex } = a.peer('b')
     ask(a, [{ type: 'move', peer: { id: 'b', address: 'elsewhere' } }])
@@ -286,7 +286,7 @@ describe('thesis 4.2.2 removing the leader', () => {
   })
 })
 
-describe('thesis 4.3 a new leader during a change', () => {
+describe('thesis 4.3 a new leader during a membership change', () => {
   /** Creates a leader in term 3 that inherited an uncommitted joint membership at index 2. */
   function successor(): Server {
     const joint: Membership = {
@@ -409,7 +409,7 @@ describe('membership persistence', () => {
     expectNoCampaign(a)
   })
 
-  test('a bootstrap is ignored by a server that has run before', () => {
+  test('a server with existing state ignores the bootstrap membership', () => {
     const disk = new Disk()
     const first = new Server({ disk, membership: voters('a', 'b', 'c') })
     expect(first.raft.membershipIndex).toBe(1)

@@ -114,7 +114,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('has no lease before a majority has replied to a heartbeat of its term', () => {
+  test('has no lease until a majority acknowledges a heartbeat in the current term', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 0 }))
     expect(a.raft.commitIndex).toBe(2)
@@ -142,7 +142,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     }
   })
 
-  test('needs both majorities during joint consensus', () => {
+  test('a lease needs a majority of both the old and the new voters during joint consensus', () => {
     const a = leader()
     const add = (id: string) => ({ type: 'add-voter', peer: { id, address: '' } }) as const
     const remove = (id: string) => ({ type: 'remove', id }) as const
@@ -166,7 +166,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(a.reads).toEqual([{ id: 1, index: -1 }])
   })
 
-  test('gives up the lease before it sends TimeoutNow, for the rest of the term', () => {
+  test('disables the lease for the rest of the term when sending TimeoutNow', () => {
     const a = leader()
     a.receive(accepted({ from: 'c', term: 2, index: 2, round: 1 }))
     const left = a.input((raft) => raft.transferLeadership('c'))
@@ -191,7 +191,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('has a new lease in its next term', () => {
+  test('acquires a new lease after re-election', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     a.receive(heartbeat({ from: 'b', term: 3 }))
@@ -233,7 +233,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(promised({})).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 0 }])
   })
 
-  test('grants no vote for an election timeout of real time', () => {
+  test('refuses to vote until an election timeout has elapsed on its clock', () => {
     const a = follower()
     a.clock(5999)
     for (let tick = 0; tick < 30; tick++) a.input((raft) => raft.tick())
@@ -299,7 +299,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(true)
   })
 
-  test('cannot forget its leader', () => {
+  test('forgetLeader has no effect when leases are enabled', () => {
     const a = follower()
     expect(a.input((raft) => raft.forgetLeader())).toBe(false)
     expect(a.raft.leader).toBe('b')

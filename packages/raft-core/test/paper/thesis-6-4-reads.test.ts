@@ -89,7 +89,7 @@ describe('thesis 6.4 read-only queries', () => {
     ])
   })
 
-  test('the next heartbeat retries a lost round', () => {
+  test('the next heartbeat confirms a read if the previous heartbeat was lost', () => {
     const a = leader()
     a.readIndex(1)
     a.takeSent()
@@ -123,7 +123,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('a follower requests the readIndex from the leader and waits until it has applied it', () => {
+  test('a follower gets a read index from the leader and waits until that index is applied', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.readIndex(4)
@@ -166,7 +166,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(cluster.at('a').reads).toEqual([{ id: 1, index: -1 }])
   })
 
-  test('a read on any server sees everything acknowledged before it', () => {
+  test('a read on any server sees all previously acknowledged writes', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')

@@ -35,7 +35,7 @@ describe('AddressRotation', () => {
     expect(addresses.inOrder()).toEqual(['b:1', 'c:1', 'a:1'])
   })
 
-  test('omits the address from the error if there is only one', () => {
+  test('omits the address from the error if the peer has only one address', () => {
     const addresses = new AddressRotation('a:1')
     expect(addresses.failed('refused')).toBe('refused')
     expect(addresses.current).toBe('a:1')

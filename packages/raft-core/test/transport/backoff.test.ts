@@ -8,7 +8,7 @@ test('the delay doubles with every attempt, up to the maximum', () => {
   expect([1, 2, 3, 4, 5].map(() => backoff.nextMs(1))).toEqual([50, 100, 200, 300, 300])
 })
 
-test('half of the delay is jitter', () => {
+test('jitter varies the delay between 50% and 100% of the backoff', () => {
   expect(new Backoff(LIMITS).nextMs(0)).toBe(25)
   expect(new Backoff(LIMITS).nextMs(0.5)).toBe(37.5)
 })

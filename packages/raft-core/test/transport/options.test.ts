@@ -5,17 +5,22 @@ const DEFAULTS = { keepaliveMs: 1_000, maxConnections: 512 }
 const NEEDED = { id: 'a', cluster: 'test', listen: { host: 'a', port: 1 } }
 
 describe('numeric options', () => {
-  test('fall back to the defaults without mutating them', () => {
+  test('missing options use the defaults, and the defaults object is not mutated', () => {
     const other = { id: 'a', keepaliveMs: 7 }
     expect(resolveNumbers(other, DEFAULTS)).toEqual({ ...DEFAULTS, keepaliveMs: 7 })
     expect(resolveNumbers({}, DEFAULTS)).toEqual(DEFAULTS)
   })
 
-  test.each([0, -1, 1.5, NaN, Infinity, 2 ** 31])('cannot be %d', (keepaliveMs) => {
-    expect(() => resolveNumbers({ keepaliveMs }, DEFAULTS)).toThrow(
-      new RangeError(`keepaliveMs must be a whole number from 1 to 2147483647, not ${keepaliveMs}`),
-    )
-  })
+  test.each([0, -1, 1.5, NaN, Infinity, 2 ** 31])(
+    'rejects %d as a numeric option',
+    (keepaliveMs) => {
+      expect(() => resolveNumbers({ keepaliveMs }, DEFAULTS)).toThrow(
+        new RangeError(
+          `keepaliveMs must be a whole number from 1 to 2147483647, not ${keepaliveMs}`,
+        ),
+      )
+    },
+  )
 
   test('accept the maximum timer delay', () => {
     const keepaliveMs = 2 ** 31 - 1

@@ -146,14 +146,14 @@ describe('peer-down detection', () => {
     refused,
     new Error('connect ENOENT /run/b'),
     new AggregateError([new Error('connect EADDRNOTAVAIL ::1:1'), refused]),
-  ])('reports the peer immediately after %s', (error) => {
+  ])('reports the peer as down immediately after %s', (error) => {
     const { reconnector, called, down } = ended('b:1')
     expect([called.length, down]).toEqual([2, []])
     reconnector.failed(error)
     expect([called.length, down]).toEqual([2, ['b']])
   })
 
-  test('requires all addresses to refuse the connection', () => {
+  test('reports a peer as down only if all its addresses refuse the connection', () => {
     const { reconnector, down } = ended('b:1,b:2')
     for (const error of ['handshake timeout', refused, refused]) reconnector.failed(error)
     expect(down).toEqual([])
@@ -161,13 +161,13 @@ describe('peer-down detection', () => {
     expect(down).toEqual(['b'])
   })
 
-  test('does not report a peer if one IP address refuses and another times out', () => {
+  test('does not report a peer as down if one IP address refuses and another times out', () => {
     const { reconnector, down } = ended('b:1')
     reconnector.failed(new AggregateError([new Error('connect ETIMEDOUT 10.0.0.2:1'), refused]))
     expect(down).toEqual([])
   })
 
-  test('does not report a peer that still has an inbound connection', () => {
+  test('does not report a peer as down if it still has an inbound connection', () => {
     let isHeard = true
     const { reconnector, down } = ended('b:1', () => isHeard)
     reconnector.failed(refused)

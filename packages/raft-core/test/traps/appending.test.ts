@@ -116,7 +116,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.terms).toEqual([1, 3])
   })
 
-  test('a new leader counts itself towards committing its no-op only once the entry is durable', () => {
+  test('a new leader counts itself towards the commit quorum only once its no-op is durable', () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.persist()
@@ -152,7 +152,7 @@ describe('committing (§5.3, §5.4.2)', () => {
 })
 
 describe('appending (§5.3)', () => {
-  test('a delayed shorter AppendEntries truncates nothing', () => {
+  test('a delayed AppendEntries with fewer entries does not truncate the log', () => {
     const a = server({ term: 2 })
     a.receive(
       appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2), commit: 4 }),
@@ -165,7 +165,7 @@ describe('appending (§5.3)', () => {
     expect(a.disk.entries).toHaveLength(4)
   })
 
-  test('a conflicting entry and all that follow it are deleted, and nothing else', () => {
+  test('truncates the log from the first conflicting entry and keeps earlier entries', () => {
     const a = server({ term: 2, terms: [2, 2, 2] })
     a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 1], entries: commands(2, 2, 3) }))
     expect(a.terms).toEqual([1, 2, 3])
@@ -203,7 +203,7 @@ describe('appending (§5.3)', () => {
     ])
   })
 
-  test('accepts AppendEntries from before the snapshot without truncating', () => {
+  test('accepts AppendEntries that start before the snapshot index, without truncating the log', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     const [reply] = a.receive(
@@ -255,7 +255,7 @@ describe('appending (§5.3)', () => {
     expect(only(a.takeSent(), 'append-entries')).toEqual([])
   })
 
-  test('entries fetched after a leader change are not sent', () => {
+  test('entries read from storage are not sent if leadership changed during the read', () => {
     const a = server({ terms: [1, 1, 1] }, { slowReads: true })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
@@ -313,7 +313,7 @@ describe('snapshots (§7)', () => {
     expect(a.raft.commitIndex).toBe(5)
   })
 
-  test('entries after a snapshot are kept during its transfer', () => {
+  test('later log entries are not compacted while a snapshot is being sent', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

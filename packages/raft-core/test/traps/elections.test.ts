@@ -23,7 +23,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect([a.raft.role, a.raft.term]).toEqual(['follower', 9])
   })
 
-  test('two servers, one with the longer log and one with the newer term, can elect a leader', () => {
+  test('a leader is elected when one server has the longer log and the other has the higher term', () => {
     const cluster = new Cluster(['a', 'b', 'c'], (id) => ({
       disk: diskWith(
         id === 'a' ? { term: 5, terms: [4, 4, 4] } : { term: 8, terms: id === 'b' ? [4] : [] },
@@ -35,7 +35,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(leaders.map(({ id }) => id)).toEqual(['a'])
   })
 
-  test('a pre-vote rejection carries the newer term, even when caused by a stale log', () => {
+  test("a pre-vote rejected for a stale log still reports the voter's higher term", () => {
     const a = server({ term: 8, terms: [4] })
     const [reply] = a.receive(preVote({ from: 'b', term: 5, last: [1, 1] }))
     expect(reply).toMatchObject({ granted: false, term: 8 })
@@ -48,7 +48,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect([a.raft.role, a.raft.leader, a.raft.term]).toEqual(['pre-candidate', null, 3])
   })
 
-  test('a pre-vote never counts as a vote, nor a vote as a pre-vote', () => {
+  test('pre-votes and real votes are counted separately', () => {
     const a = server()
     a.tick(10)
     a.receive(vote({ from: 'b', term: 1 }), vote({ from: 'c', term: 1 }))
@@ -78,7 +78,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('a pre-vote also checks the log', () => {
+  test("a pre-vote is rejected if the candidate's log is behind", () => {
     const a = server({ terms: [1, 1] })
     expect(a.receive(preVote({ from: 'b', term: 1, last: [1, 2] }))).toMatchObject([
       { granted: false },
@@ -217,7 +217,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect([a.raft.role, a.raft.term]).toEqual(['follower', 5])
   })
 
-  test('a learner grants votes before it receives its promotion', () => {
+  test('a learner grants votes even if it has not yet learned of its promotion', () => {
     const members = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
     const a = server({ members })
     expect(a.receive(preVote({ from: 'b', term: 1, last: [1, 2] }))).toMatchObject([

@@ -92,7 +92,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('b').state).toEqual(['lost', 'arrives'])
   })
 
-  test('replication to a follower with a stalled disk continues after its reply', () => {
+  test('replication resumes once a follower with a stalled disk replies', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { maxInflightMessages: 2, minBatchBytes: 0 })
     cluster.elect('a')
     cluster.at('b').slowDisk = true
@@ -106,7 +106,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('b').state).toHaveLength(10)
   })
 
-  test('batches entries into larger messages while others are in flight', () => {
+  test('sends larger batches while earlier messages are in flight', () => {
     const a = leader({ minBatchBytes: 2000 })
     for (let i = 0; i < 9; i++) a.propose(`${i}`)
     // Each entry counts as 161 bytes. Batches grow with the number of in-flight messages.
@@ -276,14 +276,14 @@ describe('heartbeats', () => {
     return a.tick().flatMap((left) => (left.to === 'b' ? [left.type] : []))
   }
 
-  test('are skipped while the follower keeps acknowledging new entries', () => {
+  test('heartbeats are skipped while the follower keeps acknowledging new entries', () => {
     const a = leader()
     a.tick(2)
     expect(flow(a)).toEqual(['heartbeat'])
     for (let i = 0; i < 5; i++) expect(flow(a)).toEqual([])
   })
 
-  test('a follower without appends gets every heartbeat', () => {
+  test('no heartbeats are skipped for a follower that is not receiving entries', () => {
     const a = leader()
     for (let i = 0; i < 5; i++) {
       flow(a)
@@ -291,7 +291,7 @@ describe('heartbeats', () => {
     }
   })
 
-  test('an unresponsive follower gets every heartbeat', () => {
+  test('no heartbeats are skipped for an unresponsive follower', () => {
     const a = leader({ maxInflightMessages: 100 })
     for (let i = 0; i < 3; i++) flow(a)
     a.propose('x')
@@ -330,7 +330,7 @@ describe('heartbeats', () => {
 })
 
 describe('changing limits at runtime', () => {
-  test('shrinking the window keeps in-flight messages but blocks new messages', () => {
+  test('shrinking the in-flight window blocks new messages without dropping pending messages', () => {
     const a = leader({ maxInflightMessages: 4 })
     for (const words of ['1', '2', '3']) a.propose(words)
     expect(toB(a)).toHaveLength(3)
@@ -347,7 +347,7 @@ describe('changing limits at runtime', () => {
     expect(a.peer('b').inflight).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  test('fetched entries wait for capacity if the window shrinks during the fetch', () => {
+  test('entries read from storage are held back if the in-flight window shrinks during the read', () => {
     const sizes = { minBatchBytes: 0, maxMessageBytes: 1 }
     const a = server({ terms: [1, 1, 1, 1] }, { slowReads: true, maxInflightMessages: 2, ...sizes })
     a.lead()
@@ -396,7 +396,7 @@ describe('on a slow link', () => {
     })
   }
 
-  test('an unanswered log probe with large entries is retried as an empty AppendEntries', () => {
+  test('retries a large unanswered probe as an empty AppendEntries', () => {
     const a = leader()
     a.propose('x'.repeat(5_000))
     a.input((raft) => raft.peerUnreachable('b'))

@@ -124,7 +124,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads.every(({ index }) => index === -1)).toBe(true)
   })
 
-  test('the number of pending reads is limited, and completed ones are released', () => {
+  test('limits pending reads and frees capacity when reads complete', () => {
     const a = server({}, { maxPendingReads: 3 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

@@ -59,7 +59,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.tick(9)).toEqual([])
   })
 
-  test('neither campaigns nor takes over before the disk has recovered', () => {
+  test('does not campaign or accept a leadership transfer until the disk recovers', () => {
     const a = stalled()
     for (let i = 0; i < 20; i++) tick(a)
     a.tick(100)
@@ -85,7 +85,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('continues the transfer if TimeoutNow was sent', () => {
+  test('continues the leadership transfer if TimeoutNow was already sent', () => {
     const a = stalled()
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
     for (let i = 0; i < 10; i++) tick(a)
@@ -107,7 +107,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('does not cancel a manually requested transfer', () => {
+  test('does not cancel a manually requested leadership transfer', () => {
     const a = stalled()
     a.input((raft) => raft.transferLeadership('c'))
     a.slowDisk = false
@@ -127,7 +127,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('a single voter remains leader and waits', () => {
+  test('a sole voter with a stalled disk remains leader', () => {
     const members = { ...voters('a', 'l'), voters: ['a'], learners: ['l'] }
     const a = server({ members })
     expect(a.raft.role).toBe('leader')
@@ -235,7 +235,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(stalls(a)).toEqual(['process'])
   })
 
-  test('rejects proposals before a majority has confirmed its leadership', () => {
+  test('rejects proposals until a majority confirms its leadership', () => {
     const a = paused()
     expect(a.propose('x')).toMatchObject({
       accepted: 0,
@@ -262,7 +262,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.propose('x').accepted).toBe(0)
   })
 
-  test('steps down without a confirmation within an election timeout', () => {
+  test('steps down if its leadership is not confirmed within an election timeout', () => {
     const a = paused()
     a.tick(9)
     expect(a.raft.role).toBe('leader')
@@ -294,7 +294,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('continues immediately if it is the only voter', () => {
+  test('a sole voter resumes immediately after a process pause', () => {
     const a = server({ members: voters('a') })
     a.clock(500)
     a.clock(9999)
@@ -315,7 +315,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(cluster.drop(ofType('append-entries'))).toBe(0)
   })
 
-  test('ignores a clock that steps back', () => {
+  test('ignores backward clock jumps', () => {
     const a = leader()
     a.clock(5000)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
@@ -324,7 +324,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(stalls(a)).toEqual(['process'])
   })
 
-  test('a paused follower needs no confirmation', () => {
+  test('a follower skips leadership confirmation after a process pause', () => {
     const a = server()
     a.clock(5000)
     expect(a.clock(90_000)).toEqual([])
