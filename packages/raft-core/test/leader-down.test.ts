@@ -227,7 +227,7 @@ describe('newly started nodes', () => {
   test.each<[string, ServerOptions]>([
     ['without initialElectionTickAdvance', {}],
     ['if they may have granted a lease', { ...EARLY, reads: 'lease' }],
-  ])('a new node waits for the election timeout (case: %s)', (_, options) => {
+  ])('newly started nodes wait for the election timeout %s', (_, options) => {
     expect(reaches(server({ terms: [1] }, options), 'b')).toBe('follower')
   })
 

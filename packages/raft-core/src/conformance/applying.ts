@@ -98,7 +98,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
-  test('identical command sequences produce identical states and results', async () => {
+  test('the same command sequence produces the same state and the same results', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')

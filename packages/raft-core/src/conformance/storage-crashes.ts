@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('a batch that sets only one field survives a crash once acknowledged', async (bench) => {
+  test('a batch that sets a single field survives a crash once acknowledged', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },

@@ -291,7 +291,7 @@ function rangeTests(test: BenchTest): void {
 }
 
 function sizeTests(test: BenchTest): void {
-  test('stores 8 MiB payloads, empty payloads and subarray views unchanged', async (bench) => {
+  test('stores entry data of 8 MiB, empty data and subarray views unchanged', async (bench) => {
     const part = seededBytes(300, 9).subarray(100, 200)
     const entries = [seededBytes(8 << 20, 1), new Uint8Array(), part].map((data, i): Entry => ({
       index: i + 1,

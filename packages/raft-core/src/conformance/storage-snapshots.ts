@@ -39,7 +39,7 @@ export async function checkSnapshot(
 }
 
 function writeTests(test: BenchTest): void {
-  test('stores a snapshot unchanged, regardless of chunk size', async (bench) => {
+  test('stores a snapshot unchanged for any chunk size', async (bench) => {
     for (const chunkBytes of [1, 7, 4_096, 65_537, BYTES.byteLength]) {
       const bytes = chunkBytes < 10 ? BYTES.slice(0, 1_000) : BYTES
       await bench.session(async (storage) => {

@@ -52,7 +52,7 @@ test('overwriting log entries replaces their deduplication records, regardless o
   expect(select(1, 5)).toEqual({ completeFrom: 1, batches: [kept, replacing] })
 })
 
-test('partial log compaction does not corrupt the deduplication records of forwarded batches', () => {
+test('compacting part of a forwarded batch drops its deduplication record', () => {
   const { log, append, select } = open()
   append(1, 1, 3)
   log.firstIndex = 2
