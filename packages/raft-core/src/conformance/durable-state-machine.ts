@@ -19,11 +19,15 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * At least twelve command payloads, in a valid order. States are compared through command
-   * results, so results should depend on earlier commands. Include some commands that fail.
+   * At least twelve command payloads, in a valid order. The suite detects state differences by
+   * comparing command results, so each result should depend on earlier commands. Include some
+   * commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Returns additional state to compare by value. May return a promise. */
+  /**
+   * Returns a value, or a promise of a value, that describes the state. The suite compares these
+   * values in addition to command results.
+   */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
 
@@ -143,7 +147,7 @@ class Node<Disk, Result> implements Member {
 function persistTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkEquivalent } = bench
 
-  test('an empty disk opens as an empty state, without a snapshot', async () => {
+  test('a state machine on an empty disk starts with an empty state and no snapshot', async () => {
     const node = bench.create()
     checkEqual(await node.open(), null, 'the snapshot')
     checkEqual(await node.machine.readSnapshot(), null, 'the snapshot to read')
@@ -203,7 +207,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(old), old)
   })
 
-  test('a state without new commands can be persisted', async () => {
+  test('persist succeeds even if no commands were applied since the last snapshot', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -219,7 +223,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
 function readTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkEquivalent } = bench
 
-  test('readSnapshot returns the latest snapshot without later commands', async () => {
+  test('readSnapshot excludes commands applied after the latest snapshot', async () => {
     const node = bench.create()
     await node.open()
     for (const count of [1, half]) {
@@ -308,7 +312,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('an adopted snapshot can be persisted and sent to another node', async () => {
+  test('a state restored from a received snapshot can be persisted and sent to another node', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))
@@ -354,7 +358,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('the current state stays in use until adopt is called', async () => {
+  test('a received snapshot does not replace the live state until adopt() is called', async () => {
     const node = await behind()
     const bytes = await snapshotOf(all)
     let at = 2
@@ -459,7 +463,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
     })
 }
 
-/** Creates a new node from this machine's latest snapshot, which ends at `index`. */
+/** Creates a new node from the state machine's latest snapshot, which ends at `index`. */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')

@@ -18,15 +18,20 @@ export interface StateMachineConformance<Result> {
   /** Creates an empty state machine. */
   readonly create: () => StateMachine<Result> | Promise<StateMachine<Result>>
   /**
-   * At least twelve command payloads, in a valid order. States are compared through command
-   * results, so results should depend on earlier commands. Include some commands that fail.
+   * At least twelve command payloads, in a valid order. The suite detects state differences by
+   * comparing command results, so each result should depend on earlier commands. Include some
+   * commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Returns additional state to compare by value. May return a promise. */
+  /**
+   * Returns a value, or a promise of a value, that describes the state. The suite compares these
+   * values in addition to command results.
+   */
   readonly observe?: (machine: StateMachine<Result>) => unknown
   /**
-   * Simulates a restart: closes the state machine and returns a new instance on the same persistent
-   * data. Enables the tests of `durableIndex`. Omit it for a state machine in memory.
+   * Simulates a restart by closing the state machine and returning a new instance on the same
+   * persistent data. Enables the `durableIndex` tests. Omit this function for an in-memory state
+   * machine.
    */
   readonly reopen?: (
     machine: StateMachine<Result>,
@@ -69,7 +74,7 @@ type Bench = ApplyBench<StateMachine>
 function snapshotTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
-  test('a snapshot contains the state after the last apply, not later changes', async () => {
+  test('a snapshot excludes commands applied after it was taken', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
@@ -93,7 +98,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
   })
 
-  test('returned chunks are not modified', async () => {
+  test('snapshot chunks are not modified after they are yielded', async () => {
     const machine = await bench.after(half)
     const kept: Uint8Array[] = []
     const copies: Uint8Array[] = []
@@ -173,7 +178,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(second, await bench.after(half), half)
   })
 
-  test('a snapshot taken before a restore is not affected by it', async () => {
+  test('restoring state does not alter a snapshot that was taken earlier', async () => {
     const machine = await bench.after(half)
     const snapshot = await snapshotOf(machine)
     await machine.restore(await snapshotOf(await bench.after(0)))

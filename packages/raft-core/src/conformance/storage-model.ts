@@ -141,7 +141,7 @@ async function checkReads(model: StorageModel, storage: Storage): Promise<void> 
     checkEqual(await collect(snapshot.chunks), model.snapshot?.bytes, 'the snapshot’s bytes')
 }
 
-/** Model-based tests with random histories, reproducible by their seed. */
+/** Model-based tests that run seeded random operation sequences. */
 export function historyTests(test: BenchTest): void {
   for (const seed of [1, 2, 3, 4])
     test(`a random operation sequence matches the reference model (seed ${seed})`, async (bench) => {
@@ -150,7 +150,7 @@ export function historyTests(test: BenchTest): void {
       check(model.lastIndex > 0, 'the random operations should have made progress')
     })
 
-  test('indexes and terms are exact across 2^31 and 2^32, and up to 2^53', async (bench) => {
+  test('stores large indexes and terms exactly (around 2^31, 2^32 and 2^53)', async (bench) => {
     const random = seededRandom(6)
     const model = new StorageModel()
     for (const limit of [2 ** 31, 2 ** 32, 2 ** 53 - 10_000]) {
@@ -168,7 +168,7 @@ export function historyTests(test: BenchTest): void {
     }
   })
 
-  test('reopening after every call gives the same results', async (bench) => {
+  test('matches the reference model when the storage is reopened after every call', async (bench) => {
     const random = seededRandom(5)
     const model = new StorageModel()
     for (let steps = 40; steps > 0; steps--) {
@@ -221,7 +221,7 @@ async function randomStep(random: Random, model: StorageModel, storage: Storage)
   }
 }
 
-/** A random valid batch for the state of the model. */
+/** Generates a random batch that is valid in the model's current state. */
 export function randomBatch(random: Random, model: StorageModel): AppendBatch {
   const reset =
     random(12) === 0

@@ -3,8 +3,8 @@ import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 /**
- * Starts a cluster in which the given followers receive heartbeats from leader a, but not its
- * latest entry.
+ * Starts a cluster in which the given followers receive the leader's heartbeats but not its latest
+ * entry.
  */
 async function withBlocked(...ids: readonly string[]): Promise<World> {
   const world = await World.of(['a', 'b', 'c'])
@@ -36,7 +36,7 @@ test('the leader does not step down if replication is slow after a single reconn
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
 })
 
-test('the leader does not step down if only a minority is blocked', async () => {
+test('the leader does not step down if replication fails only for a minority', async () => {
   await using world = await withBlocked('c')
   for (let i = 0; i < 3; i++) await reconnect(world)
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })

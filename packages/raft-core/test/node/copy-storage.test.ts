@@ -80,7 +80,8 @@ test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', asyn
     () => copyStorage(from, partial),
   ])
     await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
-  // The protocol's own startup check, which earlier releases rely on, also rejects the copy.
+  // The protocol's startup check also rejects the incomplete copy, so older releases cannot start
+  // from it either.
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 
@@ -105,7 +106,7 @@ test.each<[string, (disk: Disk) => unknown]>([
   ['a vote', (disk) => (disk.hardState = { term: 1, votedFor: 'b', commitIndex: 0 })],
   ['a snapshot', (disk) => (disk.snapshot = source().disk.snapshot)],
   ['a log', (disk) => disk.append({ ...NOTHING, reset: { index: 1, term: 1 } })],
-])('a target with %s is rejected and not changed', async (_, fill) => {
+])('rejects a target that contains %s, without modifying the target', async (_, fill) => {
   const to = empty()
   fill(to.disk)
   const before = contentOf(to)

@@ -7,7 +7,9 @@ import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 
-/** Node a's disk after losing b and c. It has five entries, three of them known to be committed. */
+/**
+ * Creates the disk of the only surviving node. The log has five entries, and the commit index is 3.
+ */
 function survivor(): Disk {
   const disk = diskWith({ term: 4, terms: [2, 2, 3, 4] })
   disk.append({
@@ -74,7 +76,7 @@ describe('recoverCluster', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 1_000_005 })
   })
 
-  test('resets the log if the snapshot is ahead of it', async () => {
+  test('resets the log if the snapshot is ahead of the log', async () => {
     const disk = survivor()
     const meta = {
       position: { term: 4, index: 50 },
