@@ -119,7 +119,7 @@ describe('a snapshot', () => {
     const found = createHash('sha256').update(damaged.subarray(0, -32)).digest('hex')
     expect(await refusalOf(damaged)).toContain(`got [${found}]`)
     expect(await refusalOf(damaged, '--skip-hash-check')).toContain(
-      'is corrupted: page 2 says that it is 9, at byte 8192',
+      'is corrupted: page 2 has id 9 in its header, at byte 8192',
     )
     expect(await refusalOf(good.subarray(0, -32))).toContain(
       'snapshot missing hash but --skip-hash-check=false',
