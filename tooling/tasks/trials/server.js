@@ -135,24 +135,25 @@ async function tryServer(way, { folder: home, env }, packed) {
 async function useCluster([first, second, third], ended) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   const isOver = ended.then(() => {
-    throw new Error('the cluster ended')
+    throw new Error('the cluster exited')
   })
   isOver.catch(() => {})
-  while (!(await isHealthy(third)) || !(await isHealthy(first)))
-    await Promise.race([setTimeout(100, null, { signal }), isOver])
+  // Two members can form a healthy quorum before the third member has opened its port.
+  for (const port of [first, second, third])
+    while (!(await isHealthy(port))) await Promise.race([setTimeout(100, null, { signal }), isOver])
   const key = Buffer.from('greeting').toString('base64')
   await call(first, 'kv/put', { key, value: Buffer.from('hello').toString('base64') })
   const { kvs } = await call(second, 'kv/range', { key })
   if (Buffer.from(kvs[0].value, 'base64').toString() !== 'hello')
-    throw new Error('what was written is not read')
+    throw new Error('the read did not return the written value')
   await call(third, 'auth/user/add', { name: 'somebody', password: 'secret' })
   const page = await fetch(`http://127.0.0.1:${first}/console/main.js`)
   if (!(await page.text()).includes('Coracle') || !page.ok)
     throw new Error('the console is missing')
-  await askByEtcdctl(first)
+  await readWithEtcdctl(first)
 }
 
-async function askByEtcdctl(port) {
+async function readWithEtcdctl(port) {
   const env = { ...process.env, ETCDCTL_API: '3' }
   const args = [`--endpoints=127.0.0.1:${port}`, 'get', '--print-value-only', 'greeting']
   const { stdout } = await promisify(execFile)('etcdctl', args, { env }).catch((error) => {
