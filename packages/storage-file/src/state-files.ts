@@ -40,7 +40,11 @@ const MAX_SYNC_BYTES = 1 << 20
 /** Reads of at least this size use the thread pool, since they are rarely fully cached. */
 const MIN_POOL_BYTES = 128 << 10
 /** One request can issue thousands of reads, so synchronous reads require page cache latency. */
-const READ_LATENCY = { quickMs: 0.1, maxCountedMs: 1 }
+const READ_LATENCY = {
+  quickMs: 0.1,
+  maxCountedMs: 1,
+  diskReads: () => process.resourceUsage().fsRead,
+}
 /** Maximum open files. Servers reserve only a few file descriptors for storage. */
 const MAX_OPEN = 32
 
