@@ -29,8 +29,21 @@ export function requestRead(raft: RaftState, id: number): void {
 
 export function handleReadIndex(raft: RaftState, message: ReadIndex): void {
   const read = { id: message.id, from: message.from }
-  if (raft.role === 'leader') enqueue(raft, read)
-  else settle(raft, read, LOST)
+  if (raft.role !== 'leader') settle(raft, read, LOST)
+  else if (confirmsLeadership(raft, message)) settle(raft, read, raft.commitIndex)
+  else enqueue(raft, read)
+}
+
+/**
+ * Whether a follower's request makes the heartbeat round unnecessary. Like a heartbeat reply, the
+ * request proves that the follower was still in this term after its read began. If the follower and
+ * the leader form a quorum, no newer leader can have been elected before the read began.
+ *
+ * The request proves nothing about other reads, which may have begun after it was sent.
+ */
+function confirmsLeadership(raft: RaftState, { from, term }: ReadIndex): boolean {
+  if (term !== raft.term || !hasCommittedInTerm(raft)) return false
+  return quorumValue(membership(raft), (id) => (id === raft.id || id === from ? 1 : 0)) > 0
 }
 
 export function handleReadIndexReply(raft: RaftState, message: ReadIndexReply): void {

@@ -64,7 +64,8 @@ describe('thesis 6.4 read-only queries', () => {
     const sent = a.input((raft) => {
       raft.readIndex(1)
       raft.readIndex(2)
-      raft.step(readIndex({ from: 'c', term: 2, id: 3 }))
+      // A request from an earlier term does not confirm leadership, so it joins the round.
+      raft.step(readIndex({ from: 'c', term: 1, id: 3 }))
     })
     expect(sent).toBe(undefined)
     expect(only(a.takeSent(), 'heartbeat')).toHaveLength(2)
@@ -177,5 +178,65 @@ describe('thesis 6.4 read-only queries', () => {
     cluster.at('c').readIndex(1)
     cluster.stabilize()
     expect(cluster.at('c').reads).toEqual([{ id: 1, index: cluster.at('a').raft.commitIndex }])
+  })
+})
+
+describe('follower reads in one round trip', () => {
+  const request = (from: string, id = 9) => readIndex({ from, term: 2, id })
+
+  test('the leader replies immediately if it forms a quorum with the follower', () => {
+    expect(leader().receive(request('c'))).toEqual([
+      { type: 'read-index-reply', from: 'a', to: 'c', term: 2, id: 9, index: 2 },
+    ])
+  })
+
+  test('the leader does not reply before an entry from its own term is committed', () => {
+    const a = server()
+    a.lead()
+    expect(a.receive(request('c'))).toEqual([])
+  })
+
+  test("a follower's request does not confirm the leader's own pending read", () => {
+    const a = leader()
+    a.readIndex(1)
+    a.receive(request('c'))
+    expect(a.reads).toEqual([])
+  })
+
+  test('a request from a later term makes the leader step down and reject the read', () => {
+    const sent = leader().receive(readIndex({ from: 'c', term: 3, id: 9 }))
+    expect(only(sent, 'read-index-reply')).toMatchObject([{ index: -1 }])
+  })
+
+  test('requests from different followers do not add up to a quorum of five voters', () => {
+    const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
+    a.lead()
+    a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))
+    expect(a.raft.commitIndex).toBe(2)
+    const sent = a.receive(request('b'), request('b'), request('c'))
+    expect(only(sent, 'read-index-reply')).toEqual([])
+  })
+
+  test.each([
+    { name: 'the follower is a learner', demoted: ['c'], from: 'c' },
+    { name: 'the leader is no longer a voter', demoted: ['a'], from: 'c' },
+    { name: 'the pair is a majority of only the old voters', demoted: ['a', 'c'], from: 'c' },
+  ])('a heartbeat round is required if $name', ({ demoted, from }) => {
+    const a = leader()
+    const changes = demoted.map((id) => ({ type: 'demote-voter', id }) as const)
+    expect(a.input((raft) => raft.changeMembership(changes, null))).toEqual({ index: 3 })
+    a.takeSent()
+    const sent = a.receive(request(from))
+    expect(only(sent, 'read-index-reply')).toEqual([])
+    expect(only(sent, 'heartbeat')).toHaveLength(2)
+  })
+
+  test('a heartbeat round is required if the pair is a majority of only the new voters', () => {
+    const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
+    a.lead()
+    a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))
+    const changes = ['d', 'e'].map((id) => ({ type: 'demote-voter', id }) as const)
+    expect(a.input((raft) => raft.changeMembership(changes, null))).toEqual({ index: 3 })
+    expect(only(a.receive(request('b')), 'read-index-reply')).toEqual([])
   })
 })

@@ -141,7 +141,8 @@ describe('reads (thesis 6.4)', () => {
     const settled = a.reads.length
     for (let id = 8; id <= 10; id++) a.readIndex(id)
     expect(a.reads).toHaveLength(settled)
-    const [refusal] = only(a.receive(readIndex({ from: 'b', term: 4, id: 11 })), 'read-index-reply')
+    // A request from an earlier term must wait for a round, so it counts towards the limit.
+    const [refusal] = only(a.receive(readIndex({ from: 'b', term: 3, id: 11 })), 'read-index-reply')
     expect(refusal).toMatchObject({ id: 11, index: -1 })
   })
 
