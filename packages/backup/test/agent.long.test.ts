@@ -248,8 +248,8 @@ test.for(['agent running', 'agent stopped'])(
 )
 
 /**
- * The returned `saveAt` sets the clock to the given hour, writes a key and returns its revision
- * once it is in a full backup.
+ * Starts a backup with a fake clock and the given retention period. The returned `saveAt(hour)`
+ * function writes a key at that hour and waits for a full backup.
  */
 async function newWithRetention(keepHours: number) {
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
@@ -282,7 +282,8 @@ test('deletes expired files and keeps every restore point in the retention perio
   await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
     code: 'NOT_FOUND',
   })
-  // A restore that started before the last full backup may still need this restore point.
+  // Hour 2.5 is outside the retention period, but is kept because a running restore might still
+  // need it.
   const { revision } = await restore({ from: to, at: toDate(2.5) })
   expect([revision >= revisions[1]!, revision < revisions[2]!]).toEqual([true, true])
 })
@@ -292,7 +293,8 @@ test.for([-10_000, 10_000])(
   async (hours) => {
     const { client, to, saveAt } = await newWithRetention(100)
     const revision = await saved(client)
-    // Each full backup proves that the previous retention pass has finished.
+    // Take several more full backups, so that the cleanup of expired files has run before the
+    // check.
     for (const hour of [1, hours, 2, 3, 4]) await saveAt(hour)
     expect((await restore({ from: to, revision })).revision).toBe(revision)
   },

@@ -10,7 +10,10 @@ import { NEVER, newBackedUp } from './support.ts'
 
 const timeline = '20300101T000000000Z-00000000'
 
-/** Every 5,000th file is a full backup. Counts the files that are listed and read. */
+/**
+ * Creates a mock archive that counts how many files are listed and read. Every 5,000th file is a
+ * full backup.
+ */
 function newLargeArchive(length = 5_000) {
   const files = Array.from({ length }, (_, at): ArchiveFile => {
     const facts = {

@@ -55,7 +55,8 @@ test('a restore fails as ambiguous if an idle cluster and its clone share the ar
   const staging = await newRestored({ from })
   await newAgent(staging, { to: from })
   await saved(staging)
-  // The restore waits for the next heartbeat. Closing the agent writes that heartbeat.
+  // The restore blocks until the next heartbeat. Close the agent to make it write a heartbeat
+  // immediately.
   const progress = () => () => void runner.close()
   await expect(openBackup({ from, progress })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })

@@ -6,7 +6,10 @@ import { newBackedUp, saved } from './support.ts'
 const CATALOG = JSON.stringify({ format: 1, indexes: [{ table: 'users', name: 'byMail' }] })
 const CLOSED = '{"format":"put-back"}'
 
-/** Backs up the given keys. The returned `plan` diffs the cluster against that backup. */
+/**
+ * Writes the given keys and backs them up. The returned `plan` function plans an in-place restore
+ * from that backup.
+ */
 async function withSaved(
   pairs: Record<string, string>,
   prepare?: (client: EtcdClient) => Promise<unknown>,
@@ -106,7 +109,7 @@ test.for([
       await client.put('db/jobs/1', 'late')
       return await txn(request)
     })
-    // Writing the restore marker consumes one revision.
+    // Add 1, because the restore writes a marker key before it changes any data.
     expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
     expect(await read('db/')).toEqual(before)
   },

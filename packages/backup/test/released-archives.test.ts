@@ -16,7 +16,10 @@ import {
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
-/** Summarises both sample archives at their latest state and at `revision`. */
+/**
+ * Restores the plain and encrypted sample archives and returns their contents. Each archive is
+ * restored twice: to `revision` and to its latest state.
+ */
 async function takeInventory(directory: string, revision: number) {
   const read = async (name: string, keyFile?: string) => {
     const options = { from: join(directory, name), keyFile }

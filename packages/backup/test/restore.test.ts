@@ -189,8 +189,8 @@ test('reports a corrupt full backup and falls back to replaying change files', a
 })
 
 /**
- * Writes a change file that repeats the revisions of existing files, without their lease or auth
- * changes. An agent might do this after a process pause.
+ * Writes an extra change file that duplicates the revisions in existing files, but omits lease and
+ * auth changes. This simulates a former leader that resumes after a process pause.
  */
 async function writeOverlap(
   from: string,

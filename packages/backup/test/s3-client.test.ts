@@ -1,4 +1,4 @@
-/** Credentials, addressing and timeouts. Every endpoint is a mock on loopback. */
+/** Tests S3 credentials, URL styles and timeouts against local mock servers. */
 import { randomBytes } from 'node:crypto'
 import dns from 'node:dns'
 import { writeFile } from 'node:fs/promises'
@@ -15,7 +15,7 @@ afterEach(() => {
   vi.unstubAllEnvs().useRealTimers().restoreAllMocks()
 })
 
-/** Records the access key and the URL of each request. */
+/** Opens a mock bucket that records the access key and URL of each request. */
 async function openRecordingBucket(variables: Readonly<Record<string, string>>) {
   const [keys, urls]: [unknown[], string[]] = [[], []]
   const endpoint = await startMock(({ headers, url }, response) => {
@@ -104,7 +104,7 @@ test('a large upload is sent in small chunks and is resent completely on retry',
 test('a stalled large upload fails after four times the idle timeout', async () => {
   const AWS_ENDPOINT_URL = await startMock(() => {})
   const store = await openBucket({ ...STATIC_KEYS, AWS_ENDPOINT_URL }, 50)
-  // On a busy machine, the short connection timeout may expire first.
+  // Retry, because on a busy machine the connection timeout may fire before the idle timeout.
   await expect
     .poll(() => store.write('file', [Buffer.alloc(7 << 20)], NEVER).catch(String))
     .toContain('200 ms of inactivity')

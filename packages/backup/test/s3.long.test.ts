@@ -34,7 +34,10 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     return store
   }
 
-  /** Injects these faults into the next requests. Returns the live list of unused faults. */
+  /**
+   * Injects one fault into each upcoming request. Faults are removed from the returned array as
+   * they are used.
+   */
   function inject(...faults: (BucketFault | null)[]): readonly unknown[] {
     bucket.fault = () => faults.shift() ?? null
     return faults

@@ -19,8 +19,8 @@ import {
 } from './support.ts'
 
 /**
- * Creates an agent that has taken its first snapshot. It is the leader until the key `rival` is
- * created.
+ * Creates an agent that has taken its first snapshot. A test can revoke the agent's leadership by
+ * creating the key `rival`.
  */
 async function newLeader() {
   const [{ client }, to] = [await newServer(), await newDirectory()]

@@ -14,7 +14,7 @@ export function list(store: Store, options: ListOptions = {}): Promise<StoredFil
   return Readable.from(store.list(options, NEVER)).toArray()
 }
 
-/** Serves on loopback until the test finishes. Resolves with the URL. */
+/** Starts a local HTTP server for the current test and returns its URL. */
 export async function startMock(
   listener: (...exchange: Parameters<RequestListener>) => unknown,
 ): Promise<string> {

@@ -142,8 +142,8 @@ export async function expectRestorable(client: EtcdClient, options: MomentOption
 }
 
 /**
- * Calls the `before` hook ahead of each call to an archive method, until the test ends. The hook
- * may block or throw.
+ * Installs a hook that runs before each call to an `Archive` method in the current test. The hook
+ * can delay the call or make it fail.
  */
 export function intercept(
   method: 'open' | 'writeAs' | 'remove',
@@ -200,7 +200,10 @@ export async function flipByte(path: string, at = -12): Promise<void> {
   await writeFile(path, bytes)
 }
 
-/** Returns a function that sets the offset of the wall clock, for agents that start after this call. */
+/**
+ * Mocks `Date.now` and returns a function that shifts the clock. Call this before starting an
+ * agent, because the agent keeps a reference to `Date.now`.
+ */
 export function shiftableClock(): (offsetMs: number) => void {
   const { now } = Date
   let offset = 0

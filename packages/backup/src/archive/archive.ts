@@ -22,7 +22,7 @@ import {
   sharedMarkerName,
 } from './names.ts'
 
-/** Identifies the source cluster. Identical in every file of a timeline. */
+/** Identifies the cluster that was backed up. All files in a timeline have the same origin. */
 export interface Origin extends Pick<BackupStatus, 'parent'> {
   readonly lineage: string
   /** Hex-encoded cluster ID. */
@@ -30,8 +30,9 @@ export interface Origin extends Pick<BackupStatus, 'parent'> {
 }
 
 /**
- * A sampled write, used to check that the cluster's history still matches the archive. Consists of
- * the base64 key, its revision and a digest of the value (empty for a deletion).
+ * A sample of a backed-up write: the base64 key, the revision and a hash of the value (empty for a
+ * deletion). If the cluster later has a different value at that revision, its history has diverged
+ * from the backup.
  */
 export type Witness = readonly [key: string, revision: number, digest: string]
 
@@ -39,13 +40,16 @@ export interface Header {
   readonly origin: Origin
   /** Name of the preceding file, used to detect and report missing files. */
   readonly previous: string | null
-  /** The next agent uses these two fields to detect history divergence and auth changes. */
+  /**
+   * Samples of recent writes. The next backup agent checks them against the cluster before it
+   * resumes the backup.
+   */
   readonly witnesses: readonly Witness[]
   readonly usersMark: string
   /**
-   * The range of timestamps that occurred twice because a clock moved backwards, or null if there
-   * is no such range. Undefined for timelines written by release 0.4, which did not track clock
-   * changes.
+   * The time range that occurred twice because the system clock was set back. For example, setting
+   * the clock from 10:30 to 10:15 repeats 10:15 to 10:30. Null if the clock was never set back.
+   * Undefined if release 0.4 started the timeline.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
 }
@@ -70,19 +74,25 @@ interface Content {
 interface FileRange {
   readonly signal: AbortSignal
   readonly kind?: FileMetadata['kind']
-  /** Omits the files that end before this revision. */
+  /** Lists only files whose last revision is at least this value. */
   readonly fromRevision?: number
   readonly onForeign?: (name: string) => void
 }
 
 const FORMAT = 1
-/** Higher levels use several times more CPU on the cluster host and save only about 10%. */
+/**
+ * Use the fastest compression level. Higher levels need several times more CPU and make files only
+ * about 10% smaller.
+ */
 const GZIP = { level: 1, chunkSize: 256 << 10 }
 
-/** Reads and writes archive files. Methods reject with `Store` errors, `DAMAGED` or `WRONG_KEY`. */
+/**
+ * Reads and writes archive files. Methods reject with `DAMAGED` if a file is corrupt, or with
+ * `WRONG_KEY` if it cannot be decrypted. Storage errors are passed through.
+ */
 export class Archive implements Disposable {
   readonly address: string
-  /** Problems with the configured location. */
+  /** Warnings about the archive's path or URL, such as a suspected typo. */
   readonly warnings: readonly string[]
   readonly #store: Store
   readonly #key: KeyObject | null
@@ -132,7 +142,9 @@ export class Archive implements Disposable {
     return file?.name === name ? file.bytes : undefined
   }
 
-  /** Rejects unless this process can write, read and list files. */
+  /**
+   * Tests access to the archive by writing a file, reading it back and listing the root directory.
+   */
   async probe(signal: AbortSignal): Promise<void> {
     await this.#store.write(PROBE_NAME, [Buffer.from('\n')], signal)
     for await (const _ of this.#store.read(PROBE_NAME, signal));
@@ -144,7 +156,7 @@ export class Archive implements Disposable {
     return { ...facts, name, bytes: await this.writeAs(name, content, signal) }
   }
 
-  /** Resolves with the stored size. */
+  /** Writes a file with the given name. Returns the number of bytes stored. */
   async writeAs(name: string, { header, body }: Content, signal: AbortSignal): Promise<number> {
     const line = Buffer.from(`${JSON.stringify({ format: FORMAT, name, ...header })}\n`)
     const packed = compress(concat(line, body))
@@ -191,7 +203,10 @@ export class Archive implements Disposable {
   }
 }
 
-/** Extends `repeatedTimes` if the clock moved backwards between two consecutive files. */
+/**
+ * Records a backward clock jump in the header. `previous` and `next` are the timestamps of two
+ * consecutive files. Returns the header unchanged if they are in order.
+ */
 export function trackClock(header: Header, previous: number, next: number): Header {
   if (next >= previous || header.repeatedTimes === undefined) return header
   const [earliest, latest] = header.repeatedTimes ?? [next, previous]
@@ -213,8 +228,8 @@ function parseHeader(name: string, line: string): Header {
 }
 
 /**
- * `pipeline` propagates errors to the last stream. zlib runs in the thread pool, off the event
- * loop.
+ * Compresses a stream with gzip, which runs in the thread pool. The `pipeline` callback can ignore
+ * errors, because the output stream also throws them.
  */
 async function* compress(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield* pipeline(chunks, createGzip(GZIP), () => {})

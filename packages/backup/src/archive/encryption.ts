@@ -20,7 +20,7 @@ const CIPHER = 'aes-256-gcm'
 const KEY_ID_BYTES = 8
 const SALT_BYTES = 32
 const TAG_BYTES = 16
-/** The last block is shorter, and may be empty. */
+/** Plaintext bytes per encrypted block. A file's last block is always shorter, and may be empty. */
 const BLOCK_BYTES = 64 << 10
 
 export async function* encrypt(
@@ -41,8 +41,9 @@ export async function* encrypt(
 }
 
 /**
- * Rejects unencrypted files if a key is configured, because anyone with write access to the store
- * could forge them.
+ * Decrypts a file, or passes it through if encryption is disabled. When encryption is enabled,
+ * unencrypted files are rejected, because anyone with write access to the archive could have forged
+ * them.
  */
 export async function* decrypt(
   name: string,
@@ -84,7 +85,10 @@ function openBlock(
   }
 }
 
-/** The key ID distinguishes a wrong key from file corruption. */
+/**
+ * Computes a short fingerprint of the key. Each file stores the fingerprint, so that using the
+ * wrong key is not reported as file corruption.
+ */
 function toKeyId(key: KeyObject): Buffer {
   return createHmac('sha256', key).update('key id').digest().subarray(0, KEY_ID_BYTES)
 }

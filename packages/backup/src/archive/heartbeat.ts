@@ -1,7 +1,9 @@
 /**
- * Heartbeat file format (persistent). The agent rewrites this file periodically to show that the
- * backup is up to date, because an idle cluster produces no other files. All other files in a
- * timeline are immutable.
+ * Reads and writes the heartbeat file, which is part of the archive format.
+ *
+ * An idle cluster produces no new backup files. The backup agent therefore rewrites the heartbeat
+ * file periodically, to show that the backup is still up to date. All other files in a timeline are
+ * immutable.
  */
 import { json } from 'node:stream/consumers'
 import { hasStoreCode, isUnreadable } from '../base/error.ts'
@@ -15,13 +17,18 @@ export interface Heartbeat {
   readonly token: number
   /** When the agent last confirmed its leadership, in Unix milliseconds. */
   readonly time: number
-  /** A running agent writes the next heartbeat within this time. 0 after a clean shutdown. */
+  /**
+   * How long this heartbeat is valid. A running agent renews the heartbeat before it expires. The
+   * value is 0 after a clean shutdown.
+   */
   readonly ttlMs: number
-  /** All writes made before `savedUntil` are backed up, at or below this revision. */
+  /**
+   * The last backed-up revision. It includes every write made before the `savedUntil` timestamp.
+   */
   readonly revision: number
   readonly savedUntil: number
   readonly fullRevision: number
-  /** The timeline's retention; null if unlimited. */
+  /** The timeline's retention period, or null to keep backups indefinitely. */
   readonly keepMs: number | null
   /** The IDs of the voting members, in hexadecimal. */
   readonly voters: readonly string[]
@@ -33,8 +40,8 @@ interface Place {
 }
 
 /**
- * Returns null if the heartbeat is permanently unreadable or missing. Release 0.4 did not write
- * heartbeats.
+ * Reads a timeline's heartbeat file. Returns null if the file is unreadable or missing, as in
+ * archives written by release 0.4.
  */
 export async function readHeartbeat(
   archive: Archive,
@@ -72,7 +79,7 @@ async function readJson(archive: Archive, name: string, signal: AbortSignal): Pr
     await using file = await archive.open(name, { signal })
     return await json(file.body)
   } catch (error) {
-    // Depending on the policy, S3 reports a missing object as AccessDenied.
+    // S3 returns AccessDenied for a missing object under some bucket policies.
     if (isUnreadable(error) || hasStoreCode(error, 'AccessDenied')) return null
     throw error
   }
@@ -88,7 +95,10 @@ export async function writeHeartbeat(
   await archive.writeAs(heartbeatName(timeline), { header, body }, signal)
 }
 
-/** Returns the heartbeat's remaining TTL, capped so that clock skew cannot extend it. */
+/**
+ * Returns the time until the heartbeat expires. The result never exceeds the TTL, even if the
+ * heartbeat's timestamp is in the future.
+ */
 export function remainingMs(heartbeat: Heartbeat | null, now: number): number {
   if (heartbeat === null) return 0
   return Math.max(0, heartbeat.ttlMs - Math.max(0, now - heartbeat.time))

@@ -10,8 +10,8 @@ const KEY_BYTES = 32
 const MAX_FILE_BYTES = 4_096
 
 /**
- * Rejects with a RangeError if the key is unreadable or invalid. The error never includes the file
- * contents.
+ * Reads the encryption key from a file. Rejects with a RangeError if the file is unreadable or
+ * invalid. The error never includes the file contents.
  */
 export async function readKey(path: string): Promise<KeyObject> {
   const content = await buffer(createReadStream(path, { end: MAX_FILE_BYTES })).catch(
@@ -35,7 +35,7 @@ function parseKey(content: Buffer): Buffer | null {
     .replaceAll(/[\t\n\r ]/g, '')
   if (/^[\da-f]{64}$/i.test(text)) return Buffer.from(text, 'hex')
   if (/^[\w+/-]{43}=?$/.test(text)) return Buffer.from(text, 'base64')
-  // Reject 32 bytes of text: it is probably a password, and a different line ending would change
-  // the key.
+  // Accept a raw key only if it is binary. A 32-byte text file probably contains a password, and
+  // converting its line ending would change the key.
   return content.length === KEY_BYTES && !isUtf8(content) ? content : null
 }

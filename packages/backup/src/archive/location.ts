@@ -1,6 +1,6 @@
 /**
- * Resolves an archive location. Detects typos that would otherwise put the backup in a directory on
- * the local disk.
+ * Parses an archive's path or URL and checks it for typos. Without the check, a mistyped URL such
+ * as `s3//bucket` would be treated as a local directory.
  */
 import { homedir } from 'node:os'
 import { describe } from '../base/error.ts'
@@ -36,9 +36,13 @@ const MISTAKES: readonly (readonly [pattern: RegExp, description: string])[] = [
 ]
 
 /**
- * Opens the store at `address`. If the address looks mistyped but already holds an archive, it is
- * used as is, because release 0.4 accepted such addresses. An invalid address causes a RangeError.
- * The message omits the address, which may contain credentials.
+ * Opens the directory or bucket at `address`.
+ *
+ * Release 0.4 did not check addresses for typos. For compatibility, a mistyped address is still
+ * accepted if an archive already exists there.
+ *
+ * Rejects with a RangeError if the address is invalid. The message omits the address, which may
+ * contain credentials.
  */
 export async function openLocation(address: string, options: StoreOptions): Promise<Location> {
   const mistake = findMistake(address)
@@ -52,8 +56,8 @@ export async function openLocation(address: string, options: StoreOptions): Prom
     }
     store[Symbol.dispose]()
   }
-  // Never correct typos in an S3 prefix. If the check for an existing archive failed on a later
-  // start, the agent would switch to the uncorrected prefix.
+  // Do not auto-correct an S3 prefix. The code above uses the uncorrected prefix whenever S3 is
+  // unreachable at startup, so backups could end up split between two prefixes.
   const corrected = isS3Address(address) ? address : correct(address)
   const remaining = corrected === '' ? 'is empty' : findMistake(corrected)
   if (remaining === undefined) return { store: await openStore(corrected, options), warnings: [] }
@@ -67,7 +71,8 @@ function findMistake(address: string): string | undefined {
 }
 
 /**
- * Removes quotes and expands `~`, because environment files and unit files get no shell expansion.
+ * Removes quotes and expands `~`. Values from `.env` files and systemd units are not processed by a
+ * shell.
  */
 function correct(address: string): string {
   return unquote(address).replace(/^~(?=$|[/\\])/, () => homedir())
@@ -80,7 +85,8 @@ async function findReasonToKeep(store: Store): Promise<string | null> {
       if (parseName(name) !== null) return 'an archive already exists there'
     return null
   } catch (error) {
-    // A storage outage must not prevent an embedded member from starting.
+    // Accept the address instead of throwing, so that the application can start during a storage
+    // outage.
     return `the check for an existing archive failed (${describe(error)})`
   }
 }

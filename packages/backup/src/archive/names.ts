@@ -1,13 +1,16 @@
 /**
- * Archive file naming scheme (persistent). Names carry enough metadata to plan a restore from a
- * listing alone.
+ * Formats and parses file names, which are part of the archive format. A name includes the file's
+ * revision range and timestamp, so a restore can select files without opening them.
  */
 import type { StoredFile } from '../store/store.ts'
 
 export interface FileMetadata {
   readonly timeline: string
   readonly kind: 'full' | 'changes'
-  /** Exclusive start revision of a change file. Equals `revision` for a full backup. */
+  /**
+   * The revision just before the first change in the file. For a full backup, this is the
+   * snapshot's revision.
+   */
   readonly after: number
   /**
    * The last revision in the file. If the file has only lease or auth changes, this equals the
@@ -23,7 +26,7 @@ export interface ArchiveFile extends FileMetadata, StoredFile {}
 const NAME =
   /^(\d{8}T\d{9}Z-[\da-f]{8})\/(\d{16})-(\d{8}T\d{9}Z)(?:\.full|-after-(\d{16})\.changes)$/
 
-/** A standby agent writes this file to test its access. */
+/** A standby agent writes this file to check that it has write access to the archive. */
 export const PROBE_NAME = '.probe'
 
 export function heartbeatName(timeline: string): string {
@@ -47,7 +50,10 @@ export function formatName({ timeline, kind, after, revision, time }: FileMetada
   return `${nameBefore(timeline, revision)}-${formatTime(time)}${end}`
 }
 
-/** Returns a listing cursor that sorts just before the files ending at or after `revision`. */
+/**
+ * Returns the name prefix of the files whose last revision is `revision`. A listing that starts at
+ * this prefix skips all older files.
+ */
 export function nameBefore(timeline: string, revision: number): string {
   return `${timeline}/${pad(revision)}`
 }

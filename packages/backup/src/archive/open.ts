@@ -12,8 +12,9 @@ export interface ArchiveOptions {
    */
   readonly keyFile?: string | undefined
   /**
-   * Directory for the unlinked, unencrypted temporary files that hold a full backup during upload
-   * or restore. Defaults to the system temporary directory.
+   * Directory for temporary files, which hold a full backup during an upload or restore. The files
+   * are not encrypted, and are unlinked as soon as they are opened. Defaults to the system
+   * temporary directory.
    */
   readonly scratch?: string | undefined
   /**
@@ -24,8 +25,8 @@ export interface ArchiveOptions {
 }
 
 /**
- * Throws a TypeError or RangeError for invalid options. `names` lists additional allowed options.
- * Its first element is the option that holds the archive location.
+ * Validates the common archive options, and throws a TypeError or RangeError if any are invalid.
+ * `names` lists the caller's own options, starting with the location option (`to` or `from`).
  */
 export function checkArchiveOptions(
   options: ArchiveOptions,
@@ -44,7 +45,10 @@ export function checkArchiveOptions(
   if (options.env !== undefined) checkObject('env', options.env)
 }
 
-/** Opens an archive. Does not access the store unless the location looks mistyped. */
+/**
+ * Opens an archive. Normally this makes no storage requests. The exception is an address that looks
+ * mistyped, which is checked for existing backups.
+ */
 export async function openArchive(address: string, options: ArchiveOptions): Promise<Archive> {
   const { keyFile, env = process.env } = options
   const key = keyFile === undefined ? null : await readKey(keyFile)

@@ -11,14 +11,16 @@ import type { Batch } from '../follow/copy.ts'
 /** Record timestamps, in Unix milliseconds. */
 export interface Times {
   /**
-   * The change occurred between the timestamps `since` and `time`. They are equal unless the agent
-   * was lagging.
+   * The earliest time at which the change may have been committed. This equals `time` unless the
+   * backup was lagging behind the cluster.
    */
   readonly since: number
   readonly time: number
 }
 
-/** Auth and lease state that is not available from a watch and cannot be expressed as a `Batch`. */
+/**
+ * A record of the current auth state or lease list. Watch events do not include this information.
+ */
 export interface Note {
   readonly auth?: AuthState
   /** Decimal IDs of all live leases. Unlisted leases have expired or been revoked. */
@@ -30,7 +32,7 @@ export interface ChangeRecord extends Times, Note, Omit<ReplayRequest, 'fragment
 const BATCH = 1
 const NOTE = 2
 const HEAD_BYTES = 21
-/** Batches use the same protobuf message as live migration. */
+/** Changes are stored in the protobuf message that live migration also uses. */
 const REPLAY = codecOf('coracle.ReplayRequest')
 const EVENTS_PER_TURN = 4_000
 const BYTE_FIELDS = ['key', 'rangeEnd']
@@ -45,8 +47,8 @@ export async function encodeBatch(
   }
   const parts = granted.length + ended.length > 0 ? [REPLAY.encode(leases)] : []
   const events = ([] as Event[]).concat(...revisions.map((revision) => revision.events))
-  // Encode in chunks, because a range deletion can have a million events. Concatenated protobuf
-  // messages decode as one.
+  // A range deletion can produce a million events, so encode them in chunks and yield to the event
+  // loop in between. Protobuf decodes the concatenated chunks as a single message.
   for (let at = 0; at < events.length; at += EVENTS_PER_TURN) {
     if (at > 0) await setImmediate()
     parts.push(REPLAY.encode({ events: events.slice(at, at + EVENTS_PER_TURN) }))
@@ -62,7 +64,7 @@ export function encodeNote(note: Note, times: Times): Uint8Array {
   return toRecord(NOTE, times, [Buffer.from(text)])
 }
 
-/** Throws if a record is malformed. */
+/** Decodes the records in a change file. Throws if a record is malformed. */
 export function* decodeRecords(body: Buffer): Generator<ChangeRecord> {
   for (let at = 0; at < body.length;) {
     const end = at + HEAD_BYTES + body.readUInt32BE(at)

@@ -8,19 +8,22 @@ import type { Archive, Origin } from './archive.ts'
 import { type Heartbeat, readHeartbeat } from './heartbeat.ts'
 import { type ArchiveFile, parseTime } from './names.ts'
 
-/** A cluster's history between restores. Contains at least one file. */
+/**
+ * Summary of a timeline: the backups of one uninterrupted cluster history. Restoring a cluster
+ * starts a new timeline. A timeline has at least one file.
+ */
 export interface Timeline {
   readonly name: string
   /** Start time, in Unix milliseconds. */
   readonly began: number
   readonly heartbeat: Heartbeat | null
-  /** If true, the fields below cover only recent files. */
+  /** True if the scan skipped older files. The summary then describes only the recent files. */
   readonly isPartial: boolean
   /** Full backups in revision order. */
   readonly fulls: readonly ArchiveFile[]
-  /** Restorable ranges in revision order. Revisions between spans are missing. */
+  /** The revision ranges that can be restored, in ascending order. */
   readonly spans: readonly Span[]
-  /** The files with the lowest and the highest revision. */
+  /** The file with the lowest revision. */
   readonly first: ArchiveFile
   readonly last: ArchiveFile
   readonly files: number
@@ -31,19 +34,22 @@ export interface Timeline {
 export interface Listing {
   /** Sorted by start time. */
   readonly timelines: readonly Timeline[]
-  /** Timelines that have a heartbeat but no backup files. */
+  /** Names of timelines whose backup files are all missing, leaving only the heartbeat file. */
   readonly emptied: readonly string[]
   /** Unrecognised file names, up to `MAX_FOREIGN_NAMES`. */
   readonly foreign: readonly string[]
 }
 
-/** A contiguous chain of files that starts with a full backup. */
+/** A range of restorable revisions: a full backup followed by change files with no gaps. */
 interface Span {
   readonly first: ArchiveFile
   last: ArchiveFile
 }
 
-/** Records that the agent's clock jumped backwards, and the last revision before the jump. */
+/**
+ * A backward jump of the backup agent's clock. The `after` field is the last revision before the
+ * jump.
+ */
 interface ClockReset {
   readonly after: number
   readonly from: number
@@ -53,8 +59,8 @@ interface ClockReset {
 interface ScanOptions {
   readonly signal: AbortSignal
   /**
-   * Skips files older than the full backup named in the heartbeat file. Ignored if the remaining
-   * files include no full backup.
+   * Starts the scan at the latest full backup, which the heartbeat file identifies. Falls back to a
+   * complete scan if no full backup is found.
    */
   readonly recentOnly?: boolean
   readonly onForeign?: (name: string) => void
@@ -81,13 +87,14 @@ export async function scanArchive(
   return { timelines, emptied, foreign: foreign.sort() }
 }
 
-/** Returns null if the timeline has no files. */
+/** Lists a timeline's files and summarises them. Returns null if there are no files. */
 export async function scanTimeline(
   archive: Archive,
   name: string,
   { recentOnly = false, ...options }: ScanOptions,
 ): Promise<Timeline | null> {
-  // The heartbeat is read first, so that the listing includes every file that it refers to.
+  // Read the heartbeat before listing files. Otherwise the heartbeat could refer to a file written
+  // after the listing, and that file would appear to be missing.
   const heartbeat = await readHeartbeat(archive, name, options.signal)
   const fromRevision = recentOnly ? (heartbeat?.fullRevision ?? 0) : 0
   const summary = await summarize(archive.listFiles(name, { ...options, fromRevision }))
@@ -97,7 +104,7 @@ export async function scanTimeline(
   )
 }
 
-/** Returns the time of the last known agent activity on the timeline. */
+/** Returns the last time that a backup agent wrote a file or heartbeat to the timeline. */
 export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'heartbeat'>): number {
   return Math.max(last.time, heartbeat?.time ?? 0)
 }
@@ -159,8 +166,8 @@ function extendSpans(spans: Span[], file: ArchiveFile): void {
   if (span === undefined) {
     if (file.kind === 'full') spans.push({ first: file, last: file })
   } else if (file.kind === 'changes') {
-    // A change file can start before a full backup and end after it. Such a file connects the two
-    // revision ranges, so merge them.
+    // Extend the range to include this file. If the file also overlaps later ranges, merge them
+    // into this range.
     spans.length = at + 1
     span.last = file
   }

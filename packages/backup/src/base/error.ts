@@ -60,7 +60,10 @@ export function damaged(name: string, problem: string, cause?: unknown): BackupE
   return new BackupError('DAMAGED', `${name} ${problem}`, { cause })
 }
 
-/** Whether the error affects only a single file. */
+/**
+ * Whether the error means that a file is missing, corrupt or cannot be decrypted. Other files may
+ * still be readable.
+ */
 export function isOfFile(error: unknown): error is BackupError {
   return error instanceof BackupError && (error.code === 'DAMAGED' || error.code === 'WRONG_KEY')
 }
@@ -75,13 +78,14 @@ export function isCold(error: unknown): boolean {
   return hasStoreCode(error, 'InvalidObjectState')
 }
 
-/** Whether the read error is permanent. */
+/** Whether the error means that a file cannot be read and retrying will not help. */
 export function isUnreadable(error: unknown): error is BackupError {
   return isOfFile(error) || isCold(error)
 }
 
 export function describe(error: unknown): string {
-  // If connections to all of a host's addresses fail, the error has a code but no message.
+  // Fall back to the error code. Node.js leaves the message empty when it fails to connect to every
+  // IP address of a host.
   const { message, code } = Object(error) as NodeJS.ErrnoException
   return message || code || String(error)
 }

@@ -8,9 +8,11 @@ import pMap from 'p-map'
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
 
 /**
- * Runs `main` concurrently with background tasks and waits for all of them to stop. If a background
- * task fails, `main` is aborted and the task's error is thrown. If `main` succeeds anyway or fails
- * for another reason, its own outcome takes precedence.
+ * Runs `main` while other tasks run in the background. When `main` settles, aborts the background
+ * tasks and waits for them to stop.
+ *
+ * If a background task fails, `main` is aborted and this function throws the task's error. However,
+ * if `main` still returns a result or throws an unrelated error, the caller receives that instead.
  */
 export async function alongside<Result>(
   others: readonly Task<never>[],
@@ -77,7 +79,7 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return delay(capDelay(ms), undefined, { signal })
 }
 
-/** Resolves when `awaited` aborts. Rejects if `signal` aborts first. */
+/** Waits for the first signal to abort. The optional second signal cancels the wait. */
 export async function untilAborted(awaited: AbortSignal, signal?: AbortSignal): Promise<void> {
   if (!awaited.aborted) await once(awaited, 'abort', { signal })
 }
@@ -86,7 +88,8 @@ export async function untilAborted(awaited: AbortSignal, signal?: AbortSignal): 
 export async function within(ms: number, signal: AbortSignal, task: Task<void>): Promise<boolean> {
   signal.throwIfAborted()
   const end = new AbortController()
-  // `AbortSignal.any` would leak memory on the long-lived signal with every call.
+  // Forward the abort manually. `AbortSignal.any` leaks memory when it is called repeatedly with a
+  // long-lived signal.
   using _ = addAbortListener(signal, () => end.abort(signal.reason))
   const timer = setTimeout(() => end.abort(), capDelay(Math.max(ms, 0)))
   try {

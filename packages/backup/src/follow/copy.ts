@@ -2,7 +2,10 @@
 import type { GrantedLease } from '@coracle/etcd-client'
 import type { Revision } from './revisions.ts'
 
-/** Changes to replicate, applied in field order. */
+/**
+ * A batch of changes to replicate. The target applies lease grants first, then revisions, then
+ * lease revocations.
+ */
 export interface Batch {
   readonly granted?: readonly GrantedLease[]
   readonly revisions?: readonly Revision[]
@@ -13,11 +16,11 @@ export interface Batch {
 export interface Copy {
   /** Returns the target's latest revision. */
   fetchRevision(signal: AbortSignal): Promise<number>
-  /**
-   * Returns the IDs of the leases on the target. Source leases missing from the result are
-   * replicated again.
-   */
+  /** Returns the IDs of the leases that the target already has. */
   fetchLeaseIds(): Promise<Iterable<bigint>>
-  /** Applies a batch. Calls are sequential and revisions are contiguous. */
+  /**
+   * Applies a batch to the target. Batches arrive one at a time, in revision order and without
+   * gaps.
+   */
   apply(batch: Batch, signal: AbortSignal): Promise<void>
 }

@@ -8,15 +8,17 @@ import { fetchRevision, type Source } from './source.ts'
 import { alongside } from '../base/tasks.ts'
 
 /**
- * Pause for this multiple of each lease poll's duration, so that polling takes about 5% of the
- * time.
+ * After each lease poll, wait 20 times as long as the poll took. This limits polling to about 5% of
+ * the time.
  */
 const IDLE_PER_SURVEY = 20
 
 /**
- * The target's history is always a prefix of the source's: each revision is applied exactly once,
- * in order, with the same number. A lease is copied before the first revision that uses it, and
- * removed after the revision that deletes its last key.
+ * Replicates a source cluster to a target. Each revision is applied exactly once, in order, and
+ * keeps its revision number.
+ *
+ * A lease is granted on the target before the first write that uses it. The lease is revoked only
+ * after all of its keys have been deleted.
  */
 export class Follower {
   readonly #source: Source
@@ -54,8 +56,8 @@ export class Follower {
    * revision was compacted.
    */
   async run(signal: AbortSignal): Promise<never> {
-    // Reload the target's state on every run, because the last batch's outcome is unknown after a
-    // failure.
+    // Reload the target's revision and leases. If the previous run failed, its last batch may or
+    // may not have been applied.
     const copied = await this.#copy.fetchRevision(signal)
     await this.#serialised(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
     this.#advance(copied)
@@ -66,18 +68,17 @@ export class Follower {
   }
 
   /**
-   * Replicates lease changes that a watch does not report: leases without keys, expiries and
-   * revocations. On return, the target has every revision committed before the call.
+   * Polls the source's leases and replicates grants, expiries and revocations, which do not appear
+   * in watch events. Also waits until the target has every revision committed before the call.
    */
   async surveyLeases(signal: AbortSignal): Promise<void> {
-    // Wait until `run` has loaded the target's revision and leases. The revision is 0 until then,
-    // and at least 1 afterwards.
+    // Wait until `run` has loaded the target's state. Until then, the revision is 0.
     await this.reached(1, signal)
     const begun = performance.now()
     const batch = await this.#leases.survey(signal)
     this.#surveyMs = performance.now() - begun
-    // Replicate the key deletions of expired leases first, because the target does not revoke a
-    // lease that still has keys.
+    // Wait for the target to catch up. It cannot revoke an expired lease until it has applied the
+    // deletion of the lease's keys.
     await this.reached(await fetchRevision(this.#source, signal), signal)
     await this.#serialised(() => this.#apply(this.#leases.withoutReused(batch), signal))
     this.#leases.surveyApplied()
@@ -88,7 +89,10 @@ export class Follower {
     while (this.#revision < revision) await once(this.#progress, 'advanced', { signal })
   }
 
-  /** Group commit: revisions that arrive while a batch is in flight form the next batch. */
+  /**
+   * Applies queued revisions to the target, one batch at a time. Revisions that arrive in the
+   * meantime go into the next batch.
+   */
   async #replay(queue: RevisionQueue, signal: AbortSignal): Promise<never> {
     for (;;) {
       const revisions = await queue.take(signal)
@@ -109,8 +113,8 @@ export class Follower {
   }
 
   /**
-   * Serialises updates so that a lease cannot be revoked between checking and applying a revision
-   * that uses it.
+   * Runs updates to the target one at a time. Otherwise, a lease poll could revoke a lease that a
+   * concurrent write is about to use.
    */
   #serialised(work: () => Promise<void>): Promise<void> {
     const turn = this.#lastTurn.then(work)

@@ -1,6 +1,6 @@
 /**
- * Determines which leases to replicate. A watch reveals only leases with keys, so the rest are
- * found by polling.
+ * Determines which leases to replicate. Watch events mention a lease only when a key is attached to
+ * it, so other leases are discovered by polling.
  */
 import type { CallOptions, GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
@@ -10,8 +10,8 @@ import { fetchRevision, type Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 
 /**
- * Placeholder TTL for a lease that no longer exists at the source. The target needs the lease until
- * the deletion of its keys is replicated.
+ * Fallback TTL, used when a replicated write refers to a lease that no longer exists on the source.
+ * The target still needs the lease to apply the write.
  */
 export const FORMER_TTL_SECONDS = 60
 
@@ -19,8 +19,8 @@ export class LeaseCopies {
   readonly #source: Source
   #copied = new Set<bigint>()
   /**
-   * Leases whose TTL must be rechecked, because a client may have reused the ID before attaching
-   * new keys.
+   * Leases whose TTL the next poll must fetch again. A client can revoke a lease and grant a new
+   * lease with the same ID, so the target's TTL may be stale.
    */
   readonly #doubtful = new Set<bigint>()
   /**
@@ -37,7 +37,7 @@ export class LeaseCopies {
     return this.#copied
   }
 
-  /** Replaces the cached set of target leases. */
+  /** Sets the IDs of the leases that exist on the target. */
   reset(ids: Iterable<bigint>): void {
     this.#copied = new Set(ids)
   }
@@ -59,9 +59,10 @@ export class LeaseCopies {
   /** Computes the grants and revocations needed to match the source's leases. */
   async survey(signal?: AbortSignal): Promise<Batch> {
     const source = this.#source
-    // Snapshot the set first, because leases replicated later may be missing from the listing.
+    // Copy the target's lease IDs before listing the source's leases. Otherwise, a lease created
+    // during the request could be mistaken for a revoked lease.
     const copied = [...this.#copied]
-    // Leases flagged after this point are rechecked by the next poll.
+    // Take the leases that currently need a TTL check. Leases added later wait for the next poll.
     for (const id of this.#doubtful) this.#surveyed.add(id)
     this.#doubtful.clear()
     const doubtful = [...this.#surveyed]
@@ -75,8 +76,8 @@ export class LeaseCopies {
   }
 
   /**
-   * Cancels the revocation of any lease that had keys attached during the poll. A client may have
-   * granted a new lease with the same ID.
+   * Removes revocations that may be stale from a poll result. If a key was attached to a lease
+   * during the poll, a client may have granted a new lease with the same ID.
    */
   withoutReused({ ended = [], ...batch }: Batch): Batch {
     return { ...batch, ended: without(ended, this.#doubtful) }
@@ -95,7 +96,8 @@ export class LeaseCopies {
 }
 
 export async function fetchLeaseIds(source: Source, signal?: AbortSignal): Promise<Set<bigint>> {
-  // Lease listing reads local state, so issue a linearizable read first.
+  // A member lists leases from its local state, which may be stale. A linearizable read first
+  // brings the member up to date.
   await fetchRevision(source, signal)
   return new Set(await source.client.leases.list({ signal }))
 }

@@ -24,7 +24,10 @@ export class CompactedError extends Error {
   }
 }
 
-/** Fits in one log entry with the default --max-request-bytes. */
+/**
+ * Maximum batch size. A batch of this size fits in one Raft log entry with the default
+ * `--max-request-bytes`.
+ */
 const BATCH_BYTES = 1 << 20
 const READ_AHEAD_BYTES = 16 << 20
 /** Upper bound on an event's encoding overhead, excluding the key and value. */
@@ -35,14 +38,14 @@ export function countBytes({ kv }: Event): number {
 }
 
 /**
- * A queue of complete, consecutive revisions. An unfragmented watch response never splits a
- * revision, and its events are enqueued synchronously.
+ * Groups watch events by revision and queues the revisions in order. Consumers never see a partial
+ * revision, because all events of a revision arrive in the same watch response.
  */
 export class RevisionQueue {
   readonly #waiting: { number: number; events: Event[]; bytes: number }[] = []
   readonly #changes = new EventEmitter()
   #bytes = 0
-  /** The latest revision received, including dequeued revisions. */
+  /** The latest revision received from the watch. */
   #last: number
 
   constructor(after: number) {
@@ -50,11 +53,13 @@ export class RevisionQueue {
   }
 
   /**
-   * Fills the queue until the watch fails. Fragmentation is disabled because etcd recomputes the
-   * fragment size for every event, which takes seconds for a large deletion.
+   * Watches the source and queues its events until the watch fails.
+   *
+   * The watch does not use etcd's `fragment` option. With that option, etcd recomputes the response
+   * size for every event, which takes seconds for a large deletion.
    */
   async fill({ client }: Source, signal: AbortSignal): Promise<never> {
-    // Makes a partitioned member cancel the watch instead of stalling it.
+    // Require a leader, so that the watch fails instead of hanging if the member is partitioned.
     const metadata = { hasleader: 'true' }
     using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal, metadata })
     watch.send({
@@ -70,7 +75,8 @@ export class RevisionQueue {
         })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')
-      // Apply backpressure when the target is slow. The source retains the unread history.
+      // Stop reading while the queue is full. Unread events remain available in the source's
+      // history.
       while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
     }
   }
@@ -94,8 +100,8 @@ export class RevisionQueue {
     const number = toSafeInteger(event.kv?.mod_revision)
     let revision = this.#waiting.at(-1)
     if (revision?.number !== number) {
-      // Before etcd 3.5.16, a watch starting at the compaction revision silently omits that
-      // revision's deletions.
+      // Treat a skipped revision as compacted. Before etcd 3.5.16, a watch that starts at the
+      // compaction revision silently omits that revision's deletions.
       if (number !== this.#last + 1) throw new CompactedError(this.#last + 1)
       this.#waiting.push((revision = { number, events: [], bytes: 0 }))
       this.#last = number

@@ -10,12 +10,12 @@ export interface Source {
 export const ANY_KEY: Uint8Array = Uint8Array.of(0)
 
 /**
- * Fetches the current revision with a linearizable read, which also ensures that the member has
- * applied it.
+ * Returns the cluster's current revision. The read is linearizable, so the connected member is up
+ * to date afterwards.
  */
 export async function fetchRevision({ client }: Source, signal?: AbortSignal): Promise<number> {
-  // Any key would work. Reading the backup status key makes the admin console count this request as
-  // backup traffic.
+  // Only the response header is needed. Use the backup status key, so that the admin console
+  // attributes the request to backups.
   const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)

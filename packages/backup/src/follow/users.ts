@@ -1,9 +1,15 @@
-/** Reads users and roles for comparison. The API does not expose passwords. */
+/**
+ * Reads a cluster's users and roles. Passwords are not included, because the API does not expose
+ * them.
+ */
 import { ROOT } from '@coracle/kv-state-machine'
 import type { Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 
-/** Returns each user's roles and each role's permissions as comparable strings. */
+/**
+ * Returns a map from each user to its roles, and from each role to its permissions. The values are
+ * normalised strings, so they can be compared for equality.
+ */
 export async function fetchUsers(
   { client: { raw } }: Source,
   signal?: AbortSignal,

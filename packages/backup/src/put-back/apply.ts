@@ -23,7 +23,10 @@ export interface Step {
   readonly value: Uint8Array | undefined
   /** The key's modification revision at planning time, or 0 if it did not exist. */
   readonly modRevision: number
-  /** Latin-1 prefix of the database that contains the key, if any. */
+  /**
+   * The prefix of the database that contains the key, as a Latin-1 string. Null if the key is not
+   * in a database.
+   */
   readonly database: string | null
 }
 
@@ -32,29 +35,36 @@ export interface Plan {
   readonly revision: number
   /** Prefixes of the affected databases. */
   readonly databases: readonly string[]
-  /** Recomputes the steps for one database against the current cluster state. */
+  /** Compares a database with the backup again, and returns the writes that are still needed. */
   compareAgain(database: string, signal: AbortSignal | undefined): Promise<readonly Step[]>
 }
 
-/** etcd's default transaction limits, with headroom for the conditions. */
+/**
+ * Maximum writes per transaction. etcd allows 128 conditions by default. Each write needs one
+ * condition, and the database lock needs one more.
+ */
 const TXN_STEPS = 127
 const TXN_BYTES = 1 << 20
 /**
- * Maximum number of restore passes. Clients are locked out during a restore, so only requests
- * already in flight can force another pass. Exceeding the limit means that another tool is writing.
+ * Maximum number of times to compare a database with the backup and write the differences. The
+ * database is locked, so it should stop changing once in-flight requests finish. If it keeps
+ * changing, another tool is writing to it.
  */
 const ROUNDS = 10
 const CHANGED = 'a key has changed since the preview'
 
-/** One attempt to apply a plan. */
+/** Writes the changes in a restore plan to the cluster. Each instance is used once. */
 export class Writer {
   readonly #client: EtcdClient
   readonly #plan: Plan
   readonly #options: ApplyOptions
-  /** Number of data transactions that committed or have an unknown outcome. */
+  /** Number of transactions that changed data, or may have done so. */
   #commits = 0
   #firstRevision: number | null = null
-  /** The database that this restore may have left locked against client requests. */
+  /**
+   * The prefix of the database that is currently locked for the restore. Also set if the lock
+   * request had an unknown outcome.
+   */
   #closed: string | null = null
 
   constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
@@ -63,7 +73,7 @@ export class Writer {
     this.#options = options
   }
 
-  /** Applies the plan and returns the revision before the first write. */
+  /** Applies the plan. Returns the cluster's revision from just before the first write. */
   async run(): Promise<number> {
     const { steps, databases, revision } = this.#plan
     try {
@@ -77,9 +87,11 @@ export class Writer {
   }
 
   /**
-   * A database may be too large to restore in one transaction. To hide the partial state even after
-   * a crash, this locks clients out by marking the catalog as closed, and restores the catalog
-   * last.
+   * Restores one database, which may take several transactions.
+   *
+   * Clients must not see a partially restored database, even if this process crashes. The method
+   * therefore locks the database by replacing its catalog with a placeholder. The last transaction
+   * restores the catalog, which unlocks the database.
    */
   async #putBackDatabase(database: string): Promise<void> {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
@@ -87,7 +99,7 @@ export class Writer {
     this.#options.signal?.throwIfAborted()
     await this.#setRestoreMarker(database, { isClosed: true })
     this.#closed = database
-    // Writes are not abortable, because aborting would leave their outcome unknown.
+    // Do not pass the abort signal. An aborted write may or may not have been applied.
     const { revision, previous } = await this.#client
       .put(key, CLOSED_CATALOG, { previous: true })
       .catch((error: unknown) => {
@@ -101,7 +113,8 @@ export class Writer {
     } catch (error) {
       if (this.#commits === commits && !isClosed(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
-        // If unlocking the database also fails, the thrown error says that it is still locked.
+        // No data was changed, so try to unlock the database. If that fails, the caller is told to
+        // retry the restore.
         const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
         if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
       }
@@ -112,7 +125,7 @@ export class Writer {
   }
 
   /**
-   * Sets or clears the key that lets `coracle status` report a database as locked by a restore.
+   * Creates or deletes the marker key that `coracle status` uses to report a restore in progress.
    * Errors are ignored, because the user may lack permission to write the key.
    */
   async #setRestoreMarker(database: string, state: { readonly isClosed: boolean }): Promise<void> {
@@ -122,8 +135,8 @@ export class Writer {
   }
 
   /**
-   * Finds the revision at which a restore first locked the database. That may have been an earlier,
-   * interrupted restore.
+   * Returns the revision at which the database was locked. If an interrupted restore had already
+   * locked the database, returns the revision of that earlier lock.
    */
   async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
     if (!previous || !isClosed(previous.value)) return revision
@@ -147,8 +160,8 @@ export class Writer {
       const others = steps.filter((step) => step !== catalog)
       if (others.length > 0) await this.#write(others, [own])
       else {
-        // Transactions use deletion marker keys to validate their range reads. Removing the markers
-        // invalidates range reads made before the restore.
+        // Also delete the marker keys that transactions use for conflict detection. A transaction
+        // that read a range before the restore will then fail its conflict check.
         const markers = {
           prefix: Buffer.from(new TablesLayout(database).deletionMarkers, 'latin1'),
         }
@@ -158,7 +171,10 @@ export class Writer {
     throw new Conflict('another put-back, or another tool, writes to the database')
   }
 
-  /** Writes the steps in batches. Returns false on the first conflict. */
+  /**
+   * Writes the planned changes in batches. Stops and returns false if a key was modified
+   * concurrently.
+   */
   async #write(steps: readonly Step[], conditions: readonly Condition[] = []): Promise<boolean> {
     for (const batch of splitIntoTransactions(steps)) {
       const compare = batch.map(({ key, modRevision }) => ({ key, modRevision }))

@@ -12,17 +12,24 @@ interface Catalog {
   readonly features?: readonly string[]
 }
 
-/** Lists the database prefixes that could contain a key or prefix, shortest first. */
+/**
+ * Lists the prefixes of all databases that could contain the key, shortest first. For example,
+ * `a/b/c` returns `a/` and `a/b/`.
+ */
 export function listOuterDatabases(key: string): readonly string[] {
   return TablesLayout.listPrefixes(key.slice(0, -1))
 }
 
-/** Returns the database prefix if the key is a catalog or session key, otherwise null. */
+/**
+ * Detects a database from one of its metadata keys. For example, `shop/.catalog` returns `shop/`.
+ * Returns null unless the key is a catalog or session key.
+ */
 export function findDatabase(key: string, value: Uint8Array | undefined): string | null {
   if (value === undefined) return null
   const database = TablesLayout.parseCatalogKey(key)
   if (database !== undefined) return parse(value) && database
-  // A database may have no catalog, but every client that writes to it creates a session key.
+  // Check for a session key too, because some databases have no catalog. Every client that writes
+  // to a database creates a session key.
   return TablesLayout.parseSessionKey(key) ?? null
 }
 
@@ -31,8 +38,8 @@ export function isClosed(catalog: Uint8Array | undefined): boolean {
 }
 
 /**
- * Throws `PART_OF_DATABASE` if another restore had locked the database at the time of the backup.
- * Restoring that state would lock the database permanently.
+ * Throws `PART_OF_DATABASE` if the backup was taken while the database was locked for another
+ * restore. Restoring that backup would also restore the lock, and nothing would release it.
  */
 export function checkOpen(key: string, value: Uint8Array): void {
   const database = TablesLayout.parseCatalogKey(key)
@@ -48,8 +55,8 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const database = findDatabase(key, value)
   if (database === null) return
   const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
-  // Jobs with a key or a group store state outside their queue's prefix. The catalog does not
-  // record which queues have such jobs.
+  // Disallow partial restores if the database uses job keys or job groups. These features store
+  // data outside the queue's prefix, and the catalog does not say which queues use them.
   const known = features.length === 0 ? indexes : undefined
   const layout = new TablesLayout('')
   const spaces = known?.flatMap(({ table, name }) => [
@@ -57,8 +64,8 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
     layout.space(TablesLayout.indexName(table, name)),
   ])
   const part = toText(prefix.slice(database.length))
-  // The index list is unavailable if the catalog is locked by a restore or has a newer format. In
-  // that case, assume that every prefix affects an index.
+  // Check whether the prefix overlaps an index, an indexed table or index metadata. If the indexes
+  // are unknown (the catalog is locked or has a newer format), assume that it does.
   const isConcerned = [layout.catalog, layout.fillCursors, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )

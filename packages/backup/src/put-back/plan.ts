@@ -15,8 +15,8 @@ export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** The key prefix to restore. An empty prefix selects all keys. */
   readonly prefix: Bytes
   /**
-   * Allows a backup that may be missing writes from before the requested time. Applying the plan
-   * reverts those writes.
+   * Allows the restore even if the backup may not be complete up to the requested time. Any writes
+   * that are missing from the backup will be lost.
    */
   readonly allowStale?: boolean | undefined
 }
@@ -29,7 +29,10 @@ export interface PutBack {
     readonly key: Uint8Array
     readonly type: 'create' | 'change' | 'delete'
   }[]
-  /** Number of differing keys that are skipped because they are attached to a lease. */
+  /**
+   * Number of keys that differ from the backup but will not be restored, because they are attached
+   * to a lease.
+   */
   readonly leased: number
   /**
    * Prefixes of the affected `@coracle/tables` databases. Each is restored completely, which also
@@ -137,8 +140,8 @@ async function compare(
     const database = findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
     if (database?.startsWith(prefix)) databases.add(database)
     if (now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0) return
-    // Skip leased keys, because recreating or deleting a lock or session would break its holder's
-    // guarantees.
+    // Skip keys that are attached to a lease. They usually represent locks or sessions, which are
+    // unsafe to recreate or delete.
     if ((then ?? now)?.lease !== 0n) leased++
     else
       differences.set(name, {
@@ -168,8 +171,11 @@ async function compare(
 }
 
 /**
- * Checks that the selected timeline belongs to this cluster. A newer timeline may have been written
- * by a clone, which the archive alone cannot show while the backup agent is down.
+ * Guards against restoring another cluster's data.
+ *
+ * By default, a restore uses the newest timeline in the archive. That timeline may belong to a
+ * clone, such as a staging cluster. Throws `AMBIGUOUS` if this cluster is still on an older
+ * timeline.
  */
 async function checkTimeline(
   client: EtcdClient,

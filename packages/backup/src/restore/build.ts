@@ -14,7 +14,10 @@ import { LeaseAuthState } from './lease-auth-state.ts'
 import { type Piece, Replay } from './replay.ts'
 import type { Target } from './target.ts'
 
-/** A rebuilt state. `contents` is readable until this object or the full backup is disposed. */
+/**
+ * The cluster state rebuilt from a backup. `contents` reads from temporary files, so it cannot be
+ * used after this object or the full backup is disposed.
+ */
 export interface Built extends AsyncDisposable {
   readonly replay: Replay
   readonly contents: KvContents
@@ -24,8 +27,9 @@ export interface Built extends AsyncDisposable {
 const CHANGE_BYTES = 48
 
 /**
- * Events carry their own versions and revisions, so they can be appended directly to the full
- * backup's history.
+ * Rebuilds the cluster state at the restore target by appending the archived events to a full
+ * backup. The events already contain key versions and revisions, so they do not need to be
+ * re-executed.
  */
 export async function build(
   reader: Reader,

@@ -7,7 +7,10 @@ import { describeMisordered, resolveConcurrent } from './concurrent.ts'
 import { seekFile } from './seek.ts'
 import type { Target } from './target.ts'
 
-/** Rejects with `NOT_FOUND` or `AMBIGUOUS`. */
+/**
+ * Returns the timeline to restore from. Rejects with `NOT_FOUND` if the named timeline does not
+ * exist, or with `AMBIGUOUS` if several timelines match.
+ */
 export async function chooseTimeline(
   reader: Reader,
   timelines: readonly Timeline[],
@@ -37,11 +40,15 @@ export async function chooseTimeline(
   const candidates = reached.filter(({ last }) => target.revision <= last.revision)
   if (candidates.length > 1)
     throw ambiguous('several timelines contain this restore point', candidates)
-  // Fall back to the nearest timeline, which yields the most useful error.
+  // If no timeline contains the revision, return the nearest timeline. The caller can then report
+  // which revisions are available.
   return candidates[0] ?? reached.at(-1) ?? oldest
 }
 
-/** Rejects with `AMBIGUOUS` if the files of another cluster were copied into the archive. */
+/**
+ * Reads which cluster wrote each timeline. Rejects with `AMBIGUOUS` if the timelines come from
+ * unrelated clusters.
+ */
 async function readOrigins(
   { archive, signal }: Reader,
   timelines: readonly Timeline[],

@@ -2,13 +2,16 @@
 import type { KvContents } from '@coracle/kv-state-machine'
 
 /**
- * Memory limit for the key index, enough for about two million short keys. Keys that do not fit
- * keep their obsolete history, which wastes space but is harmless.
+ * Memory limit for tracking keys, enough for about two million short keys. Beyond this limit, old
+ * versions of additional keys are not removed. That wastes space but is otherwise harmless.
  */
 const MAX_INDEX_BYTES = 192 << 20
 const ENTRY_OVERHEAD_BYTES = 64
 
-/** Omits superseded values and deleted keys if all history is compacted. Costs one extra pass. */
+/**
+ * Removes old versions and deleted keys from a fully compacted state. This requires reading the
+ * history twice. A state that is not fully compacted is returned unchanged.
+ */
 export function dropCompacted(
   contents: KvContents,
   maxIndexBytes: number = MAX_INDEX_BYTES,
@@ -28,14 +31,14 @@ export function dropCompacted(
   }
 }
 
-/** Returns the history positions of obsolete changes. */
+/** Scans the history and returns the indexes of all deletions and overwritten values. */
 async function findObsolete(contents: KvContents, maxIndexBytes: number): Promise<BitSet> {
   const obsolete = new BitSet()
   const latest = new Map<string, number>()
   let position = -1
   let indexBytes = 0
-  // This flag is never reset. If a put is kept because the index was full, the later deletion of
-  // that key must be kept too.
+  // Once the memory limit is reached, stop tracking new keys permanently. If tracking resumed, a
+  // key's put could be kept while its deletion was dropped, and the deleted key would reappear.
   let isFull = false
   for await (const batch of contents.changes())
     for (const { kv, isDeletion } of batch) {

@@ -1,4 +1,4 @@
-/** Determines whether the newest timeline replaced the older ones, or belongs to a second cluster. */
+/** Detects whether several clusters are writing to the same archive. */
 import type { Origin } from '../archive/archive.ts'
 import { isShared, readHeartbeat, remainingMs } from '../archive/heartbeat.ts'
 import { lastActiveTime, type Timeline } from '../archive/timelines.ts'
@@ -15,8 +15,9 @@ export function findConcurrent(timelines: readonly Timeline[]): readonly Timelin
 }
 
 /**
- * Like {@link findConcurrent}, but first waits until each older timeline's heartbeat is renewed or
- * expires. That shows whether its cluster is merely idle or no longer exists.
+ * Like {@link findConcurrent}, but also detects idle clusters, which write only heartbeats. Waits
+ * for each older timeline's heartbeat to be renewed or to expire. A renewal means that the cluster
+ * is still running.
  */
 export async function resolveConcurrent(
   { archive, signal, progress }: Reader,
@@ -46,7 +47,10 @@ export async function describeSharing(
   ]
 }
 
-/** Detects a timeline that sorts before its parent because of clock skew between agents. */
+/**
+ * Returns a warning if a timeline appears to have started before its parent timeline. This happens
+ * when a backup agent's clock is wrong.
+ */
 export function describeMisordered(
   name: string,
   origin: Origin | null,

@@ -1,4 +1,4 @@
-/** Determines the time range that a timeline is known to cover. */
+/** Checks how up to date a backup is, and whether its newest files are missing. */
 import { parseTime } from '../archive/names.ts'
 import type { Listing, Timeline } from '../archive/timelines.ts'
 
@@ -9,8 +9,8 @@ export function coveredUntil({ heartbeat, last }: Timeline): number {
 }
 
 /**
- * Detects missing files at the end of a timeline by comparing the last file with the revision
- * recorded in the heartbeat.
+ * Returns a warning if the timeline's newest files are missing. The heartbeat records the last
+ * saved revision, so the files should reach at least that revision.
  */
 export function describeLostTail({ name, heartbeat, last }: Timeline): readonly string[] {
   if (heartbeat === null || heartbeat.revision <= last.revision) return []
@@ -20,8 +20,8 @@ export function describeLostTail({ name, heartbeat, last }: Timeline): readonly 
 }
 
 /**
- * Reports timelines whose backup files are all missing, if a restore to this time would have used
- * them.
+ * Returns a warning for each timeline that has lost all of its backup files. Only timelines that
+ * are relevant to a restore at `time` are checked.
  */
 export function describeLostTimelines(
   { timelines, emptied }: Listing,

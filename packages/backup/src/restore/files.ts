@@ -26,7 +26,10 @@ export interface Changes {
   readonly body: Buffer
 }
 
-/** A `catch` handler that returns single-file errors and rethrows all others. */
+/**
+ * A `catch` handler that returns the error if a file is missing, corrupt or cannot be decrypted.
+ * All other errors are rethrown.
+ */
 export function asDamage(error: unknown): BackupError {
   if (isOfFile(error)) return error
   throw error

@@ -7,8 +7,8 @@ import type { Moment } from '../base/error.ts'
 const BILLION = 1_000_000_000
 
 /**
- * Returns the initial state for a cluster that resumes at `revision`. Clears alarms, which refer to
- * the old members.
+ * Returns the initial state for a restored cluster that starts at `revision`. Alarms are cleared,
+ * because they refer to the old cluster's members.
  *
  * @internal
  */
@@ -17,8 +17,8 @@ export function toFirstContents(saved: KvContents, revision: number): KvContents
 }
 
 /**
- * Advances the revision and marks all earlier history as compacted, so that clients get an error
- * instead of stale data.
+ * Advances the revision and marks all earlier history as compacted. A client that resumes from an
+ * old revision then gets a compaction error instead of stale data.
  *
  * @internal
  */
@@ -27,8 +27,11 @@ export function skipTo(revision: number, saved: KvContents): KvContents {
 }
 
 /**
- * Returns a revision above all archived revisions, with a margin for unsaved writes. It must be
- * deterministic rather than clock-based, because each member is restored independently.
+ * Returns the starting revision for a restored cluster. It is at least one billion above the last
+ * archived revision, to allow for writes that were never backed up.
+ *
+ * The result depends only on the archive. Members are restored separately, and must all compute the
+ * same revision.
  */
 export function findSafeRevision(timelines: readonly Timeline[]): number {
   const highest = Math.max(...timelines.map(({ last }) => last.revision))

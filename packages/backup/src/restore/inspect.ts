@@ -40,7 +40,7 @@ export interface TimelineReport {
    * or if unknown.
    */
   readonly parent: Pick<Moment, 'timeline' | 'revision'> | null
-  /** Contiguous ranges of restorable revisions. Revisions between spans cannot be restored. */
+  /** The ranges of revisions that can be restored. */
   readonly spans: readonly { readonly first: Moment; readonly last: Moment }[]
   readonly fullBackups: number
   readonly files: number
@@ -65,9 +65,11 @@ export async function listBackups(options: SourceOptions): Promise<ArchiveReport
 }
 
 /**
- * Verifies an archive by reading every file and test-restoring each full backup with its changes.
- * Reports only the spans that restored successfully. Rejects with the same errors as
- * {@link listBackups}, or with `WRONG_KEY` if no file can be decrypted.
+ * Verifies an archive by reading every file and running a test restore from each full backup. The
+ * report lists only the revision ranges that were restored successfully.
+ *
+ * Rejects with the same errors as {@link listBackups}, or with `WRONG_KEY` if no file can be
+ * decrypted.
  */
 export async function verifyBackups(options: VerifyOptions): Promise<ArchiveReport> {
   checkSource(options, ['maxAgeMs'])
@@ -188,7 +190,10 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
   return spans
 }
 
-/** Returns the last restore point reachable from this full backup, up to revision `until`. */
+/**
+ * Test-restores a full backup and replays changes up to the `until` revision. Returns the last
+ * point that was restored, or null if the restore failed.
+ */
 async function verifyFull(
   reader: Reader,
   { timeline, file, until }: { timeline: Timeline; file: ArchiveFile; until: number },

@@ -1,5 +1,6 @@
 /**
- * Tracks lease and auth state during replay. Leases are removed only by records, never by timers.
+ * Tracks leases, users and roles while a backup is replayed. Leases do not time out during replay.
+ * A lease is removed only if the backup recorded its removal.
  */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
@@ -10,7 +11,7 @@ import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
 export class LeaseAuthState {
   auth: AuthState
   readonly #ttls: Map<bigint, number>
-  /** The last revision that attached a key to each lease. */
+  /** Maps each lease ID to the revision of the last write that used the lease. */
   readonly #usedAt = new Map<bigint, number>()
 
   constructor(auth: AuthState, leases: readonly Lease[]) {
@@ -18,7 +19,10 @@ export class LeaseAuthState {
     this.#ttls = new Map(leases.map(({ id, ttl }) => [id, ttl]))
   }
 
-  /** Restored leases start with their full TTL, because keep-alives are not archived. */
+  /**
+   * Returns the restored leases. Each lease starts with its full TTL, because keep-alives are not
+   * backed up.
+   */
   leases(): readonly Lease[] {
     return [...this.#ttls]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -37,9 +41,10 @@ export class LeaseAuthState {
   }
 
   /**
-   * Applies the lease and auth changes of a record that ends at `revision`. Later revisions may
-   * already have been replayed from an overlapping file. A lease used by those revisions is not
-   * revoked, because its ID may have been reused.
+   * Applies a record's lease and auth changes. `revision` is the record's last revision.
+   *
+   * Records can arrive out of order when change files overlap. A revocation is therefore ignored if
+   * a later write has already used the same lease ID.
    */
   applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
     const end = (id: bigint): void => {

@@ -19,9 +19,11 @@ import { type MomentOptions, resolveTarget, type Target, toMoment } from './targ
 
 export interface BumpOptions {
   /**
-   * Amount to add to the revision. Earlier history is marked as compacted; 0 keeps the revision and
-   * history. By default the revision is raised at least one billion above every archived revision,
-   * so that fencing tokens stay monotonic.
+   * Amount to add to the restored revision. All earlier history is then marked as compacted. Pass 0
+   * to keep the revision and its history.
+   *
+   * By default, the new revision is at least one billion higher than any archived revision, so that
+   * fencing tokens never decrease.
    */
   readonly bumpRevision?: number | undefined
 }
@@ -29,8 +31,8 @@ export interface BumpOptions {
 export interface BackupState extends AsyncDisposable {
   readonly moment: Moment
   /**
-   * Warnings about possibly missing writes, and about corrupt files that this restore does not
-   * need.
+   * Problems that did not prevent the restore. For example, recent writes may be missing, or an
+   * unneeded file may be corrupt.
    */
   readonly warnings: readonly string[]
   /** True if the state may be missing writes from before the requested time. */
@@ -46,7 +48,7 @@ export interface BackupState extends AsyncDisposable {
    */
   readonly contents: KvContents
   /**
-   * The timelines that were skipped only because a newer one had begun.
+   * Names of older timelines that are assumed to have ended, because a newer timeline exists.
    *
    * @internal
    */
@@ -60,13 +62,15 @@ export interface BackupState extends AsyncDisposable {
 }
 
 /**
- * Downloads all files needed for a restore point to `scratch` and verifies them. If the point
- * cannot be restored, rejects with a {@link BackupError} whose `lastWhole` is the nearest earlier
- * restore point.
+ * Opens a backup at the requested restore point. All required files are downloaded to the `scratch`
+ * directory and verified.
+ *
+ * Rejects with a {@link BackupError} if the point cannot be restored. The error's `lastWhole`
+ * property gives the nearest earlier point that can be restored.
  *
  * @example
- * await using state = await openBackup({ from: 's3://bucket/prod', at: new
- * Date('2026-12-24T17:59Z') })
+ * const at = new Date('2026-12-24T17:59Z')
+ * await using state = await openBackup({ from: 's3://bucket/prod', at })
  * await writeFile('snapshot.db', state.snapshot())
  */
 export async function openBackup(options: MomentOptions): Promise<BackupState> {
@@ -112,13 +116,13 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
 interface Base {
   readonly timeline: Timeline
   readonly full: Full
-  /** Errors from newer full backups that were skipped. */
+  /** Errors from newer full backups that could not be read. */
   readonly damage: readonly BackupError[]
 }
 
 /**
- * Finds the full backup to restore from. Lists the entire timeline only if the backup nearest to
- * the target cannot be found or read.
+ * Finds the full backup to restore from. Tries the latest backup before the target first. If that
+ * fails, lists the entire timeline to look for another backup.
  */
 async function findBase(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   if (!timeline.isPartial) return await findFull(reader, timeline, target)

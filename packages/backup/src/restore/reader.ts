@@ -7,7 +7,8 @@ import type { Reader } from './files.ts'
 import type { SourceOptions } from './target.ts'
 
 /**
- * Rejects with `NOT_FOUND` if the archive is empty, for example because the location is mistyped.
+ * Opens and scans an archive, runs the callback, and closes the archive. Rejects with `NOT_FOUND`
+ * if the archive has no backups.
  */
 export async function withReader<Result>(
   options: SourceOptions & { readonly recentOnly?: boolean },

@@ -22,35 +22,44 @@ import {
 import type { LeaseAuthState } from './lease-auth-state.ts'
 import type { Target } from './target.ts'
 
-/** A change file body and the revision range (`after`, `revision`] to apply from it. */
+/**
+ * The contents of a change file, and the range of revisions to apply. `after` is exclusive and
+ * `revision` is inclusive.
+ */
 export interface Piece extends Pick<FileMetadata, 'after' | 'revision'> {
   readonly body: Buffer
 }
 
 /**
- * How many files to examine beyond the target. Files are sorted by their last revision, so a file
- * that starts before the target can appear late in the listing.
+ * Number of extra files to list after reaching the restore target. Files are sorted by their last
+ * revision, so a later file may still contain revisions from before the target.
  */
 const LOOKAHEAD_FILES = 500
 const EVENT = codecOf('mvccpb.Event')
 
 export class Replay {
-  /** The current replay position. */
+  /** The last revision replayed so far. */
   revision: number
   time: number
-  /** True if the agent was lagging, so the next revision may also predate the target time. */
+  /**
+   * True if the backup was lagging at the target time. Timestamps are then imprecise, so the replay
+   * may have stopped too early.
+   */
   isApproximate = false
-  /** All file errors, even if the affected revisions were recovered from other files. */
+  /** Errors for all missing or corrupt files, including files that the replay did not need. */
   readonly damage: BackupError[] = []
   readonly #timeline: Timeline
   readonly #full: ArchiveFile
   readonly #ledger: LeaseAuthState
   readonly #target: Target
   readonly #names = new Set<string>()
-  /** Change files from the full backup to slightly beyond the target, in replay order. */
+  /**
+   * The change files that follow the full backup, in replay order. May include files beyond the
+   * restore target.
+   */
   readonly #changes: ArchiveFile[] = []
   readonly #fulls: ArchiveFile[] = []
-  /** Source file and event digest of each revision that also appears in a later file. */
+  /** Hashes of revisions that appear in more than one file, used to check that the files agree. */
   readonly #overlaps = new Map<number, { readonly name: string; readonly digest: string }>()
   #end: 'target' | 'break' | null = null
 
@@ -99,13 +108,16 @@ export class Replay {
     if (!this.isWhole) await this.#nameMissing(reader)
   }
 
-  /** Includes one file beyond the target time, to confirm that no earlier changes remain. */
+  /**
+   * Lists the change files to replay. The list includes the first file dated after the target time,
+   * because that file may also contain earlier changes.
+   */
   async #chooseFiles({ archive, signal }: Reader): Promise<readonly ArchiveFile[]> {
     const { name, last } = this.#timeline
     const range = { fromRevision: this.revision, signal }
     let [limit, beyond] = [this.#target.revision, 0]
     for await (const file of archive.listFiles(name, range)) {
-      // A running agent may have added files since the timeline was scanned.
+      // Ignore files that were added after the timeline was scanned.
       if (file.name > last.name || (file.after > limit && ++beyond > LOOKAHEAD_FILES)) break
       this.#names.add(file.name)
       if (file.kind === 'full') {
@@ -130,8 +142,8 @@ export class Replay {
       position = last === undefined ? position : revisionOf(last)
       if (this.#end !== null || position < this.#full.revision) continue
       if (position >= this.revision) this.#applyRecord(record, position)
-      // An overlapping file already supplied these revisions, but may lack the lease and auth
-      // changes.
+      // These revisions were already replayed from another file. Apply only the lease and auth
+      // changes, which the other file may lack.
       else if (record.time <= this.#target.time) this.#ledger.applyRest(record, position)
     }
   }
@@ -139,8 +151,8 @@ export class Replay {
   #applyRecord(record: ChangeRecord, position: number): void {
     const { revision, time } = this.#target
     if (record.time > time) {
-      // Skip this record if the full backup already contains its revision. Its timestamp does not
-      // indicate when the next revision was written.
+      // Do not stop at a record whose revision is already in the full backup. Only a new revision
+      // can show that the replay has passed the target time.
       if (position === this.revision && record.events.length > 0) return
       this.isApproximate = record.since < time
       this.#end = 'target'
@@ -158,8 +170,9 @@ export class Replay {
   }
 
   /**
-   * Checks that files covering the same revisions have the same events. Such files exist when two
-   * agents are briefly active at once. A mismatch is an error, because either file could be wrong.
+   * Throws if two files contain different events for the same revision, because there is no way to
+   * tell which file is correct. Files can overlap when two agents are briefly active at the same
+   * time.
    */
   #compareOverlap(file: ArchiveFile, records: readonly ChangeRecord[], nextAfter: number): void {
     if (file.after >= this.revision && file.revision <= nextAfter) return
@@ -178,8 +191,9 @@ export class Replay {
   }
 
   /**
-   * Records a missing or corrupt file. Its revisions may be recoverable from overlapping files. A
-   * file that holds only lease or auth changes cannot be recovered that way.
+   * Records that a file is missing or corrupt. The replay normally continues, because another file
+   * may contain the same revisions. It stops if the file held only lease or auth changes, which
+   * cannot be recovered from other files.
    */
   #lose(file: FileMetadata, damage: BackupError): void {
     this.damage.push(damage)
@@ -188,8 +202,9 @@ export class Replay {
   }
 
   /**
-   * Finds the names of missing files from the `previous` field in the headers of later files. If a
-   * gap was caused by compaction, no file is reported.
+   * Reports which missing file caused a gap in the revisions. Each file header names the preceding
+   * file, so this reads the first header after the gap. Nothing is reported if compaction caused
+   * the gap.
    */
   async #nameMissing({ archive, signal }: Reader): Promise<void> {
     for (const files of [this.#changes, this.#fulls]) {
@@ -200,7 +215,10 @@ export class Replay {
     }
   }
 
-  /** Ignores files older than the full backup, which retention may have deleted. */
+  /**
+   * Returns the named file's metadata if the file is missing, or null otherwise. Files older than
+   * the full backup do not count as missing, because they may have expired.
+   */
   #findMissing(name: string | null | undefined): (FileMetadata & { readonly name: string }) | null {
     if (!name || this.#names.has(name)) return null
     const facts = parseName(name)
@@ -212,8 +230,8 @@ export class Replay {
 }
 
 /**
- * Two files conflict at a revision. The replay must be discarded, because the first file was
- * already applied.
+ * Thrown when two files contain different events for the same revision. The caller must discard the
+ * replayed state, which already includes the first file's events.
  */
 export class RevisionConflict extends Error {
   override readonly name = 'RevisionConflict'

@@ -6,14 +6,14 @@ import type { Reader } from './files.ts'
 import type { Target } from './target.ts'
 
 /**
- * The binary search stops at a range of this many revisions, which fits in about one page of a
- * listing.
+ * The binary search stops once it has narrowed the range to this many revisions. The remaining
+ * files can be listed with about one request.
  */
 const STEP_REVISIONS = 1_000
 
 /**
- * Finds the newest full backup at or before the target. Returns undefined if a complete scan is
- * required.
+ * Finds the newest full backup at or before the restore target. If the result is undefined, the
+ * caller must scan the entire timeline.
  */
 export async function seekFull(
   reader: Reader,
@@ -39,7 +39,7 @@ export async function seekFull(
   return base
 }
 
-/** The first file that ends at or after a revision. */
+/** Returns the first file whose last revision is at least `fromRevision`. */
 export async function seekFile(
   { archive, signal }: Reader,
   { name }: Timeline,
@@ -50,8 +50,8 @@ export async function seekFile(
 }
 
 /**
- * Whether this timestamp is known to have occurred only once. Binary search by time is unreliable
- * if the clock moved backwards.
+ * Whether it is safe to binary-search for this time. It is unsafe if the clock may have been set
+ * back, so that the same time occurred twice.
  */
 async function isTimeUnique(
   { archive, signal }: Reader,
@@ -68,7 +68,10 @@ async function isTimeUnique(
   }
 }
 
-/** Binary-searches for a revision slightly after the last file written by `time`. */
+/**
+ * Uses binary search to estimate the cluster's revision at the given time. The estimate may be
+ * slightly too high.
+ */
 async function bisect(reader: Reader, timeline: Timeline, time: number): Promise<number> {
   let low = (await seekFile(reader, timeline, 0))?.revision ?? 0
   let high = timeline.last.revision

@@ -9,7 +9,10 @@ export interface SourceOptions extends ArchiveOptions {
   readonly from: string
   /** Aborts the operation. */
   readonly signal?: AbortSignal | undefined
-  /** Called at the start of each phase. Returns a callback that receives progress increments. */
+  /**
+   * Called at the start of each phase, with the phase's name and total size. It must return a
+   * function, which is called with the size of each processed chunk.
+   */
   readonly progress?: ((what: string, totalBytes: number) => (bytes: number) => void) | undefined
 }
 

@@ -11,12 +11,15 @@ import { Chain } from './chain.ts'
 import type { AgentContext } from './options.ts'
 import type { Problems } from './problems.ts'
 
-/** Change files must total at least this many bytes before their size triggers a full backup. */
+/**
+ * A full backup is triggered when the change files grow larger than the last full backup. This
+ * minimum size prevents frequent full backups of a small database.
+ */
 const LEAST_CHANGE_BYTES = 32 << 20
 const VERIFYING = 'verifying the archive'
 
 export class ChainManager {
-  /** Null while the latest state cannot be restored. */
+  /** The files needed to restore the latest state, or null if there is no usable backup. */
   chain: Chain | null
   /** Why the backup chain cannot be restored. Cleared by the next full backup. */
   damage: string | null = null
@@ -26,7 +29,7 @@ export class ChainManager {
   readonly #runner: AgentContext
   readonly #onChange: () => void
   readonly #events = new EventEmitter()
-  /** The change files that were saved during the current upload. */
+  /** Change files saved while a full backup is being uploaded. Null if no upload is in progress. */
   #duringUpload: ArchiveFile[] | null = null
   #requestedRevision = 0
 
@@ -51,8 +54,8 @@ export class ChainManager {
   }
 
   /**
-   * Waits until a full backup is due. The age and size limits apply only once a change file has
-   * been written, so an idle cluster is not backed up repeatedly.
+   * Waits until the next full backup is due. The backup's age and size are checked only after new
+   * changes are saved, so an idle cluster is not backed up repeatedly.
    */
   async untilFullIsDue(signal: AbortSignal): Promise<void> {
     const { fullIntervalMs, now } = this.#runner
@@ -65,7 +68,7 @@ export class ChainManager {
     }
   }
 
-  /** Starts a new chain at the full backup that `save` writes. */
+  /** Calls `save` to write a full backup, and makes that backup the start of a new backup chain. */
   async replace(save: () => Promise<ArchiveFile>): Promise<void> {
     const changes: ArchiveFile[] = (this.#duringUpload = [])
     const full = await save().finally(() => (this.#duringUpload = null))
@@ -78,8 +81,8 @@ export class ChainManager {
   async keepVerifying(problems: Problems, signal: AbortSignal): Promise<never> {
     const verify: Task<void> = () => this.#verify(signal)
     for (;;) {
-      // Skip stall detection if the expected size is unknown, because verification then downloads
-      // the entire full backup.
+      // An unverified full backup must be downloaded completely, which can take a long time. Do not
+      // report that download as stalled.
       const task = this.chain?.isSizeKnown ? problems.watch(VERIFYING, verify) : verify
       await problems.persist(VERIFYING, signal, task)
       await sleep(this.#runner.verifyIntervalMs, signal)

@@ -1,12 +1,15 @@
-/** The files that a restore of the latest state needs: the newest full backup and the change files after it. */
+/**
+ * A backup chain consists of the newest full backup and all later change files. These files are
+ * needed to restore the latest state.
+ */
 import type { Archive } from '../archive/archive.ts'
 import type { ArchiveFile } from '../archive/names.ts'
 import { sumBytes } from '../archive/timelines.ts'
 import { damaged } from '../base/error.ts'
 
 /**
- * Limits per verification pass. Size checks cost one request per 1,000 files; reads cost one
- * request per file.
+ * Maximum number of file sizes to check per verification pass. Size checks are much cheaper than
+ * reads, because one list request returns 1,000 sizes.
  */
 const LISTED_FILES = 2_000
 const INHERITED_READS = { files: 200, bytes: 32 << 20 }
@@ -15,11 +18,17 @@ const ROUTINE_READS = { files: 10, bytes: 1 << 20 }
 export interface ChainFiles {
   readonly full: ArchiveFile
   readonly changes: readonly ArchiveFile[]
-  /** True if `full.bytes` is the verified size rather than just the size from a listing. */
+  /**
+   * Whether the full backup's size is known to be correct. If false, the file may be truncated and
+   * must be read completely to verify it.
+   */
   readonly isSizeKnown: boolean
 }
 
-/** Verification rejects with an error that satisfies `isUnreadable` if the chain is broken. */
+/**
+ * Tracks and verifies the files needed to restore the latest state. The `verify` methods reject if
+ * a file is missing or unreadable.
+ */
 export class Chain {
   readonly full: ArchiveFile
   changeBytes: number
@@ -27,8 +36,8 @@ export class Chain {
   readonly #archive: Archive
   readonly #changes: ArchiveFile[]
   /**
-   * Number of files written by earlier agents. These files are read back sooner, because this agent
-   * has no expected size to check them against.
+   * Number of change files that were written by previous agents. Their original sizes are unknown,
+   * so only reading them can detect truncation. They are therefore read in larger batches.
    */
   #inherited: number
   #nextListed = 0
@@ -52,7 +61,7 @@ export class Chain {
   async verifyFull(signal: AbortSignal): Promise<void> {
     const { name } = this.full
     checkSize(this.full, await this.#archive.sizeOf(name, signal))
-    // Also read the file, because objects in cold storage still appear in listings.
+    // A size check is not enough. A file in cold storage is listed normally but cannot be read.
     if (this.isSizeKnown) await this.#archive.readHeader(name, signal)
     else await this.#archive.verify(name, signal)
     this.isSizeKnown = true
@@ -67,8 +76,8 @@ export class Chain {
     let bytes = 0
     for (const file of this.#changes.slice(this.#nextRead, this.#nextRead + limit.files)) {
       const { previous } = await this.#archive.verify(file.name, signal)
-      // Check that the preceding file exists. If it held only lease or auth changes, its loss would
-      // not show as a gap in the revisions.
+      // Check that the preceding file exists. Looking for gaps in the revisions is not enough,
+      // because a file with only lease or auth changes contains no revisions.
       if (previous !== null && this.#isLost(previous)) throw damaged(previous, 'is missing')
       this.#nextRead++
       bytes += file.bytes
@@ -96,7 +105,7 @@ export class Chain {
     return this.#follows(name) && !this.#changes.some((file) => file.name === name)
   }
 
-  /** Names sort by revision, and then by time. */
+  /** Whether the file is newer than the full backup. File names sort by revision, then by time. */
   #follows(name: string): boolean {
     return name > this.full.name
   }

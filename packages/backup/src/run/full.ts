@@ -6,25 +6,29 @@ import { fetchRevision } from '../follow/source.ts'
 import type { AgentContext } from './options.ts'
 
 export interface TakenSnapshot extends Snapshot {
-  /** Upper bound on the time of any write in the snapshot. */
+  /**
+   * When the first snapshot chunk arrived. Every write in the snapshot was committed before this
+   * time.
+   */
   readonly time: number
 }
 
 /**
- * Spools a snapshot to local disk, so that a slow archive does not prolong the transfer from the
- * cluster.
+ * Downloads a snapshot to a temporary file. Streaming directly to a slow archive would keep the
+ * snapshot open on the server for longer.
  */
 export async function takeSnapshot(
   runner: AgentContext,
   signal: AbortSignal,
 ): Promise<TakenSnapshot> {
   const { client, scratch, now } = runner
-  // Snapshots reflect a member's local state, so record the current revision to detect a stale
-  // member.
+  // A lagging member can return a stale snapshot. Read the cluster's current revision first, so
+  // that the snapshot can be checked against it.
   const least = await fetchRevision(runner, signal)
   let time = 0
   async function* receive(): AsyncGenerator<Uint8Array> {
-    // Disable the timeout, because the member computes the snapshot size before sending any data.
+    // Disable the timeout. The first chunk can take a long time, because the server must first
+    // compute the snapshot size.
     for await (const chunk of client.snapshot({ signal, timeoutMs: Infinity })) {
       time ||= now()
       yield chunk

@@ -1,6 +1,8 @@
 /**
- * Detects divergence between a cluster and its archive. Comparing IDs and revisions is
- * insufficient, because a cluster restored from a snapshot file keeps its ID and reuses revisions.
+ * Checks that a cluster's history still matches its backup, by comparing a sample of writes.
+ *
+ * Comparing the cluster ID and revision is not enough. A cluster restored from a snapshot file
+ * keeps its ID, and reuses revision numbers for different writes.
  */
 import { createHash } from 'node:crypto'
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
@@ -9,7 +11,10 @@ import type { Header, Witness } from '../archive/archive.ts'
 import { hasCode } from '../follow/source.ts'
 
 /**
- * `compacted` means that no divergence was found, but the next revision to back up was compacted.
+ * The result of comparing a cluster with its backup:
+ * - `continues`: the backup can resume.
+ * - `compacted`: the next revision to back up has been compacted.
+ * - `diverged`: the cluster's history differs from the backup.
  */
 export type HistoryComparison = 'continues' | 'compacted' | 'diverged'
 
@@ -20,7 +25,10 @@ const REASONS = {
     'a copy of this cluster has written to the same timeline: give each cluster its own archive',
 } as const
 
-/** The cluster's history no longer extends the archived history. */
+/**
+ * Thrown when a backup cannot resume from its last revision, for example because the cluster was
+ * restored.
+ */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError'
 
@@ -29,7 +37,10 @@ export class HistoryError extends Error {
   }
 }
 
-/** `value` is null for a deletion. */
+/**
+ * Creates a sample of a write, for later comparison with the cluster. `value` is null for a
+ * deletion.
+ */
 export function toWitness(key: Uint8Array, revision: number, value: Uint8Array | null): Witness {
   return [Buffer.from(key).toString('base64'), revision, value === null ? '' : digest(value)]
 }
@@ -55,7 +66,10 @@ export async function fetchVoters(
   return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id.toString(16))
 }
 
-/** Compares the cluster's history with the archive's last header and revision. */
+/**
+ * Checks whether the backup can resume after `revision`. Compares the cluster ID and sampled writes
+ * in the backup with the live cluster.
+ */
 export async function compareHistory(
   client: EtcdClient,
   { origin, witnesses, revision }: Pick<Header, 'origin' | 'witnesses'> & { revision: number },
@@ -80,9 +94,9 @@ export async function compareHistory(
     if (isContradicted) return 'diverged'
   }
   if ((await read(BACKUP_KEYS.status, revision)) !== 'compacted') return 'continues'
-  // If a watch starts exactly at the compaction revision, older etcd versions omit that revision's
-  // deletions. Resuming is still safe if the revision only updated the backup status key, as is
-  // usual on an idle cluster.
+  // The last saved revision was compacted, but the next revision may still exist. Older etcd
+  // versions omit deletions when a watch starts at the compaction revision. Therefore, resume only
+  // if the next revision is a backup status update, which deletes nothing.
   const next = await read(BACKUP_KEYS.status, revision + 1)
   return next !== 'compacted' && next?.modRevision === revision + 1 ? 'continues' : 'compacted'
 }

@@ -1,6 +1,6 @@
 /**
- * Heartbeats and retention. Failures are reported as warnings, because the archive remains
- * restorable.
+ * Background tasks that write heartbeats and delete expired backups. Their failures are only
+ * warnings, because they do not prevent a restore.
  */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
@@ -15,13 +15,14 @@ import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
 
 /**
- * Maximum retry delay for deleting old files, in backup intervals. It is long because each attempt
- * lists the archive, and permission errors are rarely fixed quickly.
+ * Maximum delay before retrying the deletion of expired files, as a multiple of `intervalMs`. The
+ * delay is long because each attempt lists the archive, and permission errors are rarely fixed
+ * quickly.
  */
 const INTERVALS_PER_DELETION = 720
 
 export class Housekeeping {
-  /** Describes another cluster that writes to the archive. */
+  /** An error message if another cluster is writing to the same archive, otherwise null. */
   conflict: string | null = null
   readonly #runner: AgentContext
   readonly #keeper: ChainManager
@@ -48,7 +49,7 @@ export class Housekeeping {
     return [...this.#problems.all, ...this.#standbyWarnings]
   }
 
-  /** Runs the tasks in separate loops, so that a long listing cannot delay a heartbeat. */
+  /** Runs the background tasks concurrently, so that a slow task cannot delay heartbeats. */
   run(signal: AbortSignal): Promise<never> {
     const repeat =
       (what: string, task: Task<void>): Task<never> =>
@@ -65,7 +66,10 @@ export class Housekeeping {
     return alongside(loops, signal, (ended) => this.#keepExpiring(ended))
   }
 
-  /** Records a clean shutdown, so that no restore has to wait for the heartbeat to expire. */
+  /**
+   * Writes a final heartbeat with a TTL of 0 at shutdown. A restore can then start without waiting
+   * for the heartbeat to expire.
+   */
   release(signal: AbortSignal): Promise<void> {
     return this.#renew(true, signal)
   }

@@ -1,4 +1,4 @@
-/** Buffers records for the next change file. */
+/** Buffers changes in memory and writes them to the archive as change files. */
 import { EventEmitter, once } from 'node:events'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
@@ -20,15 +20,18 @@ interface Sealed {
   readonly currentAt: number
 }
 
-/** Buffer size that triggers an immediate flush. Backpressure starts at twice this size. */
+/**
+ * The buffer is flushed as soon as it reaches this size. At twice this size, new changes must wait
+ * for the flush.
+ */
 const FILE_BYTES = 4 << 20
 const RECENT_WITNESSES = 8
 
 export class Journal {
-  /** The last buffered revision and the set of live leases. */
+  /** The last revision added to the buffer. */
   revision: number
   readonly leases: Set<bigint> = new Set()
-  /** The most recently saved file. All writes made before `savedUntil` are in the archive. */
+  /** The most recently saved file. */
   last: StartPoint['last']
   savedUntil: number
   readonly #runner: AgentContext
@@ -39,21 +42,18 @@ export class Journal {
   #bytes = 0
   #time = 0
   /**
-   * Whether a flush is needed. Updates of the backup status key do not set this flag. Every flush
-   * updates that key, so flushing would never stop.
+   * Whether the buffer has changes that need flushing. Backup status updates do not count. Each
+   * flush updates the status, so counting those updates would cause an endless loop of flushes.
    */
   #isDirty = false
   #sealed: Sealed | null = null
   #saving: Promise<unknown> = Promise.resolve()
   /**
-   * Null unless replication is lagging. `since` is when replication was last up to date, and
-   * `until` is when it was last blocked.
+   * Set while the backup is lagging behind the cluster. `since` is the last time that the backup
+   * was up to date. The lag ends once all writes up to the `until` timestamp have been received.
    */
   #lag: { readonly since: number; readonly until: number } | null
-  /**
-   * All writes made before `time` have been received. The next `confirm` call is due by
-   * `overdueAt`.
-   */
+  /** The arguments of the most recent `confirm` call. */
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
@@ -93,7 +93,10 @@ export class Journal {
     }
   }
 
-  /** Records the complete lease set, superseding any leases recorded by the previous agent. */
+  /**
+   * Records the IDs of all current leases. A restore drops any other leases, such as leases that
+   * expired while no agent was running.
+   */
   noteLeases(): void {
     this.#add(encodeNote({ leases: Array.from(this.leases, String) }, this.#times()), true)
   }
@@ -104,8 +107,8 @@ export class Journal {
   }
 
   /**
-   * Marks replication as lagging: incoming revisions may have been committed well before they
-   * arrive.
+   * Marks the backup as lagging behind the cluster. While it lags, a write's arrival time is not a
+   * good estimate of its commit time.
    */
   fallBehind(): void {
     const { since, time } = this.#times()
@@ -113,7 +116,8 @@ export class Journal {
   }
 
   /**
-   * Confirms that all writes before `time` were received. The next call is expected by `overdueAt`.
+   * Records that all writes committed before `time` have been received. If this method is not
+   * called again by `overdueAt`, the backup is considered to be lagging.
    */
   confirm(time: number, overdueAt: number): void {
     this.#noteStall(this.#runner.now())
@@ -132,7 +136,10 @@ export class Journal {
     while (this.#bytes < FILE_BYTES) await once(this.#changes, 'full', { signal })
   }
 
-  /** Flushes buffered records, but creates no new file with a timestamp after `endTime`. */
+  /**
+   * Writes the buffered records to the archive. The buffer is not written if its newest record is
+   * later than `endTime`.
+   */
   save(signal: AbortSignal, endTime: number = Infinity): Promise<void> {
     const saved = this.#saving.then(async () => {
       await this.#writeSealed(signal)
@@ -146,7 +153,8 @@ export class Journal {
   #seal(): void {
     if (this.#records.length === 0) return
     const { revision, last } = this
-    // Files without new revisions need distinct timestamps to have unique names.
+    // File names consist of revisions and a timestamp. If the revision has not changed, use a later
+    // timestamp to keep the name unique.
     const time = Math.max(this.#time, revision === last.revision ? last.time + 1 : 0)
     this.#header = trackClock(this.#header, last.time, time)
     this.#sealed = {
@@ -187,7 +195,8 @@ export class Journal {
   }
 
   /**
-   * Detects replication lag that raises no error, such as after a process pause or a network stall.
+   * Marks the backup as lagging if a `confirm` call is overdue. This detects process pauses and
+   * network stalls, which do not raise errors.
    */
   #noteStall(now: number): void {
     const { time, overdueAt } = this.#confirmed
@@ -195,8 +204,9 @@ export class Journal {
   }
 
   /**
-   * Samples a write, to detect later whether the cluster was restored. The latest write to the
-   * status key is always the first sample, because compaction does not remove it.
+   * Keeps a sample of recent writes, which is used to detect that the cluster has been restored.
+   * The sample always includes the latest backup status update, because compaction never removes a
+   * key's latest value.
    */
   #witness(revision: Revision): void {
     const event = revision.events.at(-1)
@@ -212,8 +222,8 @@ export class Journal {
 }
 
 /**
- * Whether the revision only updates the backup status key. Returns false for a deletion, so that
- * the agent recreates the key.
+ * Whether the revision's only change is a put to the backup status key. Deleting that key counts as
+ * an ordinary change, so it triggers a flush that recreates the key.
  */
 function isOfStatus({ events: [event, other] }: Revision): boolean {
   if (other !== undefined || event?.type === Event_EventType.DELETE) return false

@@ -14,12 +14,15 @@ export interface BackupOptions extends ArchiveOptions {
   readonly to: string
   /** Retention period in milliseconds, or Infinity. Default: 14 days. */
   readonly keepMs?: number | undefined
-  /** Interval between change files, from 10 ms to one hour. Default 5,000. */
+  /**
+   * Interval between incremental backups, in milliseconds. The range is 10 ms to one hour. Default:
+   * 5,000.
+   */
   readonly intervalMs?: number | undefined
   /**
-   * Interval between full backups, in milliseconds. An idle cluster is skipped. A full backup is
-   * taken sooner if the changes since the last full backup exceed its size. Default: one day or
-   * half of `keepMs`, whichever is less.
+   * Interval between full backups, in milliseconds. No backup is taken if nothing has changed. A
+   * backup is taken early if the accumulated changes are larger than the last full backup. Default:
+   * one day or half of `keepMs`, whichever is less.
    */
   readonly fullIntervalMs?: number | undefined
   /**

@@ -1,4 +1,7 @@
-/** Claims a timeline with heartbeats, and detects other clusters that write to the archive. */
+/**
+ * Writes heartbeats to show that this cluster owns its timeline, and detects other clusters that
+ * write to the same archive.
+ */
 import {
   type Heartbeat,
   isShared,
@@ -22,13 +25,16 @@ export class Ownership {
   readonly #journal: Journal
   readonly #timeline: string
   readonly #ttlMs: number
-  /** The last known revision of each of the other timelines. The next listing starts there. */
+  /**
+   * The last revision seen in each of the other timelines. Later checks skip the files before that
+   * revision.
+   */
   readonly #lastRevisions = new Map<string, number>()
-  /** The monotonic time of the session's first heartbeat. */
+  /** When this session wrote its first heartbeat, from `performance.now()`. */
   #claimedAtMs: number | null = null
   /**
-   * The most recent heartbeat from a previous agent that arrived late and overwrote this agent's
-   * heartbeat.
+   * The last delayed heartbeat seen from a previous agent. Such a write can arrive after failover
+   * and overwrite this agent's heartbeat.
    */
   #delayed: Heartbeat | null = null
 
@@ -56,14 +62,15 @@ export class Ownership {
     await this.#key.checkHeld(signal)
     const storedMs = stored === null ? 0 : (stored.keepMs ?? Infinity)
     if (wasShared || (stored !== null && this.#isForeign(stored))) {
-      // Both clusters must abandon the timeline, because their files conflict.
+      // Two clusters have written conflicting files to this timeline. Mark it as shared, so that
+      // each cluster starts a new timeline.
       await markShared(archive, { timeline, header: this.#journal.header }, signal)
       await this.#key.leaveTimeline(signal)
       throw new HistoryError('shared')
     }
     const claimedAtMs = this.#claimedAtMs ?? performance.now()
-    // Do not shorten the stored retention period immediately. This cluster may be a clone, and
-    // detecting the original cluster takes time.
+    // Wait two heartbeat TTLs before shortening the retention period. That allows time to detect
+    // whether this cluster is a clone, which must not delete the original cluster's backups.
     const isOwner =
       storedMs <= this.#runner.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
@@ -84,7 +91,10 @@ export class Ownership {
     this.#claimedAtMs = claimedAtMs
   }
 
-  /** Describes any other timeline that was active after this timeline started. */
+  /**
+   * Returns an error message if another cluster has written to the archive since this timeline
+   * started. Otherwise returns null.
+   */
   async findConflict(signal: AbortSignal): Promise<string | null> {
     const { archive } = this.#runner
     const own = this.#timeline
@@ -95,8 +105,8 @@ export class Ownership {
   }
 
   /**
-   * Whether another cluster wrote the stored heartbeat. One unexpected heartbeat per previous agent
-   * is tolerated, because it may have been in flight during failover.
+   * Whether the stored heartbeat was written by another cluster. A single heartbeat from a previous
+   * agent does not count, because that write may have been in flight during failover.
    */
   #isForeign(stored: Heartbeat): boolean {
     if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false

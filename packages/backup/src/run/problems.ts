@@ -29,9 +29,9 @@ export class Problems {
   }
 
   /**
-   * Retries a task until it succeeds. Gives up if the cluster's history has diverged or was
-   * compacted. `what` names the task in log messages. `intervals` is the maximum backoff, as a
-   * multiple of the backup interval.
+   * Retries a task with exponential backoff until it succeeds. Errors caused by compacted or
+   * diverged history are rethrown. `what` is the task's name in log messages. The delay is capped
+   * at `intervals * intervalMs`.
    */
   async persist<Result>(
     what: string,
@@ -52,7 +52,10 @@ export class Problems {
     }
   }
 
-  /** Reports the task if it stalls, since a call to a hung file system neither fails nor aborts. */
+  /**
+   * Wraps a task so that a problem is reported if it takes too long. Otherwise a hung file system
+   * call would go unnoticed, because it never fails and cannot be aborted.
+   */
   watch<Result>(what: string, task: Task<Result>): Task<Result> {
     return (signal) => {
       const problem = `${what} has not completed in ${STALL_SECONDS} seconds`

@@ -7,7 +7,7 @@ import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { BackupError } from '../base/error.ts'
 import { fetchStatus } from './status.ts'
 
-/** A full backup is due if this key was modified after the latest full backup. */
+/** Clients write to this key to request a full backup. */
 export const FULL_REQUEST_KEY: Buffer = Buffer.from(`${BACKUP_KEYS.prefix}full`)
 
 const POLL_MS = 200

@@ -9,7 +9,10 @@ import type { AgentContext } from './options.ts'
 const HOUR_MS = 3_600_000
 const UNITS = { day: 24 * HOUR_MS, hour: HOUR_MS, minute: 60_000, second: 1_000, millisecond: 1 }
 
-/** Logs the retention with its unit spelt out, because `6m` is easily mistaken for six months. */
+/**
+ * Logs the retention period in words, such as "6 minutes". An operator who configured `6m` may have
+ * meant six months.
+ */
 export function logRetention({ keepMs, log }: AgentContext): void {
   const [unit, ms] = Object.entries(UNITS).find(([, each]) => keepMs % each === 0) ?? []
   const period = ms ? `for ${keepMs / ms} ${unit}${keepMs === ms ? '' : 's'}` : 'indefinitely'
@@ -20,11 +23,14 @@ export function logRetention({ keepMs, log }: AgentContext): void {
 }
 
 /**
- * Deletes expired files. Each timeline uses its stored retention period or this agent's, whichever
- * is longer. Timelines with no stored period are skipped.
+ * Deletes expired files from all timelines.
  *
- * Age is measured from the previous full backup rather than from now. This protects against forward
- * clock jumps, and keeps the files that a running restore needs.
+ * Each timeline stores a retention period in its heartbeat file. If this agent is configured with a
+ * longer period, the longer period applies. Timelines without a stored period never expire.
+ *
+ * The period is counted back from the previous full backup, not from the current time. This
+ * prevents a forward clock jump from expiring recent files, and keeps the files that a running
+ * restore needs.
  */
 export async function removeExpired(
   { archive, keepMs: ownMs, now }: AgentContext,
@@ -52,8 +58,8 @@ export async function* findExpired(
 ): AsyncGenerator<readonly ArchiveFile[]> {
   const fulls: ArchiveFile[] = []
   for await (const file of archive.listFiles(timeline, { signal })) {
-    // Stop at the first file newer than the cutoff, because all following files were written after
-    // it. Timestamps in the future are clock errors and do not count.
+    // Files are listed in the order they were written, so stop at the first file newer than the
+    // cutoff. Do not stop at a file dated in the future, because its timestamp must be wrong.
     if (file.time > cutoff && file.time <= now) break
     if (file.kind === 'full') fulls.push(file)
   }
@@ -73,8 +79,8 @@ export async function* findExpired(
 }
 
 /**
- * Finds the newest full backup that is intact. If a newer backup is corrupt, a restore still needs
- * the older files.
+ * Returns the newest of the given full backups that passes verification. Older files can be deleted
+ * safely only if this backup is intact.
  */
 async function findBase(
   archive: Pick<Archive, 'verify'>,
@@ -86,7 +92,8 @@ async function findBase(
       await archive.verify(file.name, signal)
       return file
     } catch (error) {
-      // Assume that files in cold storage are intact, or they would never expire.
+      // A backup in cold storage cannot be verified. Assume that it is intact, because otherwise
+      // older files would never be deleted.
       if (isCold(error)) return file
       if (!isOfFile(error)) throw error
     }

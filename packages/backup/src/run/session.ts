@@ -23,36 +23,43 @@ import { fetchUsersMark } from './users.ts'
 const SAVING = 'saving changes'
 const FOLLOWING = 'following the cluster'
 /**
- * How long to wait for more writes to batch, unless there is a backlog. A write's recorded
- * timestamp can be late by this much.
+ * Delay between batches, which lets more writes accumulate. The delay is skipped if there is a
+ * backlog. It can make a write's recorded timestamp late by up to this amount.
  */
 const GATHER_MS = 50
 const BACKLOG_BYTES = 256 << 10
 /**
- * An auth change requires a snapshot. Pause for this multiple of its duration, so that snapshots
- * take about 5% of the time.
+ * Backing up a user or role change requires a snapshot. After each snapshot, wait 20 times as long
+ * as it took. This limits snapshots to about 5% of the time.
  */
 const IDLE_PER_SNAPSHOT = 20
 /**
- * Maximum retry delay for snapshots, in backup intervals. It is long because a snapshot can
- * repeatedly fail near the end, for example if the temporary directory is too small.
+ * Maximum delay before retrying a snapshot, as a multiple of `intervalMs`. The delay is long
+ * because failures can be expensive. For example, the disk may fill up near the end of every
+ * download.
  */
 const INTERVALS_PER_SNAPSHOT = 60
 /** Timeout for requests during shutdown, when the cluster may have lost its quorum. */
 const SHUTDOWN_REQUEST_MS = 500
-/** The shutdown timeout is extended by this many round trips, up to `SLOW_LINK_MS`. */
+/**
+ * To allow for slow networks, add this many round-trip times to the request timeout during
+ * shutdown. The total is capped at `SLOW_LINK_MS`.
+ */
 const ROUND_TRIPS = 4
 const SLOW_LINK_MS = 1_000
-/** A read that needs no quorum. */
+/** Options for a serializable read, which works without a quorum. */
 const LOCAL = { serializable: true, metadata: { hasleader: 'false' } }
-/** Timeout for the final heartbeat. Archive latency can be much higher than cluster latency. */
+/**
+ * Timeout for writing the final heartbeat. It is longer than the other timeouts, because archive
+ * storage can be much slower than the cluster.
+ */
 const RELEASE_MS = 3_000
 /** The agent is considered stalled if its periodic lease poll is overdue by this long. */
 const STALL_MS = 5_000
 
 /**
- * Each `keep…` method runs as an independent loop, so a hung cluster or archive request does not
- * block the others.
+ * Backs up the cluster while this agent is the leader. Each task runs in its own loop, so that a
+ * hung request in one task does not block the other tasks.
  */
 export class Session {
   readonly #runner: AgentContext
@@ -89,12 +96,15 @@ export class Session {
   }
 
   /**
-   * Runs until `leading` aborts or the cluster's history can no longer be followed. Buffered
-   * changes may be the only surviving copy, so they are then flushed. `cutOff` aborts that flush.
-   * Returns whether the cluster still had a quorum.
+   * Runs the backup until this agent loses leadership, or the cluster's history diverges or is
+   * compacted.
+   *
+   * Buffered changes are flushed before returning, because the cluster may no longer have them. The
+   * `deadline` signal aborts that flush. Returns true if the cluster still had a quorum at the end.
    */
   async run(leading: AbortSignal, cutOff: AbortSignal): Promise<boolean> {
-    // Replicate changes during the upload, because they could be compacted before it finishes.
+    // Upload the snapshot in the background and start watching immediately. Otherwise, new
+    // revisions could be compacted before the upload finishes.
     const uploading = this.#uploadSnapshot(cutOff)
     const afterUpload =
       (loop: Task<never>): Task<never> =>
@@ -126,7 +136,8 @@ export class Session {
         type: 'backup-damaged',
         message: 'the agent stopped before it had repaired the archive; the next agent will retry',
       })
-    // Best effort: restores do not need the status, and the next agent rewrites it.
+    // It is safe for this write to fail. Restores do not read the status, and the next agent will
+    // update it.
     const isPublished = await this.#tryBriefly(
       'writing the last status',
       cutOff,
@@ -144,8 +155,8 @@ export class Session {
   }
 
   /**
-   * Catches up with the connected member. Returns true if a quorum confirmed that there are no
-   * later changes.
+   * Reads the remaining changes from the connected member before shutdown. Returns true if a
+   * linearizable read confirmed that no changes were missed.
    */
   async #readLastChanges(signal: AbortSignal): Promise<boolean> {
     const catchUp: Task<void> = async (brief) => {
@@ -165,7 +176,8 @@ export class Session {
       !(await this.#tryBriefly('reading the last changes', signal, catchUp, { ms: SLOW_LINK_MS }))
     )
       return false
-    // Losing the quorum is expected during a full cluster shutdown.
+    // Log a failure at info level, because quorum loss is normal when the entire cluster is
+    // shutting down.
     const isConfirmed = await this.#tryBriefly(
       'confirming the last changes with a quorum',
       signal,
@@ -214,8 +226,8 @@ export class Session {
   }
 
   /**
-   * Checks for divergence, because the cluster may have been restored while the watch was
-   * disconnected.
+   * Checks that the cluster's history still matches the backup, and returns the last buffered
+   * revision. The cluster may have been restored while the watch was disconnected.
    */
   async #checkHistory(signal: AbortSignal): Promise<number> {
     const { header, revision } = this.#journal
@@ -231,7 +243,8 @@ export class Session {
       await this.#problems.persist('listing leases', signal, () =>
         this.#follower.surveyLeases(signal),
       )
-      // Poll twice per interval, because a detected change must still wait for the next flush.
+      // Poll twice per backup interval. This reduces the backup delay for lease changes, which must
+      // wait for both a poll and a flush.
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
       this.#problems.solve(FOLLOWING)
@@ -253,7 +266,10 @@ export class Session {
     }
   }
 
-  /** Saves auth changes. Returns the snapshot duration, or 0 if no snapshot was needed. */
+  /**
+   * Backs up users and roles if they have changed, by reading them from a snapshot. Returns how
+   * long the snapshot took in milliseconds, or 0 if nothing changed.
+   */
   async #saveUsers(signal: AbortSignal): Promise<number> {
     const mark = await fetchUsersMark(this.#runner, signal)
     this.#hasUnsavedUsers = mark !== this.#journal.header.usersMark
@@ -262,7 +278,8 @@ export class Session {
     await using snapshot = await takeSnapshot(this.#runner, signal)
     const busyMs = performance.now() - begun
     await this.#follower.reached(snapshot.contents.revision, signal)
-    // If the cluster was restored in the meantime, its auth state must not enter this timeline.
+    // Check that the cluster was not restored in the meantime. If it was, the snapshot's users and
+    // roles belong to a different timeline.
     await this.#checkHistory(signal)
     this.#journal.noteUsers(snapshot.contents.auth, mark)
     this.#hasUnsavedUsers = false
@@ -271,7 +288,8 @@ export class Session {
 
   /** Flushes once per interval. The first change after an idle period is flushed immediately. */
   async #keepSaving(signal: AbortSignal): Promise<never> {
-    // Changes are unusable until the full backup is uploaded, so flush only to free memory.
+    // Change files cannot be restored until the full backup is uploaded. Until then, flush only
+    // when the buffer is full.
     while (this.#isUploading)
       if (await within(GATHER_MS, signal, (brief) => this.#journal.untilFull(brief)))
         await this.#save(signal)
@@ -293,8 +311,9 @@ export class Session {
   }
 
   /**
-   * Returns the time at which another agent started a newer timeline, or Infinity. This session
-   * must not write later files, or two clusters would appear to share the archive.
+   * Returns the start time of the timeline that replaced this session's timeline, or Infinity if it
+   * has not been replaced. This session must not write files dated after that time. Overlapping
+   * timelines would be reported as two clusters sharing one archive.
    */
   async #fetchEndTime(signal: AbortSignal, hasQuorum: boolean): Promise<number> {
     let endTime = Infinity
@@ -306,7 +325,8 @@ export class Session {
       if (status?.timeline && status.timeline > this.#journal.last.timeline)
         endTime = parseTime(status.timeline)
     }
-    // Flush even if the cluster is unreachable. Other loops report that failure.
+    // Ignore errors, so that changes are still flushed when the cluster is unreachable. Other tasks
+    // report the outage.
     await Promise.allSettled([within(SHUTDOWN_REQUEST_MS, signal, fetch)])
     return endTime
   }
@@ -319,8 +339,8 @@ export class Session {
     keeper.requestFull(request?.modRevision ?? 0)
     for (;;) {
       await keeper.untilFullIsDue(signal)
-      // Do not delete old files when replacing a corrupt backup, because they may be the only
-      // intact copies.
+      // `previous` is undefined if the last backup is corrupt. Expired files are then kept, because
+      // they may be the only intact backups.
       const previous = keeper.chain?.full
       await keeper.replace(() => this.#saveFull(signal))
       if (previous !== undefined) this.#housekeeping.expire(previous)
@@ -332,7 +352,8 @@ export class Session {
       this.#problems.persist('taking a full backup', signal, task, INTERVALS_PER_SNAPSHOT)
     const journal = this.#journal
     await using snapshot = await persist(() => takeSnapshot(this.#runner, signal))
-    // Flush changes up to the snapshot revision first, or the next agent would resume after a gap.
+    // Save all changes up to the snapshot's revision before uploading the snapshot. After a crash,
+    // the next agent resumes from the newest file, so earlier unsaved revisions would be skipped.
     await this.#follower.reached(snapshot.contents.revision, signal)
     await persist(() => this.#checkHistory(signal))
     await this.#save(signal)
@@ -341,8 +362,8 @@ export class Session {
   }
 
   async #keepPublishing(signal: AbortSignal): Promise<never> {
-    // Track these failures separately, because a failed status write cannot be reported in the
-    // status.
+    // Use a separate error tracker that only logs. The main tracker publishes errors in the status
+    // key, which is impossible if writing that key fails.
     const problems = new Problems(this.#runner, () => {})
     for (;;) {
       if (this.#isPublished) await once(this.#events, 'outdated', { signal })
@@ -383,8 +404,8 @@ export class Session {
   }
 
   /**
-   * Runs a best-effort shutdown task with a timeout and returns whether it succeeded. The next
-   * agent catches up on failure.
+   * Runs a shutdown task with a timeout, and returns whether it succeeded. Failures are only
+   * logged, because the next agent completes any unfinished work.
    */
   async #tryBriefly(
     what: string,

@@ -8,14 +8,15 @@ import type { AgentContext } from './options.ts'
 import { fetchStatus } from './status.ts'
 
 /**
- * Election name under which standbys publish warnings. The keys are leased, so they expire with
- * their agents.
+ * Standby agents publish warnings by joining an election with this name. Election keys have leases,
+ * so a warning disappears automatically when its agent stops.
  */
 const WARNINGS = 'warnings'
 const MAX_WARNINGS = 10
 /**
- * Number of failed checks before warning that the agents do not share an archive. The files may
- * just have been deleted, in which case the active agent needs time to write a new backup.
+ * A standby agent warns if it fails to find the active agent's files this many times in a row. A
+ * single failure is not enough: the files may have just been deleted, and the active agent needs
+ * time to replace them.
  */
 const MISSES_BEFORE_WARNING = 4
 
@@ -32,8 +33,8 @@ export class Standby {
   readonly #runner: AgentContext
   #misses = 0
   /**
-   * The active agent's fencing token, if the previous check found that agent failing although this
-   * standby could access the archive.
+   * The fencing token of the agent that was failing at the previous check. If the same agent is
+   * still failing at the next check, this standby takes over.
    */
   #suspect: number | undefined
   #warning: { readonly end: AbortController; readonly ended: Promise<void> } | null = null
@@ -69,9 +70,11 @@ export class Standby {
   }
 
   /**
-   * Takes over from a failing agent. The standby makes this decision after confirming that it can
-   * access the archive. The active agent does not resign by itself, because during a general outage
-   * its buffer may hold the only copy of compacted revisions.
+   * Forces a failover by deleting the failing agent's election key. The caller has already checked
+   * that this standby can access the archive.
+   *
+   * A failing agent never resigns voluntarily. If the archive is down for all agents, resigning
+   * would discard buffered changes that the cluster may have already compacted.
    */
   async #takeOver({ failingAgent, problem }: BackupStatus, signal: AbortSignal): Promise<void> {
     const { client, log } = this.#runner

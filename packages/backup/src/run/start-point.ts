@@ -1,4 +1,7 @@
-/** Determines where an agent resumes: after the last file, after a gap, or in a new timeline. */
+/**
+ * Decides how a newly elected agent starts. It can resume the existing backup, take a new full
+ * backup, or start a new timeline.
+ */
 import { randomBytes } from 'node:crypto'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
@@ -23,8 +26,8 @@ export interface StartPoint {
   /** Why the existing backup cannot be restored, if it is unusable. */
   readonly damage: string | null
   /**
-   * A new snapshot. The session must upload it as the file described by `last`, and then dispose
-   * it.
+   * A new snapshot, if the session starts with a full backup. The session must upload the snapshot
+   * and then dispose it.
    */
   readonly snapshot: TakenSnapshot | null
   /** The timeline's newest existing full backup. */
@@ -37,17 +40,20 @@ export interface StartPoint {
 type Position = Omit<StartPoint, 'intactTime' | 'gapTime'>
 
 /**
- * A revision jump this large is treated as a restore. A false positive only starts an extra
- * timeline.
+ * If the cluster is this many revisions ahead of the backup, assume that it was restored with a
+ * revision bump. A wrong guess is harmless, because it only starts a new timeline.
  */
 const RESTORE_JUMP = 1_000_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** Full backups up to this size are re-verified on every start, even if their size matches. */
+/**
+ * Full backups up to this size are read completely at startup to verify them. For larger backups, a
+ * size check is sufficient.
+ */
 const REREAD_BYTES = 16 << 20
 
 /**
- * Rejects with `OTHER_CLUSTER`, without writing anything, if the archive belongs to another
- * cluster.
+ * Compares the cluster with the archive to find where the backup should resume. If the archive
+ * belongs to another cluster, rejects with `OTHER_CLUSTER` and writes nothing.
  */
 export async function begin(
   runner: AgentContext,
@@ -65,8 +71,8 @@ export async function begin(
   const header = await readLastHeader(runner, last, signal)
   const verdict = header && (await compareHistory(client, { ...header, ...last }, signal))
   const origin = header?.origin ?? (await readOrigin(archive, timeline, signal))
-  // If the backup status key was deleted, take the cluster's identity from the archive, provided
-  // that their histories match.
+  // The lineage ID links a cluster to its archive, and is stored in the backup status key. If that
+  // key was deleted, recover the ID from the archive, unless the histories have diverged.
   const lineage = status.lineage ?? (verdict === 'diverged' ? null : header?.origin.lineage) ?? null
   if (lineage === null && header === null)
     throw new BackupError(
@@ -91,8 +97,8 @@ export async function begin(
 }
 
 /**
- * Returns the time of the latest gap in the backup. That is the current time if this cluster's
- * timeline has disappeared from the archive.
+ * Checks whether this cluster's timeline has disappeared from the archive. If so, logs a warning
+ * and returns the current time as the new `gapTime`. Otherwise returns the existing `gapTime`.
  */
 function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
   const { archive, log, now } = runner
@@ -117,7 +123,10 @@ async function findTimeline(
   return null
 }
 
-/** Returns null if the file is unreadable, so that one bad file cannot block future backups. */
+/**
+ * Reads the header of the last backup file. Returns null if the file is unreadable, so that a
+ * corrupt file does not prevent new backups.
+ */
 async function readLastHeader(
   { archive, log }: AgentContext,
   { name }: ArchiveFile,
@@ -133,8 +142,9 @@ async function readLastHeader(
 }
 
 /**
- * Returns false for a cluster created by disaster recovery. Such a cluster has the same ID and
- * history as the original, which may still be running.
+ * Whether this is the cluster that wrote the timeline, rather than a copy created by disaster
+ * recovery. A copy can have the same cluster ID and history, so this function also compares the
+ * membership and revision.
  */
 async function isSameCluster(
   { client, agent, now }: AgentContext,
@@ -149,8 +159,9 @@ async function isSameCluster(
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
   if (verdict === 'continues') return true
-  // If another agent is still writing heartbeats, the original cluster is alive. The skipped
-  // revisions then result from a recovery, not from compaction.
+  // Revisions are missing, because of either a compaction or a restore. If another agent's
+  // heartbeat is still valid, assume that the original cluster is running and this cluster is a
+  // restored copy.
   if (heartbeat?.agent !== agent && remainingMs(heartbeat, now()) > 0) return false
   return (await fetchPosition(client, signal)).revision - last.revision < RESTORE_JUMP
 }
@@ -203,8 +214,9 @@ async function bridgeGap(
 }
 
 /**
- * Starts a new timeline. The ID that links the cluster to its archive (`lineage`) is stored in the
- * cluster first. Otherwise the next agent could mistake the files for another cluster's.
+ * Starts a new timeline. The lineage ID, which links a cluster to its archive, is saved in the
+ * cluster before any files are written. Otherwise, after a crash, the next agent would not
+ * recognise the files as this cluster's backups.
  */
 async function beginTimeline(
   runner: AgentContext,
@@ -213,7 +225,8 @@ async function beginTimeline(
   signal: AbortSignal,
 ): Promise<Position> {
   const { client, archive, now } = runner
-  // Compensate for clock skew so that the new timeline does not appear to overlap the previous one.
+  // Make the new timeline start after the previous timeline ended, even if this agent's clock is
+  // slightly behind.
   const ended = before.timeline
     ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
     : 0
@@ -233,7 +246,8 @@ async function beginWithSnapshot(
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {
-  // Read the auth fingerprint first, so that changes during the snapshot are detected.
+  // Read the auth fingerprint before taking the snapshot. If a user or role changes in between, the
+  // next poll detects the change.
   const header = { ...next.header, usersMark: await fetchUsersMark(runner, signal) }
   const snapshot = await takeSnapshot(runner, signal)
   const facts = toFullFacts(timeline, snapshot)

@@ -21,8 +21,9 @@ export interface RunningBackup extends AsyncDisposable {
    */
   readonly stopped: Promise<BackupError | null>
   /**
-   * Resolves once all earlier key writes are in the archive, regardless of which agent is active.
-   * Performs one write to the cluster. Rejects on a client error or if this agent has stopped.
+   * Waits until all key writes made before this call are backed up. It can be called on an active
+   * or standby agent, and performs one write to the cluster. Rejects if a request fails or this
+   * agent has stopped.
    */
   saved(options?: Pick<CallOptions, 'signal'>): Promise<void>
   /**
@@ -33,13 +34,13 @@ export interface RunningBackup extends AsyncDisposable {
 }
 
 const CLOSING_MS = 3_000
-/** How much of the shutdown timeout a new agent may spend waiting to be elected. */
+/** Maximum time that `close` waits for an agent to become active. */
 const ELECTION_MS = 1_500
 const POLL_MS = 20
 const CUT_OFF_MS = 2_000
 /**
- * Maximum restart delay, as a multiple of the backup interval. Each attempt costs two writes, to
- * join and leave the election.
+ * Maximum delay before restarting a failed agent, as a multiple of `intervalMs`. Each restart
+ * writes to the cluster twice, to join and leave the election.
  */
 const INTERVALS_PER_ATTEMPT = 6
 
@@ -62,8 +63,8 @@ export async function startBackup(
 }
 
 /**
- * Validates the options and returns a function that starts the agent. No cleanup is needed if it is
- * never called.
+ * Validates the options and returns a function that starts the agent. The caller can discard the
+ * function without any cleanup.
  *
  * @internal
  */
@@ -114,14 +115,15 @@ interface State {
   readonly abandon: () => void
   role: 'standby' | 'active' | 'stopped'
   /**
-   * The status key's revision when this agent joined the election. A higher revision proves that an
-   * agent is alive.
+   * The revision of the backup status key when this agent joined the election. If the key has been
+   * updated since, another agent is active.
    */
   statusRevision: number
 }
 
 /**
- * Waits briefly for an active agent, so that a short-lived process still gets its writes backed up.
+ * Waits briefly until this or another agent is active. Called at shutdown, because a short-lived
+ * process might otherwise exit before its writes are backed up.
  */
 async function ensureActiveAgent({ client, log }: AgentContext, state: State): Promise<void> {
   const wait = async (signal: AbortSignal): Promise<void> => {
@@ -141,8 +143,8 @@ async function ensureActiveAgent({ client, log }: AgentContext, state: State): P
 }
 
 /**
- * Restarts after failures. The agent leaves the election while backing off, so that a healthy agent
- * can take over.
+ * Runs the agent and restarts it after failures. Between attempts, the agent leaves the election so
+ * that a healthy standby can take over.
  */
 async function keepRunning(runner: AgentContext, state: State): Promise<BackupError | null> {
   using _ = runner.archive
@@ -176,9 +178,11 @@ async function campaign(runner: AgentContext, state: State): Promise<void> {
   const { client, archive, log, intervalMs } = runner
   const { lead, leader } = coordination(client, {
     prefix: BACKUP_KEYS.prefix,
-    // A crashed agent is replaced within about one interval.
+    // Match the lease TTL to the backup interval, so that failover after a crash takes about one
+    // interval.
     ttl: Math.min(Math.max(Math.ceil(intervalMs / 1_000), 2), 60),
-    // A lease that cannot be revoked during a shutdown simply expires.
+    // Log errors at info level during shutdown. If the lease cannot be revoked, it expires on its
+    // own.
     onError: ({ message }) =>
       log(
         closing.aborted
@@ -217,7 +221,8 @@ async function work(
     const hasQuorum = await new Session(runner, key, beginning).run(grant.signal, cutOff)
     if (!hasQuorum && closing.aborted) abandon()
   } catch (error) {
-    // The caller logs the error, even if the cluster rejects this write.
+    // Try to publish the error in the backup status. If that fails, the caller still logs the
+    // error.
     if (!isEndOfHistory(error)) await Promise.allSettled([publishFailure(key, error, grant.signal)])
     throw error
   }

@@ -22,8 +22,11 @@ export async function fetchStatus(
 }
 
 /**
- * Writes a marker key and waits until it is backed up. Waiting for the current revision instead
- * could hang, because an update of the status key alone is never flushed.
+ * Waits until all earlier writes are backed up, by writing a marker key and waiting for its
+ * revision.
+ *
+ * Without the marker, the latest revision could be a backup status update. Those updates do not
+ * trigger a flush, so the wait might never end.
  */
 export async function untilSaved(
   { client }: AgentContext,
@@ -41,7 +44,7 @@ export async function untilSaved(
 }
 
 export class StatusKey {
-  /** Identifies this agent in the election. */
+  /** This agent's fencing token from the leader election. */
   readonly token: number
   readonly #runner: AgentContext
   readonly #held: Condition
@@ -64,9 +67,9 @@ export class StatusKey {
   }
 
   /**
-   * Writes the status key, recreating it if it was deleted. If the cluster was restored since
-   * `read`, rejects with a HistoryError and leaves the key unchanged, so that the next session also
-   * detects the restore.
+   * Writes the backup status key. Rejects with a HistoryError if the cluster has been restored
+   * since the last read. In that case the key is left unchanged, because the next session needs it
+   * to detect the restore.
    */
   async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
     const modRevision = await this.#checkHistory(signal)
@@ -83,7 +86,10 @@ export class StatusKey {
     return toWitness(STATUS_KEY, revision, value)
   }
 
-  /** Performs the same checks as `write` without creating a revision. */
+  /**
+   * Rejects if this agent has lost leadership or the cluster has been restored. Does not write to
+   * the cluster.
+   */
   async checkHeld(signal: AbortSignal): Promise<void> {
     await this.#checkHistory(signal)
     const { succeeded } = await this.#runner.client.txn({ compare: [this.#held] }, { signal })
@@ -103,7 +109,7 @@ export class StatusKey {
    * revision.
    */
   async #checkHistory(signal: AbortSignal): Promise<number> {
-    // Capture this before the read, because a concurrent write may update it.
+    // Copy the expected state before the request, because a concurrent `write` call may replace it.
     const known = this.#known
     const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
     if (status !== null && (status.timeline !== known.timeline || modRevision < known.modRevision))

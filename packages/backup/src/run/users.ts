@@ -1,6 +1,6 @@
 /**
- * Detects auth changes by polling. They cannot be watched, and only snapshots contain password
- * hashes.
+ * Polls for changes to users and roles, which the watch API does not report. After a change, the
+ * agent takes a snapshot, because only snapshots contain password hashes.
  */
 import { createHash } from 'node:crypto'
 import { Code } from '@coracle/etcd-client'
@@ -14,7 +14,8 @@ export async function fetchUsersMark(source: Source, signal: AbortSignal): Promi
     .call('etcdserverpb.Auth/AuthStatus', {}, { signal })
     .catch(nullIf(Code.UNIMPLEMENTED))
   if (status !== null) return `${toSafeInteger(status.authRevision)} ${status.enabled}`
-  // etcd 3.4 has no AuthStatus, so password changes are not saved until the next snapshot.
+  // etcd 3.4 has no AuthStatus RPC, so hash the users and roles instead. The hash does not cover
+  // passwords, so a password change is not backed up until the next snapshot.
   const users = Array.from(await fetchUsers(source, signal), (entry) => JSON.stringify(entry))
   return createHash('sha256').update(users.sort().join()).digest('base64url')
 }

@@ -1,4 +1,6 @@
-/** Lists a directory archive in bounded memory. An archive is two levels deep. */
+/**
+ * Lists the files in an archive directory and its immediate subdirectories, using bounded memory.
+ */
 import type { Dirent } from 'node:fs'
 import { opendir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -51,7 +53,7 @@ async function* listNames(
   }
 }
 
-/** Omits files that were removed after they were listed. */
+/** Returns the size of each file. Files that no longer exist are skipped. */
 async function statFiles(root: string, names: readonly string[]): Promise<readonly StoredFile[]> {
   const files = names.map(async (name) => {
     const found = await stat(join(root, name)).catch(nullIfMissing)
@@ -64,7 +66,7 @@ async function openEntries(path: string): Promise<AsyncIterable<Dirent> | readon
   return (await opendir(path, { bufferSize: 256 }).catch(nullIfMissing)) ?? []
 }
 
-/** Matches temporary, metadata and system entries. */
+/** Whether to omit the entry from listings. Dotfiles hold temporary data or metadata. */
 function isHidden({ name }: Dirent): boolean {
   return name.startsWith('.') || name === 'lost+found'
 }

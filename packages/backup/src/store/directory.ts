@@ -9,13 +9,16 @@ import { BackupError, damaged, describe } from '../base/error.ts'
 import { isMissing, listFiles, listTopLevel, nullIfMissing } from './directory-listing.ts'
 import type { Store } from './store.ts'
 
-/** Subdirectory for incomplete writes. */
+/** Files are written to this subdirectory first, and moved into place when complete. */
 const PARTIAL = '.partial'
-/** A partial file unmodified for this long was left by a crashed agent. */
+/** Temporary files older than this are assumed to be left over from a crash, and are deleted. */
 const ABANDONED_MS = 3_600_000
 const CHUNK_BYTES = 1 << 20
 
-/** Long listings are sorted in `scratch`. */
+/**
+ * Creates a store for a directory. `scratch` is a temporary directory, used to sort listings that
+ * are too large for memory.
+ */
 export function directoryStore(path: string, scratch: string = tmpdir()): Store {
   const root = resolve(path)
   const fail = (error: unknown): never => {
@@ -54,7 +57,7 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
         if (isNewFolder) await Promise.all([root, dirname(root)].map((each) => syncDirectory(each)))
         return size
       } catch (error) {
-        // If this fails too, a later write removes the file.
+        // Try to delete the temporary file. If that fails, a later write will clean it up.
         await Promise.allSettled([rm(partial, { force: true })])
         return fail(error)
       }

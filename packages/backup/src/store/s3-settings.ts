@@ -6,7 +6,7 @@ export type Variables = Readonly<Record<string, string | undefined>>
 
 export interface S3Settings {
   readonly bucket: string
-  /** Empty, or ends with a slash. */
+  /** The object key prefix. It ends with a slash unless it is empty. */
   readonly prefix: string
   readonly client: S3ClientConfig
 }
@@ -50,7 +50,10 @@ export function resolveS3(address: string, variables: Variables): S3Settings {
   }
 }
 
-/** Without `credentials`, the SDK uses its provider chain and refreshes temporary credentials. */
+/**
+ * Returns the static credentials from the environment variables. If there are none, the AWS SDK
+ * uses its default provider chain, which also refreshes temporary credentials.
+ */
 function resolveCredentials(
   address: string,
   variables: Variables,
@@ -62,8 +65,8 @@ function resolveCredentials(
   ].map((name) => readVariable(variables, name))
   if (accessKeyId && secretAccessKey)
     return { credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } }
-  // The SDK's provider chain reads only `process.env`, so it could pick the wrong identity if the
-  // caller passed custom variables.
+  // Fall back to the SDK's provider chain only if the caller did not pass a custom `env`. The chain
+  // reads `process.env`, so it could authenticate as the wrong identity.
   const isAmbient = variables === process.env
   if (isAmbient && !accessKeyId && !secretAccessKey) return {}
   throw new BackupError(
@@ -72,7 +75,10 @@ function resolveCredentials(
   )
 }
 
-/** Secrets created from files often end with a newline, and `docker run --env-file` keeps quotes. */
+/**
+ * Reads an `AWS_*` variable, and strips surrounding whitespace and quotes. Secrets created from
+ * files often end with a newline, and `docker run --env-file` does not remove quotes.
+ */
 function readVariable(variables: Variables, name: string): string | undefined {
   return unquote(variables[`AWS_${name}`] ?? '') || undefined
 }

@@ -14,8 +14,9 @@ const ATTEMPTS = 4
 /** Idle timeout. There is no limit on total request duration. */
 const SILENCE_MS = 15_000
 /**
- * Kernel and proxy buffers accept megabytes of an upload immediately, and the socket appears idle while they
- * drain. Large uploads therefore get a longer idle timeout: an entire part takes 42 s at 1.6 Mbit/s.
+ * Large uploads use a longer idle timeout. Kernel and proxy buffers can hold megabytes of data, and
+ * the socket appears idle while they drain. For example, draining one 8 MiB part takes 42 seconds
+ * at 1.6 Mbit/s.
  */
 const LARGE_UPLOAD = { minBytes: 512 << 10, timeoutFactor: 4 }
 const WRITE_BYTES = 64 << 10
@@ -37,9 +38,11 @@ export async function s3Store(
 }
 
 /**
- * Sends request bodies in small chunks. Node does not reset the idle timer during a single TLS
- * write, so a slow upload of one large buffer would time out. The SDK cannot sign or retry streams,
- * so the body is converted just before it is sent.
+ * Adds middleware that streams request bodies in small chunks. Node.js does not reset the idle
+ * timer during a single TLS write, so a slow upload of one large buffer would time out.
+ *
+ * The middleware runs last, because the SDK needs the original buffer to sign and retry the
+ * request.
  */
 function streamRequestBodies(client: Library.S3): void {
   client.middlewareStack.add(
@@ -99,7 +102,7 @@ class S3Store implements Store {
     const StartAfter = after === '' ? undefined : this.#prefix + after
     for await (const page of this.#listPages({ Prefix: this.#prefix + prefix, StartAfter }, signal))
       for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        // Web consoles create an empty object for each directory.
+        // Skip the empty placeholder objects that S3 web consoles create for directories.
         if (!Key.endsWith('/') && Key.endsWith(suffix))
           yield { name: this.#toName(Key), bytes: Size }
   }
@@ -166,12 +169,16 @@ class S3Store implements Store {
       if (page.IsTruncated !== true) return
       if (!page.NextContinuationToken)
         this.#fail(new Error('a truncated listing has no continuation token'), signal)
-      // S3Proxy rejects a request that has both parameters.
+      // Omit `StartAfter` on later pages, because S3Proxy rejects it in combination with
+      // `ContinuationToken`.
       request = { ...request, StartAfter: undefined, ContinuationToken: page.NextContinuationToken }
     }
   }
 
-  /** Copies the name: in V8, a substring would keep the entire XML page in memory. */
+  /**
+   * Strips the prefix from an object key. The result is copied, because in V8 a substring would
+   * keep the entire XML response in memory.
+   */
   #toName(key: string): string {
     return Buffer.from(key.slice(this.#prefix.length)).toString()
   }
@@ -202,8 +209,8 @@ class S3Store implements Store {
       )
       return bytes
     } catch (error) {
-      // If the abort also fails, cleanup is left to the bucket's lifecycle rule for incomplete
-      // uploads.
+      // Try to abort the multipart upload. If that fails, the uploaded parts remain until a bucket
+      // lifecycle rule removes them.
       const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#silenceMs)
       await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
       throw error
@@ -221,7 +228,10 @@ class S3Store implements Store {
     return request({ abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
   }
 
-  /** Replaces the SDK error, whose fields may contain the access key ID and session token. */
+  /**
+   * Throws a sanitised copy of an SDK error. The original error may contain the access key ID and
+   * session token.
+   */
   #fail(error: unknown, signal: AbortSignal): never {
     signal.throwIfAborted()
     const { name } = error as Error
@@ -240,7 +250,10 @@ function toBody(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: str
   return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') }
 }
 
-/** Applies an idle timeout that runs only while the consumer is waiting for data. */
+/**
+ * Reads a response body, and fails if no data arrives within the idle timeout. Time that the caller
+ * spends processing a chunk does not count.
+ */
 async function* untilSilent(body: Readable, silenceMs: number): AsyncGenerator<Uint8Array> {
   const wait = (): NodeJS.Timeout =>
     setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs)

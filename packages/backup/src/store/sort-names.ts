@@ -1,11 +1,14 @@
-/** An external merge sort, because a file system lists millions of names in no particular order. */
+/**
+ * Sorts file names with an external merge sort. Directory listings are unordered, and may be too
+ * large to sort in memory.
+ */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { readFully } from '@coracle/storage-file'
 import { spool } from '../base/spool.ts'
 
 /**
- * Number of names sorted in memory at a time. This exceeds a day's worth of files, so routine
- * listings need no temporary file.
+ * Maximum number of names in one in-memory sort. An agent normally writes fewer files than this per
+ * day, so most listings do not spill to disk.
  */
 const RUN_NAMES = 20_000
 /** Names per block. The merge keeps one block of each sorted run in memory. */
@@ -19,8 +22,8 @@ interface Block {
 }
 
 /**
- * Yields names in sorted order. Most callers stop early, so the first batch is selected in memory.
- * The remaining names are listed and sorted only if needed.
+ * Yields names in sorted order. Most callers need only the first few names, so the first batch is
+ * computed in memory. If the caller reads further, the remaining names are sorted on disk.
  */
 export async function* sortNames(
   list: (after?: string) => AsyncIterable<string>,

@@ -10,7 +10,7 @@ export interface StoredFile {
 /** Selects files by name. A file must satisfy every condition. */
 export interface ListOptions {
   readonly prefix?: string
-  /** Exclusive lower bound. */
+  /** Lists only names that sort after this string. */
   readonly after?: string
   /** Lists only names with this suffix. For S3, the filter is applied on the client. */
   readonly suffix?: string
@@ -26,13 +26,16 @@ export interface Store extends Disposable {
   /** The store's location. Never contains credentials. */
   readonly address: string
   /**
-   * Streams files in ascending name order, in bounded memory. Every write that resolved before the call is
-   * listed. Files may be removed during the iteration.
+   * Lists files in ascending name order, using bounded memory. The listing includes every file
+   * written before the call. It is safe to delete files while iterating.
    */
   list(options: ListOptions, signal: AbortSignal): AsyncIterable<StoredFile>
-  /** Streams the names in the root, in any order. Directory names end with `/`; a directory may be empty. */
+  /**
+   * Lists the entries in the root directory, in any order. Directory names end with `/`. Empty
+   * directories may be included.
+   */
   listTopLevel(signal: AbortSignal): AsyncIterable<string>
-  /** Fails with `DAMAGED` if there is no such file. */
+  /** Streams a file's contents. Throws `DAMAGED` if the file does not exist. */
   read(name: string, signal: AbortSignal): AsyncIterable<Uint8Array>
   /**
    * Writes a file atomically and durably, and resolves with its size. After a failure the file may
