@@ -20,8 +20,9 @@ import { schedule, type ScheduleOptions } from './schedule.ts'
  */
 export interface Coordination {
   /**
-   * Acquires the lock in FIFO order and holds it until the callback settles. The lock is not
-   * reentrant. Calls from the same client queue locally and join the cluster's queue one at a time.
+   * Acquires the lock, runs the callback, and releases the lock when the callback settles. The lock
+   * is not reentrant. Clients acquire the lock in FIFO order. If one client makes several calls, it
+   * sends them to the cluster one at a time.
    *
    * Returns the callback's result, or rejects with a {@link LockLostError} if the lock was lost
    * while the callback ran. If the cluster is unreachable or rejects the request, rejects with the
@@ -69,8 +70,8 @@ export type Attempt<Result> =
 type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
 
 /**
- * Creates the coordination API for a client. No resources are held between calls. Close the client
- * after all calls settle.
+ * Creates the lock, election and scheduling functions for a client. The returned object needs no
+ * cleanup. Wait for all calls to settle before closing the client.
  *
  * @example
  * ```ts

@@ -5,7 +5,7 @@ import type { Lock } from './options.ts'
 import { formatPosition, parsePosition, type Position } from './position.ts'
 import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
-/** Grace period for recording a completed run after losing leadership. */
+/** How long to keep trying to mark a run as complete after shutdown or loss of leadership. */
 const RECORD_GRACE_MS = 3_000
 
 export class Cursor {
@@ -52,8 +52,8 @@ export class Cursor {
     const { held, signal } = this.#grant
     const { isWritten } = await this.#write(position, [held], signal)
     if (isWritten) return true
-    // The write may have failed because leadership was lost. Wait briefly to give the signal time
-    // to abort.
+    // Pause before the caller retries. If the write failed because leadership was lost, the abort
+    // signal will fire shortly.
     await pause(this.#lock.clock, RETRY_MS, signal)
     return false
   }
@@ -61,9 +61,9 @@ export class Cursor {
   /**
    * Marks a run as complete, even during shutdown or after losing leadership.
    *
-   * The write succeeds even if the new leader is already retrying the run. Otherwise, if the job
-   * always outlasted the leader's lease, leaders would take turns retrying the run until they
-   * reached `maxAttempts`.
+   * A former leader may do this even while the new leader is retrying the same run. This matters
+   * for a job that loses leadership on every attempt. Such a job would otherwise be repeated until
+   * it reached `maxAttempts`.
    */
   async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
@@ -91,8 +91,8 @@ export class Cursor {
   ): Promise<{ readonly isWritten: boolean; readonly stored: Pair | undefined }> {
     const { etcd, report } = this.#lock
     const key = this.#key
-    // Include the fencing token in the value. A retry can then check whether this process or the
-    // next leader wrote the stored value.
+    // Include the fencing token, which makes the value unique to this leader. If a response is
+    // lost, the retry can compare the stored value to see whether the first attempt succeeded.
     const value = formatPosition(position, this.#grant.token)
     const txn = {
       compare: [...conditions, { key, modRevision: this.#modRevision }],

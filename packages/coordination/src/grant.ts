@@ -21,7 +21,7 @@ export interface Grant {
 /** A callback that runs while the lock is held. The lock is released when the callback settles. */
 export type Holder<Result> = (grant: Grant) => Result | PromiseLike<Result>
 
-/** Thrown when the callback ran but the lock may have been lost before it finished. */
+/** Thrown if the lock may have been lost while the callback was running. */
 export class LockLostError extends Error {
   static {
     recognizeCopies(this, 'LockLostError')

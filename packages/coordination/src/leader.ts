@@ -14,7 +14,10 @@ export interface ObservedLeader extends Leader {
   readonly key: string
 }
 
-/** The head of a lock's wait queue at a given revision. */
+/**
+ * The result of looking up a lock's holder: the holder's key-value pair, if any, and the revision
+ * of the read.
+ */
 interface Head {
   readonly pair: Pair | null
   readonly revision: number

@@ -1,7 +1,9 @@
 /**
- * An in-process wait queue for each client and lock. Only the first local waiter joins the lock's
- * queue in the cluster. Entries in the cluster are expensive: each entry needs a lease, keep-alives
- * and two watches, and makes the queue slower to read.
+ * Queues a client's concurrent calls for the same lock in memory, and sends one request at a time
+ * to the cluster.
+ *
+ * Waiting in the cluster is expensive. Each waiter needs a lease, keep-alives and two watches, and
+ * adds a key that other waiters must scan.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
@@ -12,8 +14,8 @@ const MAX_WAITERS = 100_000
 
 interface Call {
   /**
-   * The request parameters as a string. When a call is aborted, the next call can reuse the
-   * in-flight lock request if both calls have the same signature.
+   * The call's parameters, serialised for comparison. A call can reuse another call's lock request
+   * only if their signatures match.
    */
   readonly signature: string
   readonly signal?: AbortSignal | undefined
@@ -33,7 +35,10 @@ interface Waiter {
   reject(reason: unknown): void
 }
 
-/** Queues by client and lock name. A queue exists only while it has an active request. */
+/**
+ * The wait queues, indexed by client and then by lock name. A queue is removed when its last
+ * request settles.
+ */
 const queues = new WeakMap<EtcdClient, Map<string, LocalQueue>>()
 
 /** Whether this client has an in-flight request for the lock. */
@@ -42,11 +47,12 @@ export function isRequested({ etcd, name }: Lock): boolean {
 }
 
 /**
- * Sends the lock request after all earlier requests settle. The signal cancels the wait.
+ * Sends a lock request once this client's earlier requests for the same lock have settled. The
+ * signal cancels the wait.
  *
- * If a call is aborted, the next waiter with the same parameters takes over the in-flight request.
- * Otherwise, every timeout would send the process to the back of the cluster's queue, and the
- * process could starve.
+ * If a call is aborted and the next call has the same parameters, the next call reuses the
+ * in-flight request. The client thus keeps its position in the cluster's wait queue. Otherwise, a
+ * client with short timeouts might never acquire the lock.
  */
 export async function requestInOrder<Result>(
   { etcd, name }: Lock,
@@ -70,7 +76,8 @@ export async function requestInOrder<Result>(
         if (isPassedOn) reject(signal?.reason)
         else pending.abort(signal?.reason)
       })
-      // Remove the abort listener first, so the result cannot be delivered to two callers.
+      // Remove the abort listener before resolving. Otherwise a late abort could pass the acquired
+      // lock to a second caller.
       ;(pending.result as Promise<Result>).finally(stopListening).then(resolve, reject)
     })
   } catch (error) {
@@ -108,8 +115,8 @@ export class LocalQueue {
   }
 
   /**
-   * Waits to reach the head of the queue. If the previous call was aborted and its request can be
-   * reused, returns that request.
+   * Waits until this call is first in the queue. Returns the previous call's in-flight request if
+   * this call should reuse it, or null if a new request is needed.
    */
   async wait(name: string, { signature, signal }: Call): Promise<PendingRequest | null> {
     if (this.#waiters.size === this.#limit) {
@@ -134,7 +141,7 @@ export class LocalQueue {
     return next !== undefined && this.#waiters.delete(next)
   }
 
-  /** Rejects all waiters with a sequence number up to and including `arrivals`. */
+  /** Rejects all waiters whose sequence number is at most `lastSequence`. */
   rejectFirst(arrivals: number, reason: unknown): void {
     for (const waiter of this.#waiters) {
       if (waiter.number > arrivals) return

@@ -9,8 +9,8 @@ import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 /** Waits until the lock is acquired, and returns the holder's queue entry. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   return enqueue(lock, 'wait', options, async (ticket, signal) => {
-    // Re-read the queue whenever the preceding key is deleted. The key may have belonged to a
-    // cancelled waiter, in which case another process still holds the lock.
+    // Wait for the preceding waiter's key to be deleted, then check the queue again. The deletion
+    // does not mean that the lock is free, because that waiter may have cancelled its request.
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
       if (predecessor === null) return ticket
@@ -34,8 +34,8 @@ export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Tick
 }
 
 /**
- * Runs the callback, then releases the lock. Does not report a lost lock once the `stop` signal has
- * aborted.
+ * Runs the callback, then releases the lock. Throws a LockLostError if the lock was lost in the
+ * meantime. That check is skipped if the `stop` signal has aborted.
  */
 export async function hold<Result>(
   ticket: Ticket,
@@ -75,8 +75,8 @@ async function runConfirmed<Result>(
 }
 
 /**
- * Joins the lock's wait queue and runs the `advance` callback. Starts again if the queue entry
- * expires or is deleted before the callback resolves.
+ * Adds an entry to the lock's wait queue and passes it to the `advance` callback. If the entry
+ * expires or is deleted while waiting, retries with a new entry.
  */
 function enqueue<Result>(
   lock: Lock,

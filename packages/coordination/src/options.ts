@@ -11,9 +11,14 @@ export interface CoordinationOptions {
   /** Key prefix for all locks, elections and schedules, such as `billing/`. Default: no prefix. */
   readonly prefix?: string
   /**
-   * Called for background errors, such as a failed campaign, lost leadership, a failed lock release
-   * or a full database. Also called when a scheduled job fails, uses up `maxAttempts`, or has a
-   * last run time in the future. Default: `process.emitWarning`.
+   * Called for errors that occur in the background:
+   * - A campaign fails, or leadership is lost.
+   * - A lock cannot be released.
+   * - The database is full.
+   * - A scheduled job throws or reaches `maxAttempts`.
+   * - A schedule's last run time is in the future.
+   *
+   * Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }
@@ -30,8 +35,8 @@ export interface LeadOptions {
   /** Stops campaigning and aborts the callback's signal. */
   readonly signal?: AbortSignal
   /**
-   * The value to publish while leader, such as an address. Visible through `leader` and
-   * `etcdctl elect --listen`. Default: empty.
+   * A value that the leader publishes, such as its address. Other processes can read it with
+   * `leader()` or `etcdctl elect --listen`. Default: an empty string.
    */
   readonly value?: string
 }
@@ -82,7 +87,8 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
 }
 
 /**
- * Rejects unknown options, such as `ifAvailable` or `timezone`, instead of silently ignoring them.
+ * Throws a TypeError for unknown options. This catches typos, such as `timezone` instead of
+ * `timeZone`.
  */
 export function checkOptions(options: unknown, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null)

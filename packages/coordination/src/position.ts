@@ -1,15 +1,14 @@
 /**
  * Serialises a schedule's progress as `TIME pending|passed DIGITS`.
  *
- * The format cannot change, because version 0.2.0 rejects any other format. A second key is not an
- * option, because users may lack permission to write that key.
- *
- * Version 0.2.0 writes its fencing token as DIGITS but never reads the value back. Later versions
- * therefore store their extra fields in DIGITS, in this order:
- * - a leading 0, as a marker (tokens never start with 0)
+ * Version 0.2.0 fails on any other format, but ignores the value of DIGITS, where it writes its
+ * fencing token. To stay compatible, later versions pack their additional fields into DIGITS:
+ * - a leading 0, which identifies this encoding (tokens never start with 0)
  * - the schedule hash (10 digits)
  * - the attempt count (6 digits)
  * - the fencing token
+ *
+ * These fields cannot go in a separate key, because users may lack permission to write it.
  */
 
 export interface Position {
@@ -18,7 +17,10 @@ export interface Position {
    * when the schedule started.
    */
   readonly tick: number
-  /** Number of attempts at the most recent run, or 0 if that run does not need to be retried. */
+  /**
+   * How many times the most recent run has been attempted. The value is 0 if the run needs no
+   * retry, for example because it completed.
+   */
   readonly attempts: number
   /** Hash of the cron expression and time zone, or null if no hash was stored. */
   readonly timetable: number | null

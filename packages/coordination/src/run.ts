@@ -18,15 +18,20 @@ export interface ScheduledRun extends Run {
 }
 
 /**
- * `finished-if-held` means that the run counts as complete only if this process is still leader. If
- * leadership was lost, the job's writes may have been rejected.
+ * The outcome of running a job:
+ * - `finished`: the run is complete.
+ * - `finished-if-held`: the run is complete only if this process is still the leader. Otherwise the
+ *   job's writes may have been rejected.
+ * - `interrupted`: the job may have stopped early.
  */
 type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
- * Runs the job and tracks whether the job reads `signal`, `held` or `token`. A job that uses these
- * fields may return early after an abort or leadership loss, so a normal return does not prove that
- * the work was done.
+ * Runs the job and determines whether it completed.
+ *
+ * A job can return normally without finishing its work. It may have stopped because `signal`
+ * aborted, or its writes guarded by `held` or `token` may have been rejected. Getters record which
+ * of these fields the job used.
  */
 export async function runJob(
   lock: Lock,

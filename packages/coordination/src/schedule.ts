@@ -10,11 +10,11 @@ import { pause } from './waiting.ts'
 export type ScheduleOptions = Timetable &
   LeadOptions & {
     /**
-     * The guarantee for runs interrupted by a crash, leadership loss or abort. With
+     * What happens when a run is interrupted by a crash, loss of leadership or an abort. With
      * `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
      * retried.
      *
-     * A run is complete when the job returns, except in these cases:
+     * A run also counts as interrupted if the job returns normally in one of these cases:
      * - The job accessed `signal`, and the signal aborted.
      * - The job accessed `held` or `token`, and leadership was lost.
      */
@@ -28,7 +28,10 @@ export type ScheduleOptions = Timetable &
     readonly maxAttempts?: number
   }
 
-/** Caps each sleep, because timers ignore wall-clock adjustments and overflow after 24 days. */
+/**
+ * Maximum time to sleep before checking the clock again. A single long timer would not notice
+ * system clock changes, and would overflow after 24 days.
+ */
 const MAX_PAUSE_MS = 10_000
 
 export function schedule(

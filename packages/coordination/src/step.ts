@@ -13,7 +13,7 @@ export interface Rules {
 export type Step =
   /** Updates the schedule's stored progress without running the job. */
   | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
-  /** Runs the job. `timetable` is the hash of the schedule that this run belongs to. */
+  /** Runs the job at its scheduled time. */
   | {
       readonly type: 'run'
       readonly tick: number
@@ -28,8 +28,9 @@ interface Warning {
 }
 
 /**
- * Maximum tolerated clock skew. If the leader's clock is behind by at most this much, the leader
- * waits instead of repeating a run.
+ * Maximum tolerated clock skew between leaders. If the last run time is at most this far in the
+ * future, the scheduler waits for the clock to catch up. Beyond this limit, the schedule restarts
+ * from the current time.
  */
 export const MAX_SKEW_MS = 60_000
 
@@ -57,7 +58,8 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
       timetable: last.timetable ?? timetable,
     }
   if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
-  // After a schedule change, do not catch up on run times that are already in the past.
+  // If the schedule has changed, start it from the current time. Its earlier run times do not count
+  // as missed runs.
   if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
   const tick = dueTick(ticks, { last: last.tick, now, missed })
   return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }

@@ -8,20 +8,24 @@ import type { Lock } from './options.ts'
 import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
-/** Maximum time to wait for a release after the caller aborts or loses the lock. */
+/** How long to wait for the lease to be revoked if the call was aborted or the lock was lost. */
 const SHORT_RELEASE_MS = 1_000
 
 /**
- * A lock request in the wait queue. Each request has its own lease, because requests that shared a
- * lease would share a key and acquire the lock together. Releasing the lock revokes the lease, so a
- * delayed `join` cannot create the key afterwards.
+ * An entry in a lock's wait queue.
+ *
+ * Each entry has its own lease. The key name is derived from the lease ID, so two entries with the
+ * same lease would both hold the lock.
+ *
+ * Releasing the entry revokes its lease. This also prevents a delayed request from creating the key
+ * after the release.
  */
 export class Ticket {
   readonly #lock: Lock
   readonly #lease: Lease
   readonly #key: string
   readonly #ended = new AbortController()
-  /** The create revision of the key; 0 before `join`. */
+  /** The fencing token, which is the key's create revision. It is 0 until the key is created. */
   #token = 0
   #watching: Promise<void> | undefined
 
@@ -35,7 +39,7 @@ export class Ticket {
   }
 
   /**
-   * Aborts when this queue entry is released or lost. For a lost entry, the abort reason is a
+   * Aborts when the lock is released or lost. If it was lost, the abort reason is a
    * {@link LockLostError}.
    */
   get ended(): AbortSignal {
@@ -95,9 +99,8 @@ export class Ticket {
   }
 
   /**
-   * Reads the lock key, and rejects with a {@link LockLostError} if the key no longer exists. The
-   * watch and the local lease state are not sufficient, because both can be stale after a process
-   * pause.
+   * Checks that the lock is still held, and rejects with a {@link LockLostError} if it is not.
+   * Reads the key from the cluster, because local state can be stale after a process pause.
    */
   async confirm(): Promise<void> {
     const signal = this.ended
@@ -147,7 +150,7 @@ export class Ticket {
   }
 }
 
-/** A key that existed at `revision`. */
+/** A key, and the revision at which it was last known to exist. */
 export interface SeenKey {
   readonly key: string | Uint8Array
   readonly createRevision: number

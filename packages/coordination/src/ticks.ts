@@ -49,8 +49,8 @@ export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
 }
 
 /**
- * Returns a 32-bit hash of the cron expression and time zone. All schedules that use a custom
- * `next` function have the same hash.
+ * Returns a 32-bit hash of the cron expression and time zone, used to detect schedule changes.
+ * Changes to a custom `next` function are not detected.
  */
 export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number {
   return crc32([...cron.trim().split(/\s+/), timeZone].join(' ').toLowerCase())
@@ -65,8 +65,8 @@ export function dueTick(
   if (first > now || missed === 'all') return first
   if (missed === 'skip') return ticks(now)
   if (ticks(first) > now) return first
-  // Use binary search, because millions of runs may have been missed.
-  // Invariant: ticks(low) <= now < ticks(high).
+  // Find the most recent missed run. Use binary search, because millions of runs may have been
+  // missed. Invariant: nextRunAfter(low) <= now < nextRunAfter(high).
   let [low, high] = [first, now]
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2)
@@ -78,8 +78,8 @@ export function dueTick(
 
 function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date | null {
   checkType('cron', expression, 'string')
-  // Throw a RangeError for an unknown time zone now. The cron library would not fail until it
-  // computed the first run time.
+  // Validate the time zone up front. `Intl` throws a RangeError for an unknown zone, whereas the
+  // cron library fails only when it computes a run time.
   const timezone = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   try {
     // Without `fixedTimeRule`, `30 2,14 * * *` would repeat or skip the 2:30 run at a DST

@@ -3,7 +3,10 @@ import { setMaxListeners } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 
-/** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
+/**
+ * Delay between retries. A short fixed delay is enough, because the etcd client also applies its
+ * own backoff.
+ */
 export const RETRY_MS = 250
 
 /**
@@ -14,8 +17,8 @@ const FULL_RETRY_MS = 1_000
 
 /** Whether the request may succeed if retried. */
 export function isTransient(error: unknown): boolean {
-  // Check the message as well as the status code. Errors for a full database or a closed client
-  // have the same status codes as transient errors.
+  // Match these errors by message, because their status codes are ambiguous. For example,
+  // RESOURCE_EXHAUSTED can mean "too many requests" (transient) or a full database (not transient).
   if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
     return true
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
@@ -70,8 +73,8 @@ export async function pause(clock: Clock, ms: number, signal: AbortSignal): Prom
 }
 
 /**
- * Whether the error is the signal's abort reason or a wrapper around that reason, as thrown by
- * Node.js APIs.
+ * Whether the error was caused by aborting this signal. Also checks `error.cause`, because Node.js
+ * APIs wrap the abort reason in an AbortError.
  */
 export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
   if (!signal.aborted) return false
@@ -98,7 +101,10 @@ export function afterGrace(
   }
 }
 
-/** Replaces `AbortSignal.any`, which leaks memory on Node 20 while any source signal is alive. */
+/**
+ * Returns a signal that aborts when any source signal aborts. `AbortSignal.any` is not used,
+ * because it leaks memory on Node.js 20 with long-lived sources.
+ */
 export function anyOf(
   ...sources: readonly (AbortSignal | undefined)[]
 ): Disposable & { readonly signal: AbortSignal } {

@@ -12,8 +12,8 @@ function tolerate(error: unknown): undefined {
 }
 
 /**
- * Opens a watch on the lock client's connection and never consumes the events, so that the backlog
- * exceeds the 16 MiB flow-control window.
+ * Creates a fault that stalls a watch on the same connection as the lock requests. The watch's
+ * events are never read, so they fill the 16 MiB flow-control window.
  */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {
@@ -41,8 +41,8 @@ function retryWrite(write: () => Promise<void>): Promise<void> {
 }
 
 /**
- * Invalidates all auth tokens. This fault must be injected last, because the other faults use
- * unauthenticated requests.
+ * Creates a fault that enables authentication and then invalidates all auth tokens. It must run
+ * last, because the other faults send unauthenticated requests.
  */
 function invalidateTokens(admin: EtcdClient): Fault {
   return {

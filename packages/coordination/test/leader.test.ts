@@ -18,8 +18,9 @@ beforeEach(() => server.reset())
 afterAll(() => server.close())
 
 /**
- * Returns a function that waits for the next leader's value. The function returns null if there is
- * no leader, and undefined once iteration has ended.
+ * Starts observing an election. Each call to the returned function waits for the next leader and
+ * returns its value. The result is null if there is no leader, or undefined if observation has
+ * stopped.
  */
 function observe(client: EtcdClient, options?: ObserveOptions) {
   const leaders = observeLeader(client, 'a', options)[Symbol.asyncIterator]()

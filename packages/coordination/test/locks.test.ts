@@ -46,7 +46,10 @@ function over(replaced: Partial<EtcdClient>): Coordination {
   )
 }
 
-/** Applies every transaction, but drops every second response. */
+/**
+ * Creates a coordination instance that loses every second transaction response. The transactions
+ * are still applied.
+ */
 function droppingResponses(): Coordination {
   let count = 0
   return over({
@@ -72,7 +75,7 @@ function take(): Promise<() => Promise<void>> {
   })
 }
 
-/** Makes lock key reads and lease revocations hang. */
+/** Creates a coordination instance whose `get` and lease `revoke` requests never get a response. */
 function unableToRelease(): Coordination {
   const silence = new Promise<never>(() => {})
   return over({

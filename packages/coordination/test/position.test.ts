@@ -3,8 +3,8 @@ import { formatPosition, parsePosition, type Position } from '../src/position.ts
 import { fingerprint } from '../src/ticks.ts'
 
 /**
- * The format of the schedule cursor in version 0.2.0. The 0.2.0 scheduler stops if it reads any
- * other format.
+ * The pattern that version 0.2.0 uses to parse a schedule's stored progress. That version fails if
+ * the value does not match.
  */
 const RELEASED = /^(\S+) (pending|passed) \d+$/
 
