@@ -22,8 +22,8 @@ function allIn(namespace, kind) {
 }
 
 /**
- * Returns the TypeScript name, prefixed with parent types but not the package, e.g.
- * `Compare_CompareTarget`.
+ * Returns the TypeScript name of a protobuf type. For example, `etcdserverpb.Compare.CompareTarget`
+ * becomes `Compare_CompareTarget`.
  */
 export function typeName({ name, parent }) {
   return parent instanceof protobuf.Type ? `${typeName(parent)}_${name}` : name

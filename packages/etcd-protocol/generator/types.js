@@ -32,7 +32,10 @@ ${methodsIn(root).map(method).join('')}}
 `
 }
 
-/** Deduplicates identical types that appear in multiple versions of a package. */
+/**
+ * Removes duplicate types. For example, the v1 and v1alpha reflection packages define identical
+ * messages.
+ */
 function distinct(objects) {
   const byName = new Map()
   for (const object of objects) {
@@ -65,8 +68,8 @@ function message(type) {
 function typeOf(field) {
   const { resolvedType, type, repeated, partOf } = field
   const isMessage = resolvedType instanceof protobuf.Type
-  // Type enum fields as `number`, because a newer client may send a value that this schema does not
-  // define.
+  // Enum fields have the type `number`, because a newer client may send a value that this schema
+  // does not define.
   const one = isMessage ? typeName(resolvedType) : resolvedType === null ? SCALARS[type] : 'number'
   if (one === undefined) throw new Error(`no type for ${type} of ${field.fullName}`)
   if (repeated) return `readonly ${one}[]`

@@ -8,8 +8,8 @@ export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
   /**
-   * Prefix for the marker keys of an in-place restore. A marker means that the restore may have
-   * taken a database offline. The key ends with that database's prefix.
+   * Prefix for keys that mark an in-place restore as in progress. For example,
+   * `.coracle/backup/put-back/shop/` means that the database `shop/` may be locked by a restore.
    */
   putBack: '.coracle/backup/put-back/',
   /** The name of the leader election among backup agents, relative to `prefix`. */
@@ -23,8 +23,8 @@ export const BACKUP_KEYS = {
  */
 export interface BackupStatus {
   /**
-   * A random id shared by this cluster and all clusters restored from its backups. Null until the
-   * id is recorded in a backup archive.
+   * A random id that links the cluster to its backup archive. Clusters restored from the archive
+   * inherit the id. Null before the first backup.
    */
   readonly lineage: string | null
   /**
@@ -43,18 +43,21 @@ export interface BackupStatus {
   /** All writes before this time are archived. Unix time in milliseconds. */
   readonly time: number
   /**
-   * The last time that a gap in the revision history forced a full backup, or 0 if there has been
-   * no gap.
+   * When the backup agent last found revisions missing from the backup, in Unix milliseconds. The
+   * value is 0 if that has never happened.
    */
   readonly gapTime: number
   /** The backup agent's current error, if any. */
   readonly problem: string | null
   /**
-   * The election token of the active backup agent. Set only if the agent has an error that failover
-   * to a standby agent might resolve.
+   * The active backup agent's fencing token, set only while that agent is failing. A healthy
+   * standby agent uses this field to decide whether to take over.
    */
   readonly failingAgent?: number | undefined
-  /** Problems, such as failed deletions, that do not prevent restoring the latest state. */
+  /**
+   * Non-fatal problems, such as a failure to delete expired backups. The latest state can still be
+   * restored.
+   */
   readonly warnings?: readonly string[] | undefined
   /**
    * The size of the latest full backup. After a failover, the new backup agent uses the size to
@@ -84,11 +87,13 @@ export function parseBackupStatus(text: string): BackupStatus | null {
 }
 
 /**
- * Returns the backup lag in milliseconds.
+ * Returns how far the backup lags behind the cluster, in milliseconds.
  *
- * Backup agents do not update the status key in an idle cluster, so the lag is 0 if the status
- * update is the cluster's most recent write. A stopped agent is still detected: deleting the
- * agent's election key is a newer write, so the lag starts to grow.
+ * The status timestamp does not advance while the cluster is idle. The lag is therefore reported as
+ * 0 if nothing has been written since the last status update.
+ *
+ * If the backup agent stops, its election key is deleted. That deletion counts as a write, so the
+ * reported lag then grows even in an idle cluster.
  *
  * @internal
  */
@@ -96,7 +101,7 @@ export function measureBackupAge(
   { revision, time, problem }: BackupStatus,
   { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
 ): number {
-  // Return 0 only if the backup is up to date. In all other cases return at least 1, even if the
-  // backup agent's clock is ahead of the local clock.
+  // A result of 0 means that the backup is up to date. Otherwise return at least 1, because clock
+  // skew could make the difference zero or negative.
   return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
 }

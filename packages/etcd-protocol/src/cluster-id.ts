@@ -1,6 +1,6 @@
 /**
- * Placeholder that an embedded member returns until its cluster id is known. Embedded members in
- * release 0.3 always return this placeholder. Never use the value to identify a cluster.
+ * Placeholder cluster id. An embedded member reports this value until it learns the real id. In
+ * release 0.3, embedded members always report it. Never use this value to identify a cluster.
  *
  * @internal
  */

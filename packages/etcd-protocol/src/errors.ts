@@ -64,8 +64,8 @@ export const noSpace: EtcdError = refusal(
   'etcdserver: mvcc: database space exceeded',
 )
 /**
- * The data was compacted or replaced while a slow client was reading a large response. Safe to
- * retry.
+ * Returned when a client reads a large response so slowly that the remaining data is compacted or
+ * replaced. The request is safe to retry.
  */
 export const responseExpired: EtcdError = refusal(
   UNAVAILABLE,
@@ -170,8 +170,8 @@ export const invalidMigration: EtcdError = refusal(
   'etcdserver: invalid phase, lease or order of revisions in a migration request',
 )
 /**
- * Closes a watch after a possible permission change, forcing the client to reconnect and be
- * authorized again.
+ * Sent to close a watch when users or roles change. The client must create the watch again, so its
+ * permissions are rechecked.
  */
 export const accessChanged: EtcdError = refusal(
   UNAVAILABLE,
@@ -238,7 +238,7 @@ export const rootUserNotFound: EtcdError = refusal(
 )
 export const userExists: EtcdError = refusal(PRECONDITION, 'etcdserver: user name already exists')
 export const userNotFound: EtcdError = refusal(PRECONDITION, 'etcdserver: user name not found')
-/** etcd returns the following errors without a status code. */
+/** etcd does not assign gRPC status codes to the following errors, so clients receive UNKNOWN. */
 export const noPasswordUser: EtcdError = refusal(
   Code.UNKNOWN,
   'auth: authentication failed, password was given for no password user',
@@ -256,7 +256,10 @@ export const verifyOnly: EtcdError = refusal(
 export const emptyWatcherRange = 'mvcc: watcher range is empty'
 export const duplicateWatchId = 'mvcc: duplicate watch ID provided on the WatchStream'
 
-/** Formats an error like a gRPC status in Go, for use in a response field. */
+/**
+ * Formats an error as grpc-go does: `rpc error: code = ... desc = ...`. Used for errors that are
+ * sent in a response field.
+ */
 export function asReason({ code, message }: EtcdError): string {
   return `rpc error: code = ${GO_NAMES.get(code) ?? `Code(${code})`} desc = ${message}`
 }

@@ -1,7 +1,9 @@
 /**
- * A migration blocks writes on the source cluster by raising a CORRUPT alarm. etcd accepts any
- * number in the alarm's member id field, so the migration stores its own identifier in that field.
- * The identifier distinguishes the alarm from real corruption.
+ * During a migration, writes to the source cluster are blocked by raising a CORRUPT alarm. This
+ * module distinguishes such alarms from real corruption.
+ *
+ * etcd does not validate an alarm's member id. The migration therefore sets that field to a special
+ * value that identifies the migration.
  */
 
 /**
@@ -10,11 +12,11 @@
  * @internal
  */
 export interface Freeze {
-  /** The lower 32 bits of the target's cluster id. */
+  /** The lower 32 bits of the destination cluster's id. */
   readonly target: number
   /**
-   * The switchover attempt number, from 1 to 65535. The value is 0 if the target cluster does not
-   * track migration state.
+   * The number of the current cutover attempt, from 1 to 65535. The value is 0 if the destination
+   * cluster does not store migration state.
    */
   readonly attempt: number
 }

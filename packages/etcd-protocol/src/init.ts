@@ -1,6 +1,9 @@
 import type { Int64 } from './int64.ts'
 
-/** A message to encode. Omitted fields take their protobuf default values and are not encoded. */
+/**
+ * The input type for encoding a message. All fields are optional, and omitted fields have their
+ * protobuf default values.
+ */
 export type Init<Message> = {
   readonly [Field in keyof Message]?: InitValue<Message[Field]> | undefined
 }

@@ -42,7 +42,10 @@ export function toUnsigned(value: Field): bigint {
   return BigInt.asUintN(64, toBigInt(value))
 }
 
-/** Converts a signed or unsigned 64-bit integer for the codec. */
+/**
+ * Converts a signed or unsigned bigint to the 64-bit representation that the protobuf encoder
+ * accepts.
+ */
 export function fromBigInt(value: bigint): Int64 {
   if (value === 0n) return 0
   return { low: Number(BigInt.asIntN(32, value)), high: Number(BigInt.asIntN(32, value >> 32n)) }

@@ -23,8 +23,8 @@ export function formatKey(key: Uint8Array | string): string {
 }
 
 /**
- * Applies `escape` to quotes, backslashes and characters outside printable ASCII. Invalid UTF-8 is
- * escaped as `\xNN`.
+ * Converts bytes to a string, calling `escape` for each quote, backslash or character outside
+ * printable ASCII. Invalid UTF-8 bytes become `\xNN`.
  *
  * @internal
  */
@@ -53,7 +53,7 @@ function isAscii(character: string): boolean {
   return character < '\x80'
 }
 
-/** Uses a lookup table to avoid allocating a buffer for each byte of a binary key. */
+/** Escapes one byte as `\xNN`. The lookup table avoids allocating a buffer for each byte. */
 function escapeByte(latin1: string): string {
   return HEX[latin1.charCodeAt(0)] as string
 }

@@ -1,7 +1,7 @@
 /**
- * Helpers for the Prometheus text format. They are needed because prom-client, which the server
- * uses, cannot render synchronously or merge metrics from other sources. This module has no
- * dependencies.
+ * Formats and merges metrics in the Prometheus text format, without any dependencies. The server
+ * also uses prom-client, but that library cannot render synchronously or merge text from other
+ * sources.
  *
  * @internal
  * @packageDocumentation
@@ -24,8 +24,8 @@ export interface Family {
 }
 
 /**
- * Matches the part that identifies a line: `# HELP name`, `# TYPE name`, or a series name with its
- * labels.
+ * Matches the start of a metrics line, without its value or description. Examples: `# HELP name`,
+ * `# TYPE name` and `name{label="a"}`. Lines with the same match are duplicates.
  */
 const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
@@ -50,9 +50,8 @@ function formatLabels(labels: Labels): string {
 }
 
 /**
- * Merges Prometheus text from several sources, which may report the same metrics. The format
- * requires lines to be grouped by metric and forbids duplicates, so only the first occurrence of
- * each header or series is kept.
+ * Merges several Prometheus text outputs into one. Lines are grouped by metric, as the format
+ * requires. If a header or series appears more than once, only the first occurrence is kept.
  */
 export function mergeMetrics(texts: readonly string[]): string {
   const metrics = new Map<string, Map<string, string>>()

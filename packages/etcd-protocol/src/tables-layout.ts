@@ -1,14 +1,15 @@
 /**
- * The key layout under a database prefix. This is part of the storage format.
+ * Builds and parses the keys of a `@coracle/tables` database. The layout is part of the storage
+ * format.
  *
- * A keyspace holds the keys of one table, index or queue list. Its name is the text between the
- * database prefix and the next `/`. Metadata keys start with a dot, which is not allowed at the
- * start of a keyspace name.
+ * Each table, index and queue has its own key prefix, called a keyspace. For example, the database
+ * `shop/` stores the table `users` under `shop/users/`. Metadata keys start with a dot, as in
+ * `shop/.catalog`. Keyspace names cannot start with a dot.
  *
  * @internal
  */
 export class TablesLayout {
-  /** Name of the lock that processes acquire when their transactions conflict repeatedly. */
+  /** Name of the lock used to run transactions one at a time after repeated conflicts. */
   static readonly TURN_LOCK = 'turn'
 
   readonly prefix: string
@@ -16,12 +17,15 @@ export class TablesLayout {
   readonly catalog: string
   /** Prefix for transaction results, stored by idempotency key. */
   readonly results: string
-  /** Prefix for session keys, which hold each process's latest commit number. */
+  /**
+   * Prefix for session keys. Each client process stores the sequence number of its latest commit in
+   * its session key.
+   */
   readonly sessions: string
   readonly locks: string
   /**
-   * Key prefix for reservations. A slow transaction reserves the data that it reads, to prevent
-   * conflicting writes.
+   * Prefix for reservation keys. A slow transaction reserves the data that it reads, so that other
+   * transactions do not modify the data before it commits.
    */
   readonly reservations: string
   readonly deletionMarkers: string
@@ -39,7 +43,10 @@ export class TablesLayout {
     this.fillCursors = `${prefix}.filled/`
   }
 
-  /** Lists every database prefix that the key could belong to, shortest first. */
+  /**
+   * Lists the prefixes of all databases that could contain the key, shortest first. For example,
+   * `a/b/c` returns `a/` and `a/b/`.
+   */
   static listPrefixes(key: string): string[] {
     const prefixes: string[] = []
     for (let end = key.indexOf('/'); end >= 0; end = key.indexOf('/', end + 1))
@@ -58,22 +65,22 @@ export class TablesLayout {
     return match ? key.slice(0, match.index + 1) : undefined
   }
 
-  /** Returns the name under which an index's entries are stored. */
+  /** Returns the qualified name of an index, such as `users.byEmail`. */
   static indexName(table: string, index: string): string {
     return `${table}.${index}`
   }
 
   /**
-   * Returns the key prefix for a table, index or queue. `name` is a table or queue name, or has the
-   * form `table.index`, `queue.claims` or `queue.dead`.
+   * Returns the key prefix for a table, index or queue. Example names: `users`, `users.byEmail`,
+   * `jobs.claims` and `jobs.dead`.
    */
   space(name: string): string {
     return `${this.prefix}${name}/`
   }
 
   /**
-   * Returns the keyspace (table, index or queue) that contains a key. The catalog key is treated as
-   * a separate keyspace.
+   * Returns the prefix of the table, index or queue that contains a key. For example,
+   * `shop/users/1` returns `shop/users/`. The catalog key is returned unchanged.
    */
   findSpace(key: string): string {
     const end = key.indexOf('/', this.prefix.length)
@@ -81,11 +88,11 @@ export class TablesLayout {
   }
 
   /**
-   * Whether database metadata exists under this prefix. The result can be false for a real database
-   * if the database is idle, has no indexes and has never deleted a row.
+   * Detects a database at this prefix by looking for its metadata keys. False negatives are
+   * possible: an idle database has no metadata if it has no indexes and no row was ever deleted.
    */
   isMarked(hasPrefix: (prefix: string) => boolean): boolean {
-    // Fast path: all metadata keys start with a dot, so one lookup is usually enough to show that
+    // All metadata keys start with a dot. Check for the dot first, to avoid three lookups when
     // there is no metadata.
     return (
       hasPrefix(`${this.prefix}.`) &&
@@ -94,8 +101,8 @@ export class TablesLayout {
   }
 
   /**
-   * Returns the key suffix that may contain application data, such as row keys, indexed values, job
-   * keys or group names.
+   * Returns the part of a key that may contain application data, such as a primary key or an
+   * indexed value. For example, `shop/users/ada` returns `ada`.
    */
   findUserPart(key: string): string {
     const space = this.findSpace(key)
@@ -104,8 +111,9 @@ export class TablesLayout {
   }
 
   /**
-   * Returns the marker key used to detect deletions from a table, index or queue. Every commit that
-   * deletes an entry also updates or deletes the marker.
+   * Returns the deletion marker for the table, index or queue that contains `key`. The marker is a
+   * key that changes whenever an entry is deleted. Transactions check it to detect concurrent
+   * deletions.
    */
   deletionMarker(key: string): string {
     return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)
@@ -117,16 +125,16 @@ export class TablesLayout {
   }
 
   /**
-   * Returns the marker key that is written once the expiry times of a table's rows have been
-   * validated.
+   * Returns the key that marks a table's expiry index as validated. If the key exists, the rows do
+   * not need to be scanned for invalid expiry times again.
    */
   checkMarker(index: string): string {
     return `${this.fillCursor(index)}.checked`
   }
 
   /**
-   * Returns the key that stores the checkpoint of a resumable table scan (`each`). The scan name
-   * must already be encoded.
+   * Returns the key in which a resumable table scan stores its checkpoint. The caller must encode
+   * `name` for use in a key.
    */
   walk(name: string): string {
     return `${this.prefix}.walks/${name}`
@@ -134,8 +142,8 @@ export class TablesLayout {
 }
 
 /**
- * Placeholder that replaces a `@coracle/tables` catalog during an in-place restore. Database
- * operations wait while the placeholder is present.
+ * An in-place restore locks a `@coracle/tables` database by replacing its catalog with this value.
+ * Database operations wait until the real catalog is restored.
  *
  * @internal
  */
