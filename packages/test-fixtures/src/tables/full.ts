@@ -2,7 +2,9 @@ import type { EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 
-/** Raises the NOSPACE alarm until the returned handle is disposed. */
+/**
+ * Simulates a full database by raising the NOSPACE alarm. Disposing the result clears the alarm.
+ */
 export async function pretendFull(admin: EtcdClient): Promise<AsyncDisposable> {
   const { memberId } = await admin.status()
   await admin.raw.call('etcdserverpb.Maintenance/Alarm', {

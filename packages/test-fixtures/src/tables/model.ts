@@ -1,4 +1,7 @@
-/** Reference model for serial transaction execution. */
+/**
+ * An in-memory reference model that runs transactions one at a time. Tests compare its results with
+ * the real database.
+ */
 import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
 export type Rows = ReadonlyMap<number, Row>
@@ -14,14 +17,18 @@ interface State {
 export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
   const start = { rows: before, written: [] }
   const lax = run({ committed: before, isStrict: false }, start, steps)
-  // On a unique constraint violation, rerun so that the offending nested transaction receives the
-  // error.
+  // The first run checks the unique constraint only at commit. If the check fails, run again and
+  // check after each nested transaction, so that the error is thrown where the duplicate was
+  // written.
   const { state, output } =
     lax.output === 'duplicate' ? run({ committed: before, isStrict: true }, start, steps) : lax
   return { rows: state.rows, output }
 }
 
-/** Runs the steps, and rolls back if they throw or violate the unique constraint. */
+/**
+ * Runs a transaction on the model. Its writes are rolled back if a step throws or the unique
+ * constraint is violated.
+ */
 function run(
   how: { readonly committed: Rows; readonly isStrict: boolean; readonly isNested?: boolean },
   start: State,
@@ -54,7 +61,8 @@ function run(
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {
-      // If several rows have the same `badge` value, return the row that was given the value first.
+      // The unique `badge` column can contain duplicates until the transaction commits. In that
+      // case, return the row that had the value first.
       const rank = (key: number): number =>
         how.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)

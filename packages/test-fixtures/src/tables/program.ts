@@ -1,4 +1,4 @@
-/** Executes steps inside a real transaction. */
+/** Runs generated test transactions against a real database. */
 import {
   type OpenDatabase,
   table,
@@ -33,16 +33,19 @@ type Tables = { readonly rows: typeof ROWS }
 
 export interface StepContext {
   readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
-  /** Awaited by each `pause` step. */
+  /**
+   * Called when the transaction reaches a `pause` step. The transaction continues when the promise
+   * resolves.
+   */
   readonly pause: () => Promise<void>
   /**
-   * Consistency level of nested reads. A linearizable read nested in a local read uses its own
-   * snapshot, and may see a later revision.
+   * The consistency level for nested `db.read` calls. If the outer read is `local` and the nested
+   * read is `linearizable`, the nested read takes a new snapshot and may see newer data.
    */
   readonly consistency?: 'local' | 'linearizable'
   /**
-   * Whether nested calls pass the outer transaction in the `within` option, as strict mode
-   * requires.
+   * If true, nested transactions are given their parent explicitly through the `within` option. The
+   * database requires this in strict mode.
    */
   readonly isExplicit?: boolean
 }
@@ -86,7 +89,10 @@ export async function runSteps(
   return output
 }
 
-/** Converts an expected transaction error into an output. Rethrows other errors. */
+/**
+ * Converts an expected transaction error to the result format of the reference model. Rethrows
+ * unexpected errors.
+ */
 export function toOutput(error: unknown): Output {
   if (error instanceof StepError) return error.output
   if (error instanceof TablesError && error.code === 'UNIQUE_VIOLATION') return 'duplicate'

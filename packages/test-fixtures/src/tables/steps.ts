@@ -23,7 +23,8 @@ export type Step =
       readonly reverse: boolean
     }
   /**
-   * For `count`, `from` is a row key. For the other types, it is an element of a row's `log` array.
+   * Range queries that start at `from`. `count` queries the table by primary key. `count-items` and
+   * `by-item` query the index on the `log` array.
    */
   | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
@@ -35,8 +36,8 @@ export type Step =
   | { readonly type: 'pause' | 'throw' }
 
 /**
- * Number of row keys. Large enough that some range reads are too big to be checked for conflicts
- * key by key.
+ * Number of distinct row keys. The database checks small and large range reads for conflicts in
+ * different ways, and 24 keys are enough to exercise both.
  */
 const KEYS = 24
 /** Page size for `by-item` queries. */
@@ -53,7 +54,10 @@ export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
   row: newRow(100),
 }))
 
-/** Read steps that detect lost writes and missing index entries. */
+/**
+ * A transaction that reads all rows and queries the indexes. Tests run it to detect lost writes and
+ * missing index entries.
+ */
 export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },
   ...COLORS.map((color) => ({ type: 'by-color', color }) as const),
@@ -69,13 +73,16 @@ export function mayWrite(steps: readonly Step[]): boolean {
   )
 }
 
-/** Returns the keys of a step's point reads. */
+/** Returns the keys that a step reads with `get`. */
 export function keysRead(step: Step): number[] {
   if (step.type === 'transfer') return [step.key, step.to]
   return step.type === 'get' || step.type === 'append' ? [step.key] : []
 }
 
-/** Returns a step's writes, given the rows that it read. An undefined row means a delete. */
+/**
+ * Computes the rows that a step writes, based on the rows that it read. An undefined value means
+ * that the row is deleted.
+ */
 export function rowsWritten(
   step: Step,
   [a, b]: readonly (Row | undefined)[],
@@ -94,8 +101,8 @@ export function rowsWritten(
 /** Generates a random transaction. `below(n)` must return a random integer in [0, n). */
 export function randomSteps(below: (bound: number) => number): Step[] {
   const steps = Array.from({ length: 1 + below(4) }, () => randomStep(below))
-  // The concurrent step must come last. Its writes occur in an unspecified order, so a later read
-  // of a duplicate value would be unpredictable.
+  // Add concurrent nested transactions only as the last step. They run in an unspecified order, so
+  // the model could not always predict the results of later reads.
   if (below(12) === 0) steps.push({ type: 'side-by-side', keys: [below(3), below(3), below(KEYS)] })
   return steps
 }
@@ -103,7 +110,7 @@ export function randomSteps(below: (bound: number) => number): Step[] {
 function randomStep(below: (bound: number) => number): Step {
   if (below(8) === 0)
     return { type: 'nested', steps: Array.from({ length: 1 + below(2) }, () => randomStep(below)) }
-  // Direct half of the steps at three hot keys to create contention.
+  // Half of the steps use one of three hot keys, to create contention.
   const key = below(below(2) === 0 ? 3 : KEYS)
   const color = COLORS[below(COLORS.length)] as string
   const row = newRow(below(1_000), color, below(3) === 0 ? below(4) : null)

@@ -21,7 +21,10 @@ export interface World {
   readonly random: Random
 }
 
-/** TTL for leases that are only needed to replay the history. They are revoked after the replay. */
+/**
+ * TTL for temporary leases during a restore. Replaying an old write requires its lease, even if
+ * that lease has since expired. These leases are revoked after the replay.
+ */
 const REPLAY_TTL = 3_600
 
 export class VirtualCluster {
@@ -46,7 +49,10 @@ export class VirtualCluster {
     return this.#running
   }
 
-  /** Direct access to the cluster, bypassing network faults. Throws during a restore. */
+  /**
+   * The running cluster, for requests that bypass the simulated network. Throws while the cluster
+   * is being restored.
+   */
   get admin(): EmbeddedCluster {
     if (this.#running === null) throw new Error('the cluster is being restored')
     return this.#running
@@ -109,7 +115,7 @@ export class VirtualCluster {
   }
 
   async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
-    // An empty store is at revision 1.
+    // Add 2, because an empty store is at revision 1 and the first write creates revision 2.
     const options = { startRevision: history.length + 2, timeoutMs: Infinity }
     for await (const { events } of client.watchBatches({ prefix: '' }, options))
       for (const event of events) {

@@ -19,28 +19,42 @@ import type { Methods } from '@coracle/etcd-protocol/wire'
 import { steadyEnvironment } from '@coracle/simulator/world'
 import type { VirtualCluster, World } from './virtual-cluster.ts'
 
-/** `refused` resets existing connections and refuses new ones. `silent` black-holes all traffic. */
+/**
+ * The state of the simulated network:
+ * - `open`: traffic flows normally.
+ * - `refused`: existing connections are reset, and new connections are refused.
+ * - `silent`: no traffic is delivered, so requests hang.
+ */
 type Reach = 'open' | 'refused' | 'silent'
 
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
-/** Probability that the simulated lagging member catches up each time it is accessed. */
+/**
+ * The simulated local replica lags behind the cluster. On each access, it catches up with this
+ * probability.
+ */
 const CATCHING_UP = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
 export class VirtualLink implements Carrier, Connection {
   readonly endpoint = 'virtual'
   readonly client: EtcdClient
-  /** One-way latency, to which up to 20% jitter is added. */
+  /** One-way network latency. Each message gets up to 20% additional jitter. */
   readonly delayMs: number
-  /** Fraction of requests affected by a fault. */
+  /** The probability of injecting a fault into each request, from 0 to 1. */
   faults = 0
-  /** Offset added to the process's wall clock. */
+  /** Simulated clock skew, added to the client's wall clock. */
   skewMs = 0
-  /** Set to false to simulate a crash, which stops all responses and timers. */
+  /**
+   * Set to false to simulate a client crash. The client then receives no responses, and its timers
+   * stop firing.
+   */
   isAlive = true
-  /** Enables the local read fast path, simulating a lagging in-process member. */
+  /**
+   * If true, the client can read directly from a simulated in-process replica, which lags behind
+   * the cluster.
+   */
   hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
   /** If set, the next commit request is delayed until this hook resolves. */
@@ -50,7 +64,10 @@ export class VirtualLink implements Carrier, Connection {
   readonly #streams = new Set<() => void>()
   #reach: Reach = 'open'
   #turn: number
-  /** The local member's applied revision and the cluster instance that it belongs to. */
+  /**
+   * The last revision applied by the simulated local replica. `running` identifies the cluster
+   * instance, so that the revision can be reset after a restore.
+   */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 
   constructor(world: World, cluster: VirtualCluster, delayMs: number) {
@@ -125,7 +142,8 @@ export class VirtualLink implements Carrier, Connection {
   open(method: Method, metadata: Metadata): Stream {
     const { client } = this.findMember() as ClusterMember
     const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
-    // Ignore errors here, because `next` reports them.
+    // Runs an action once the stream is open. Errors are ignored here, because the caller receives
+    // them from `next()`.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
       opened.then(action).catch(() => {})
     }
@@ -175,7 +193,8 @@ export class VirtualLink implements Carrier, Connection {
         })
       else if (fault !== 'request lost') await Promise.allSettled([deliver()])
       if (fault !== 'request repeated') throw LOST
-      // Report a failed retry as a lost connection, because the first attempt may have succeeded.
+      // Deliver the request a second time. If the duplicate fails, report a lost connection instead
+      // of the error, because the first delivery may have succeeded.
       return await deliver().catch(() => Promise.reject(LOST))
     } finally {
       await this.#travel()
@@ -200,8 +219,8 @@ export class VirtualLink implements Carrier, Connection {
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // Recognise a commit by its session key. Commits that delete expired rows have no session key, so
-  // match their expiry index keys instead.
+  // Most commit requests contain a session key. The exception is the deletion of expired rows,
+  // which is recognised by its expiry index keys.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 

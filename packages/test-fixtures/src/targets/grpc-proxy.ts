@@ -1,4 +1,4 @@
-/** `etcd grpc-proxy` in front of a member. */
+/** A running `etcd grpc-proxy` process that forwards requests to one cluster member. */
 import { join } from 'node:path'
 import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'

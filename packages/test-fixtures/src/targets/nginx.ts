@@ -5,14 +5,18 @@ import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 
 /**
- * Keeps nginx's default limit of 128 streams, but sends GOAWAY after 200 requests instead of 1,000.
+ * Returns the nginx directives for a gRPC proxy. nginx closes each connection with GOAWAY after 200
+ * requests (the default is 1,000). The limit of 128 concurrent streams is unchanged.
  */
 function grpcProxy(listen: string, upstream: string): string {
   return `listen ${listen} http2; client_max_body_size 0; keepalive_requests 200;
     location / { grpc_pass ${upstream}; }`
 }
 
-/** Starts nginx. `directives` returns the server block contents for each upstream. */
+/**
+ * Starts nginx with one `server` block per upstream port. The `directives` callback returns the
+ * contents of each block.
+ */
 export async function startNginx(
   directory: string,
   upstreams: readonly number[],

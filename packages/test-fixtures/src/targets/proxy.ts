@@ -8,13 +8,13 @@ export interface Proxy extends AsyncDisposable {
   readonly address: string
   /** The latency in each direction. */
   delayMs: number
-  /** Total bytes received from the member. */
+  /** Total bytes received from the upstream server. */
   readonly answeredBytes: number
   /** Closes all connections. */
   drop(): void
   /**
-   * Stops forwarding without closing connections. The returned function resumes forwarding,
-   * including buffered data.
+   * Pauses all traffic but keeps the connections open. Returns a function that resumes traffic and
+   * delivers the buffered data.
    */
   blackHole(): () => void
   /** Drops the next response that contains these bytes and closes its connection. */

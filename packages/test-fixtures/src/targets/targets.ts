@@ -1,5 +1,6 @@
 /**
- * Client test targets: an in-process cluster, Coracle servers and, if installed, etcd and proxies.
+ * The clusters that client tests run against: an in-process cluster and Coracle server processes.
+ * Tests also use etcd and reverse proxies if they are installed.
  */
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -14,16 +15,21 @@ type Heal = () => void | Promise<void>
 
 export interface Fault {
   readonly name: string
-  /** Injects the fault. Clients can still reach a majority. */
+  /**
+   * Injects the fault and returns a function that undoes it. A majority of members stays reachable
+   * during the fault.
+   */
   inject(): Promise<Heal>
 }
 
 export interface Cluster extends AsyncDisposable {
   /** Creates a client for all endpoints. It is closed when the test finishes. */
   connect(options?: ClientOptions): EtcdClient
-  /** One proxy per member. Empty for in-process clusters. */
+  /**
+   * The fault-injecting TCP proxies, one in front of each member. Empty for an in-process cluster.
+   */
   readonly proxies: readonly Proxy[]
-  /** The available faults. They require a three-member cluster. */
+  /** The faults that a test can inject. Use them only with a three-member cluster. */
   readonly faults: readonly Fault[]
 }
 
@@ -37,7 +43,10 @@ export interface Target {
 export interface Product {
   readonly name: string
   readonly canRun: boolean
-  /** Starts a cluster. Peer traffic is routed through `links`, if given. */
+  /**
+   * Starts a cluster. Pass `links` to route traffic between members through proxies that can
+   * simulate partitions.
+   */
   start(options: processes.ClusterOptions, links?: processes.Links): Promise<processes.Cluster>
 }
 
@@ -79,8 +88,8 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
 ]
 
 /**
- * Runs the API tests through etcd's gRPC proxy, which handles some requests itself instead of
- * forwarding them.
+ * A Coracle cluster behind `etcd grpc-proxy`. Unlike nginx, this proxy handles some requests itself
+ * instead of forwarding them.
  */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
@@ -104,7 +113,7 @@ async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): R
   }
 }
 
-/** Long enough for a machine under load. */
+/** A generous request timeout, so that tests pass on a heavily loaded machine. */
 const PATIENT = { timeoutMs: 30_000 }
 
 function closedWithTest(client: EtcdClient): EtcdClient {
@@ -168,7 +177,8 @@ async function overNetwork(
   const front = await startFront?.(servers.directory, ports)
   const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
-  // Use short timeouts only with multiple members, where a premature failover is harmless.
+  // Short connection timeouts speed up failover, but can fire spuriously. Use them only if the
+  // client has another member to fail over to.
   const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
   const network = { endpoints, connectTimeoutMs: silenceMs, keepaliveTimeoutMs: silenceMs }
   const cluster: Cluster = {
@@ -202,7 +212,8 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
     for (const proxy of proxies) proxy.drop()
   }
   return [
-    // This fault must be first, while new clients are still using the first endpoint.
+    // Keep this fault first in the list. It blocks the first endpoint, and other faults could make
+    // clients switch to a different endpoint.
     { name: 'an endpoint is a black hole', inject: async () => proxies[0]!.blackHole() },
     {
       name: 'the network is slow',
