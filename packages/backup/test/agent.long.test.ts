@@ -98,14 +98,14 @@ test('backs up users, roles and password changes with authentication enabled', a
   })
 })
 
-test('writes nothing to the cluster or archive while the cluster is idle', async () => {
+test('the agent writes nothing while the cluster is idle', async () => {
   const { client, to } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const { pairs, revision } = await client.range(BACKUP_KEYS.status)
   expect(pairs[0]?.modRevision).toBe(revision)
 })
 
-test('a standby agent continues the same backup chain after failover', async () => {
+test('a standby agent resumes the backup after failover', async () => {
   const { client, to, runner } = await newBackedUp()
   const second = await newAgent(client, { to })
   await second.logged('backup-waiting')
@@ -119,7 +119,7 @@ test('a standby agent continues the same backup chain after failover', async () 
   })
 })
 
-test('saved() on a standby waits for the backup, and rejects after close', async () => {
+test('saved() works on a standby agent until the agent is closed', async () => {
   const { client, to, runner } = await newBackedUp()
   const second = await newAgent(client, { to })
   const { revision } = await client.put('a', '')
@@ -139,23 +139,23 @@ test('close flushes pending writes to the archive', async () => {
   expect(await runner.stopped).toBeNull()
 })
 
-test('reports an archive outage and loses no changes if the cluster compacts during it', async () => {
+test('loses no changes if the cluster is compacted during an archive outage', async () => {
   const { client, to, runner } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const bringBack = await takeAway(to)
   const { revision } = await client.put('during', '')
-  await until('the problem shows', async () =>
+  await until('the problem is reported', async () =>
     Boolean((await fetchStatus(client))?.problem?.includes('saving changes')),
   )
   await client.compact(revision + 1)
   await bringBack()
   await saved(client)
-  await until('the problem is gone', async () => (await fetchStatus(client))?.problem === null)
+  await until('the problem is cleared', async () => (await fetchStatus(client))?.problem === null)
   expect((await restore({ from: to, revision })).revision).toBe(revision)
   expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
 })
 
-test('a compaction during agent downtime is reported as a gap and triggers a full backup', async () => {
+test('reports a gap in the backup if the cluster was compacted while the agent was stopped', async () => {
   const { client, to, runner } = await newBackedUp()
   await runner.close()
   const { revision } = await client.put('lost', '')
@@ -177,7 +177,7 @@ test('a compaction during agent downtime is reported as a gap and triggers a ful
   )
 })
 
-test('rewrites a lost change file if its revisions are not yet compacted', async () => {
+test("recreates a deleted change file from the cluster's history", async () => {
   const { client, to, runner } = await newBackedUp()
   const lost = await saved(client)
   const last = await saved(client)
@@ -215,22 +215,19 @@ test.for([
   ['is behind', 0, false],
   ['has reused revisions', 30, false],
   ['has reused and compacted revisions', 30, true],
-] as const)(
-  'starts a new timeline for a snapshot-restored cluster that %s',
-  async ([, writes, compacts]) => {
-    const { client, to, runner } = await newBackedUp()
-    const status = (await client.get(BACKUP_KEYS.status))!.text
-    await saved(client)
-    await runner.close()
-    const { client: copy } = await newServer()
-    let { revision } = await copy.put(BACKUP_KEYS.status, status)
-    for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
-    if (compacts) await copy.compact(revision)
-    await (await newAgent(copy, { to })).logged('backup-timeline')
-    const [first, second] = (await listBackups({ from: to })).timelines
-    expect(second?.parent?.timeline).toBe(first?.name)
-  },
-)
+] as const)('starts a new timeline if a restored cluster %s', async ([, writes, compacts]) => {
+  const { client, to, runner } = await newBackedUp()
+  const status = (await client.get(BACKUP_KEYS.status))!.text
+  await saved(client)
+  await runner.close()
+  const { client: copy } = await newServer()
+  let { revision } = await copy.put(BACKUP_KEYS.status, status)
+  for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
+  if (compacts) await copy.compact(revision)
+  await (await newAgent(copy, { to })).logged('backup-timeline')
+  const [first, second] = (await listBackups({ from: to })).timelines
+  expect(second?.parent?.timeline).toBe(first?.name)
+})
 
 test.for(['agent running', 'agent stopped'])(
   'deleting all keys does not break the backup chain (%s)',
@@ -267,7 +264,7 @@ async function newWithRetention(keepHours: number) {
   return { ...backedUp, toDate, saveAt }
 }
 
-test('deletes expired files and keeps every restore point in the retention period', async () => {
+test('deletes only the files that are outside the retention period', async () => {
   const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
   const revisions: number[] = []
   for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
@@ -320,7 +317,7 @@ test.for<[Partial<BackupOptions> | object, RegExp]>([
   [{ keepMs: 0 }, /^keepMs/],
   [{ intervalMs: '5s' }, /^intervalMs/],
   [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],
-])('rejects the options %j', async ([options, message]) => {
+])('rejects the invalid options %j', async ([options, message]) => {
   const client = { txn() {}, snapshot() {} } as never
   await expect(startBackup(client, { to: 'unused', ...options })).rejects.toThrow(message)
 })

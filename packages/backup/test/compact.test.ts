@@ -11,7 +11,7 @@ async function load(contents: KvContents): Promise<readonly string[]> {
   return listPairs(machine)
 }
 
-test('a restored snapshot omits compacted history, unless the revision is not bumped', async () => {
+test('bumping the revision removes old key versions from the restored snapshot', async () => {
   const { client, to } = await newBackedUp()
   for (let at = 0; at < 20; at++)
     for (const key of ['kept', `deleted/${at}`]) await client.put(key, 'v'.repeat(50_000))
@@ -22,7 +22,7 @@ test('a restored snapshot omits compacted history, unless the revision is not bu
   expect((await buffer(state.snapshot({ bumpRevision: 0 }))).length).toBeGreaterThan(2_000_000)
 })
 
-test('dropping compacted history preserves the current keys regardless of the memory limit', async () => {
+test('removing compacted history preserves all live keys at any memory limit', async () => {
   const { client, to } = await newBackedUp()
   for (let at = 0; at < 60; at++) {
     const success = [

@@ -15,7 +15,7 @@ import {
   untilIdle,
 } from './support.ts'
 
-test('restoring to a time after the agent stopped gives a warning, and needs allowStale if done in place', async () => {
+test('an in-place restore requires allowStale if the backup ends before the requested time', async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   await client.put('k/unsaved', '')
@@ -30,7 +30,7 @@ test('restoring to a time after the agent stopped gives a warning, and needs all
   ).toHaveLength(1)
 })
 
-test('heartbeats show that the backup of an idle cluster is still up to date', async () => {
+test('the backup of an idle cluster is not reported as stale', async () => {
   const { client, to: from } = await newBackedUp({ verifyIntervalMs: 50 })
   await untilIdle(client, () => listFiles(from))
   const at = new Date()
@@ -60,7 +60,7 @@ test('verify reports a backup that is older than maxAgeMs', async () => {
   expect((await verifyBackups(options)).problems).toEqual([expect.stringContaining('too old')])
 })
 
-test('a restore point during an agent stall is marked as possibly stale', async () => {
+test('sets mayBeStale if the agent was stalled at the requested time', async () => {
   const shiftClock = shiftableClock()
   const { client, to: from } = await newBackedUp()
   await untilIdle(client, () => listFiles(from))

@@ -32,7 +32,7 @@ test('the journal applies backpressure when its buffer is full', async () => {
   expect(journal.revision).toBe(12)
 })
 
-test('retention keeps the newest full backup and change files that overlap it', async () => {
+test('retention keeps the files needed to restore the latest state', async () => {
   const files = [
     { kind: 'full', after: 2, revision: 2 },
     { kind: 'changes', after: 2, revision: 4 },

@@ -44,7 +44,7 @@ function newLargeArchive(length = 5_000) {
   return { files, counts, archive: archive as unknown as Archive }
 }
 
-test('a timeline summary does not retain the list of change files', async () => {
+test('the summary of a timeline with 5,000 files stays small', async () => {
   const summary = await scanTimeline(newLargeArchive().archive, timeline, { signal: NEVER })
   expect(summary).toMatchObject({ files: 5_000, spans: [{ last: { revision: 5_000 } }] })
   expect(JSON.stringify(summary).length).toBeLessThan(2_000)
@@ -66,7 +66,7 @@ test.for([
   },
 )
 
-test('verifies every file of a long backup chain in batches of limited size', async () => {
+test('verifies a long backup chain in batches', async () => {
   const { archive, files, counts } = newLargeArchive()
   const chain = new Chain(archive, { full: files[0]!, changes: files.slice(1), isSizeKnown: true })
   const lost = files.pop()!
@@ -76,7 +76,7 @@ test('verifies every file of a long backup chain in batches of limited size', as
   await expect(chain.verifyChanges(NEVER)).rejects.toThrow(`${lost.name} is missing`)
 })
 
-test('a restore of the latest state lists nothing before the newest full backup', async () => {
+test('restoring the latest state does not list files older than the last full backup', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const { revision } = await requestFullBackup(client)
   await runner.close()

@@ -13,7 +13,7 @@ async function afterRegrant(list: () => Promise<bigint[]>): Promise<LeaseCopies>
   return copies
 }
 
-test('updates the TTL of a reused lease ID even after a failed poll', async () => {
+test('detects a changed lease TTL after retrying a failed poll', async () => {
   let isDown = true
   const copies = await afterRegrant(async () => {
     if (isDown) throw new Error('no leader')
@@ -24,7 +24,7 @@ test('updates the TTL of a reused lease ID even after a failed poll', async () =
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
 })
 
-test('does not revoke a lease if keys were attached to it while leases were being polled', async () => {
+test('does not revoke a lease that was used during the poll', async () => {
   const copies = await afterRegrant(async () => [])
   const batch = await copies.survey()
   expect(copies.withoutReused(batch).ended).toEqual([7n])

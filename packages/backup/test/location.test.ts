@@ -34,7 +34,7 @@ test.each([
 })
 
 test.each(['s3/p', './~/p', './user@nas:/p', "Ann's files/p", '2026-01-01T10:00'])(
-  'the location %j is an ordinary directory',
+  'treats the location %j as a local directory',
   async (location) => {
     expect(await open(location)).toEqual({ address: resolve(location), warnings: [] })
   },
@@ -58,7 +58,7 @@ test.each([
 })
 
 test.each(['"s3://b/p"', 's3//b/p', 'user@nas:/p', '~/p', 'p\r'])(
-  'an existing archive in the directory %j stays in use, with a warning',
+  'keeps using an existing archive at the mistyped path %j',
   async (location) => {
     const address = resolve(location)
     await mkdir(join(address, dirname(FULL)), { recursive: true })
@@ -70,15 +70,12 @@ test.each(['"s3://b/p"', 's3//b/p', 'user@nas:/p', '~/p', 'p\r'])(
 test.each([
   ['already exists', { contents: `<Contents><Key>p&#13;/${FULL}</Key></Contents>` }],
   ['existing archive failed', { status: 403 }],
-])(
-  'an S3 prefix that ends in a carriage return is used as is, with the warning "%s"',
-  async (reason, response) => {
-    expect(await open('s3://b/p\r', response)).toEqual({
-      address: 's3://b/p\r',
-      warnings: [expect.stringContaining(reason)],
-    })
-  },
-)
+])('accepts a mistyped S3 prefix with a warning that contains "%s"', async (reason, response) => {
+  expect(await open('s3://b/p\r', response)).toEqual({
+    address: 's3://b/p\r',
+    warnings: [expect.stringContaining(reason)],
+  })
+})
 
 test('backup and restore both warn when they use an archive location that looks mistyped', async () => {
   const { client, runner, to } = await newBackedUp({ to: resolve('p') })

@@ -31,7 +31,7 @@ import {
 
 const FAST = { verifyIntervalMs: 50 }
 
-test('two clusters sharing an archive report a conflict until one timeline is removed', async () => {
+test('reports a conflict when two clusters back up to the same archive', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   const staging = await newRestored({ from })
   const agent = await newAgent(staging, { to: from, ...FAST })
@@ -49,7 +49,7 @@ test('two clusters sharing an archive report a conflict until one timeline is re
   await expectRestorable(client, { from })
 })
 
-test('a restore fails as ambiguous if an idle cluster and its clone share the archive', async () => {
+test('a restore fails with AMBIGUOUS if an idle cluster and its clone share an archive', async () => {
   const { client, to: from, runner } = await newBackedUp({ verifyIntervalMs: 60_000 })
   await untilIdle(client, () => listFiles(from))
   const staging = await newRestored({ from })
@@ -74,7 +74,7 @@ test('after a crash, the restored cluster takes over the archive', async () => {
 })
 
 test.for(['a longer', 'no stored'])(
-  'an agent with a short retention does not prune a timeline with %s retention',
+  'a clone does not delete backups of an original cluster that has %s retention period',
   async (kind) => {
     const { client, to: from, runner } = await newBackedUp()
     await requestFullBackup(client)
@@ -110,7 +110,7 @@ test('a cluster that has lost most of its voters starts a new timeline', async (
   await expectRestorable(client, { from: to })
 })
 
-test('a cluster and its clone both start new timelines after writing to the same timeline', async () => {
+test('a cluster and its clone switch to separate timelines after a conflict', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   await untilIdle(client, () => listFiles(from))
   await using snapshot = await spoolSnapshot(client.snapshot(), await newDirectory())
@@ -130,7 +130,7 @@ test('a cluster and its clone both start new timelines after writing to the same
     await expectRestorable(each, { from, timeline: (await fetchStatus(each))!.timeline! })
 })
 
-test('an old timeline in cold storage blocks neither the agent nor the latest restore', async () => {
+test('backup and restore work when an old timeline is in cold storage', async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   const [restored, old] = [await newRestored({ from }), (await fetchStatus(client))!.timeline!]
@@ -143,7 +143,7 @@ test('an old timeline in cold storage blocks neither the agent nor the latest re
   ])
 })
 
-test("an in-place restore does not select a clone's timeline while the cluster's agent is down", async () => {
+test("an in-place restore does not use a clone's backup by default", async () => {
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
   const staging = await newRestored({ from })
@@ -157,7 +157,7 @@ test("an in-place restore does not select a clone's timeline while the cluster's
   expect((await planPutBack(client, named, options)).changes).toHaveLength(1)
 })
 
-test('reports a timeline that sorts before its parent because of clock skew', async () => {
+test('reports clock skew if a timeline appears to be older than its parent', async () => {
   const shiftClock = shiftableClock()
   const { to: from, runner } = await newBackedUp()
   await runner.close()
@@ -177,14 +177,14 @@ async function newStopped() {
   return { client, to, archive, header, timeline: (await fetchStatus(client))!.timeline! }
 }
 
-test('a timeline written by two clusters fails verification and must be selected explicitly', async () => {
+test('verify and restore report a timeline that two clusters wrote to', async () => {
   const { to: from, archive, timeline, header } = await newStopped()
   await markShared(archive, { timeline, header }, NEVER)
   expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining('a copy')])
   await expect(openBackup({ from })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })
 
-test('a delayed heartbeat from the previous agent is not mistaken for another cluster, despite clock skew', async () => {
+test('a delayed heartbeat from the previous agent does not cause a conflict', async () => {
   const { client, to, archive, timeline, header } = await newStopped()
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>

@@ -39,7 +39,7 @@ function manyRows(): Record<string, string> {
   return Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`db/users/${at}`, 'row']))
 }
 
-test('planning is read-only, and applying changes only keys under the prefix', async () => {
+test('an in-place restore changes only the keys under the prefix', async () => {
   const before = { 'a/gone': '1', 'a/changed': '2', 'a/same': '3' }
   const { client, plan, read } = await withSaved({ ...before, b: 'old' })
   await client.delete('a/gone')
@@ -91,9 +91,9 @@ test('an interrupted restore leaves the database locked until the restore is run
 
 test.for([
   ['a catalog', { 'db/.catalog': CATALOG }],
-  ['only a session', { 'db/.sessions/1f': '1' }],
+  ['no catalog', { 'db/.sessions/1f': '1' }],
 ] as const)(
-  'reverts database writes made after the restore was planned (database has %s)',
+  'restoring a database with %s also reverts writes made after planning',
   async ([, own]) => {
     const before = { 'db/users/1': 'row', ...own }
     const { client, plan, read } = await withSaved(before)
@@ -136,7 +136,7 @@ test('a restore stops without unlocking the database if a second restore takes o
   vi.spyOn(client, 'pages').mockImplementationOnce(() => {
     throw new Error('no answer')
   })
-  await expect(again.apply()).rejects.toThrow('Calls of the database db/ may wait')
+  await expect(again.apply()).rejects.toThrow('Requests to the database db/ may block')
 })
 
 test('rejects a restore point at which another in-place restore was in progress', async () => {
@@ -144,13 +144,13 @@ test('rejects a restore point at which another in-place restore was in progress'
   await expect(plan('db/')).rejects.toThrow('another put-back')
 })
 
-test('rejects restoring a single queue if jobs have keys or groups', async () => {
+test('rejects restoring a single queue if the database uses job keys or job groups', async () => {
   const catalog = JSON.stringify({ format: 2, indexes: [], features: ['job-keys-and-groups'] })
   const { plan } = await withSaved({ 'db/.catalog': catalog })
   await expect(plan('db/jobs/')).rejects.toMatchObject({ code: 'PART_OF_DATABASE' })
 })
 
-test('rejects a partial database restore that affects an index, even if the catalog was deleted', async () => {
+test('rejects a partial restore that would make an index inconsistent', async () => {
   const { client, plan } = await withSaved({ 'db/.catalog': CATALOG, 'db/notes/1': 'row' })
   await client.delete({ prefix: 'db/' })
   for (const part of ['users/', 'users/1', 'u', 'users.byMail/', '.'])
@@ -159,7 +159,7 @@ test('rejects a partial database restore that affects an index, even if the cata
   expect(summarize(await plan('d'))).toEqual(['create db/.catalog', 'create db/notes/1'])
 })
 
-test('batches large values to stay within the request size limit', async () => {
+test('splits large values across transactions to stay within the request size limit', async () => {
   const value = 'x'.repeat(900_000)
   const { client, plan } = await withSaved({ 'a/1': value, 'a/2': value, 'a/3': value })
   await client.delete({ prefix: 'a/' })

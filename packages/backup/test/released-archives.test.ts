@@ -70,7 +70,7 @@ test('a newly written archive contains keys, leases, users and roles', async () 
   await released.maybeRecord(directory, inventory)
 })
 
-test.for(released.releases())('restores archives written by %s intact', async (release) => {
+test.for(released.releases())('restores archives written by release %s', async (release) => {
   const into = await newDirectory()
   const inventory = (await released.unpack(release, { into })) as { revision: number }
   expect(await takeInventory(into, inventory.revision)).toEqual(inventory)

@@ -52,24 +52,21 @@ test.for([
   ['restarted', 'truncated', 'full backup'],
   ['restarted', 'deleted', 'change file'],
   ['restarted', 'truncated', 'change file'],
-] as const)(
-  'reports and replaces an unusable backup file (agent: %s, fault: %s, file: %s)',
-  async ([agent, harm, kind]) => {
-    const { client, to, runner } = await newBackedUp(FAST)
-    const changes = await findFile(to, await saved(client, 'a'))
-    await saved(client, 'b')
-    const full = (await listFiles(to)).find((name) => name.endsWith('.full'))!
-    if (agent === 'restarted') await runner.close()
-    const release = blockFulls()
-    await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
-    if (agent === 'restarted') await newAgent(client, { to, ...FAST })
-    await until(async () => (await fetchStatus(client))?.revision === 0)
-    expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
-    release()
-    await expectRestorable(client, { from: to })
-    expect((await fetchStatus(client))?.problem).toBeNull()
-  },
-)
+] as const)('a %s agent replaces a %s %s', async ([agent, harm, kind]) => {
+  const { client, to, runner } = await newBackedUp(FAST)
+  const changes = await findFile(to, await saved(client, 'a'))
+  await saved(client, 'b')
+  const full = (await listFiles(to)).find((name) => name.endsWith('.full'))!
+  if (agent === 'restarted') await runner.close()
+  const release = blockFulls()
+  await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
+  if (agent === 'restarted') await newAgent(client, { to, ...FAST })
+  await until(async () => (await fetchStatus(client))?.revision === 0)
+  expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
+  release()
+  await expectRestorable(client, { from: to })
+  expect((await fetchStatus(client))?.problem).toBeNull()
+})
 
 test('takes a new full backup if the archive is wiped while the cluster is idle', async () => {
   const { client, to } = await newBackedUp(FAST)
@@ -86,7 +83,7 @@ test('a full backup that moves to cold storage is replaced', async () => {
   await expectRestorable(client, { from: to })
 })
 
-test('a compaction during the first upload leaves no gap', async () => {
+test('loses no revisions if the cluster is compacted during the first upload', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const release = blockFulls()
   using applying = vi.spyOn(Journal.prototype, 'apply')
@@ -108,7 +105,7 @@ test('a compaction during the first upload leaves no gap', async () => {
   })
 })
 
-test('backups resume after a restore from an archive whose last file is corrupt', async () => {
+test('a restored cluster can back up to an archive whose last file is corrupt', async () => {
   const { client, to, runner } = await newBackedUp()
   const revision = await saved(client)
   await saved(client)
@@ -119,7 +116,7 @@ test('backups resume after a restore from an archive whose last file is corrupt'
   await expectRestorable(restored, { from: to })
 })
 
-test('a full backup request is served by the active agent or the next agent to start', async () => {
+test('a full backup request stays pending until an agent handles it', async () => {
   const { client, to, runner } = await newBackedUp()
   const before = await saved(client)
   const { revision } = await requestFullBackup(client)
@@ -155,7 +152,7 @@ test('warns while a standby agent uses a different directory from the active age
   await until(async () => (await fetchStatus(client))?.warnings === undefined)
 })
 
-test('the status warns about failed deletions until a retry succeeds', async () => {
+test('the status shows a warning while expired files cannot be deleted', async () => {
   let isDenied = true
   intercept('remove', () => isDenied && Promise.reject(s3Error('AccessDenied')))
   const { client } = await newBackedUp({ keepMs: 1 })
@@ -170,7 +167,7 @@ test('the status warns about failed deletions until a retry succeeds', async () 
   await until(async () => (await fetchStatus(client))?.warnings === undefined)
 })
 
-test('closing an agent right after startup either backs up earlier writes or logs a warning', async () => {
+test('an agent that is closed right after startup does not silently skip the backup', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('k', '')
   const runner = await newAgent(client, { to })
@@ -180,7 +177,7 @@ test('closing an agent right after startup either backs up earlier writes or log
   )
 })
 
-test('an agent warns if it closes while a dead agent is still the leader', async () => {
+test('close logs a warning if the elected agent has crashed', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
   const runner = await newAgent(client, { to })

@@ -91,7 +91,7 @@ test('a point-in-time restore includes only writes up to that time', async () =>
   expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
 })
 
-test('restoring to a time when no agent was running returns the earlier state with a warning', async () => {
+test('warns when restoring to a time at which no agent was running', async () => {
   const setTime = useFakeDate()
   const { client, to: from, runner } = await newBackedUp()
   await runner.close()
@@ -119,7 +119,7 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
     )
 })
 
-test('warns about a backward clock jump even if it preceded the newest full backup', async () => {
+test('warns about a backward clock jump that happened before the last full backup', async () => {
   const setTime = useFakeDate()
   const { client, to: from, runner } = await newBackedUp()
   for (const time of ['10:30', '10:15', '10:40']) {
@@ -157,7 +157,7 @@ test.for<[string, (path: string) => Promise<void>]>([
   })
 })
 
-test('detects a missing change file that contains no revisions', async () => {
+test('detects a missing change file even if no revisions are missing', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const revision = await saved(client)
   await runner.close()
@@ -177,7 +177,7 @@ test('detects a missing change file that contains no revisions', async () => {
   expect((await describeState({ from, revision })).revision).toBe(revision)
 })
 
-test('reports a corrupt full backup and falls back to replaying change files', async () => {
+test('falls back to an older full backup if the newest is corrupt', async () => {
   const { client, to: from, runner } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
   const revision = await saved(client)
   await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
@@ -213,7 +213,7 @@ async function writeOverlap(
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
 }
 
-test('applies user and lease changes from files whose revisions were already replayed', async () => {
+test('restores user and lease changes when change files overlap', async () => {
   const { client, to: from, runner } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
@@ -235,7 +235,7 @@ test('applies user and lease changes from files whose revisions were already rep
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('replaying an old revocation does not remove a lease that a later write uses', () => {
+test('ignores a stale lease revocation if the lease ID was reused', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
   const ledger = new LeaseAuthState({} as AuthState, [])
   ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
@@ -246,7 +246,7 @@ test('replaying an old revocation does not remove a lease that a later write use
 })
 
 test.for(['agree', 'disagree'])(
-  'handles overlapping files from two agents that %s',
+  'checks overlapping change files for conflicts (the files %s)',
   async (how) => {
     const { client, from, revisions, middle } = await newArchive()
     await writeOverlap(from, { first: middle, count: 2 }, (event) => {
@@ -270,14 +270,14 @@ test.for(['agree', 'disagree'])(
   },
 )
 
-test('reports unrecognised files and never defaults to a timeline from another cluster', async () => {
+test("reports unrelated files and other clusters' backups in the archive", async () => {
   const [own, other] = [await newArchive(), await newArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')
   await rename(join(other.from, foreign), join(own.from, foreign))
   expect((await listBackups({ from: own.from })).problems).toEqual([
-    expect.stringContaining(`${foreign} is of another cluster`),
-    expect.stringContaining('notes.txt is foreign'),
+    expect.stringContaining(`${foreign} belongs to another cluster`),
+    expect.stringContaining('notes.txt is not a backup file'),
   ])
   expect(await failureOf({ from: own.from })).toMatchObject({ code: 'AMBIGUOUS' })
   expect(await describeState({ from: own.from, timeline })).toMatchObject({ timeline })

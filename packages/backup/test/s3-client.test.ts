@@ -35,7 +35,7 @@ function inOneHour(): string {
   return new Date(Date.now() + HOUR_MS).toISOString()
 }
 
-test('web identity credentials are cached, and refreshed with the rotated token', async () => {
+test('refreshes expired web identity credentials using the latest token file', async () => {
   const tokenFile = join(await newDirectory(), 'token')
   const { store, keys } = await openRecordingBucket({
     AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backup',
@@ -70,13 +70,13 @@ test('container role credentials are refreshed after they expire', async () => {
   expect(keys).toEqual(['role-1', 'role-2'])
 })
 
-test('missing credentials are reported with advice', async () => {
+test('the error for missing credentials says which variables to set', async () => {
   expect(process.env['AWS_EC2_METADATA_DISABLED']).toBe('true')
   const { store } = await openRecordingBucket({})
   await expect(list(store)).rejects.toThrow('Set AWS_ACCESS_KEY_ID')
 })
 
-test('an incomplete access key does not fall back to another identity', async () => {
+test('rejects an access key ID without a secret key', async () => {
   await expect(openRecordingBucket({ AWS_ACCESS_KEY_ID: 'id' })).rejects.toThrow('set both')
 })
 
@@ -89,7 +89,7 @@ test.each([
   expect(urls).toEqual([expect.stringMatching(url)])
 })
 
-test('a large upload is sent in small chunks and is resent completely on retry', async () => {
+test('resends the complete body when a large upload is retried', async () => {
   const [content, intact] = [randomBytes(1 << 20), [] as boolean[]]
   const AWS_ENDPOINT_URL = await startMock(async (request, response) => {
     const attempt = intact.push(content.equals(await buffer(request)))

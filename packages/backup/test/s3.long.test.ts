@@ -54,7 +54,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     await expect(buffer(store.read('t/1002', NEVER))).rejects.toMatchObject({ code: 'DAMAGED' })
   })
 
-  test('a multipart upload and its download survive failed, lost and truncated requests', async () => {
+  test('uploads and downloads a large file despite network faults', async () => {
     const [store, content] = [await open('parts'), randomBytes(9 << 20)]
     const left = inject('fail', null, 'lose', null, 'fail', null, 'lose')
     expect(await store.write('t/large', [content], NEVER)).toBe(content.length)
@@ -91,12 +91,15 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect(inspect(error, { depth: 9 })).not.toMatch(/hush|of-the-test/)
   })
 
-  test('an agent recovers from an S3 outage, makes no needless requests, and can close while S3 hangs', async () => {
+  test('an agent recovers from an S3 outage', async () => {
     const [from, env] = [`${bucket.address}/runner`, bucket.variables]
     const { client, runner } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
     bucket.fault = () => 'lose'
     const { revision } = await client.put('during', '')
-    await until('the problem shows', async () => (await fetchStatus(client))?.problem !== null)
+    await until(
+      'the problem is reported',
+      async () => (await fetchStatus(client))?.problem !== null,
+    )
     bucket.fault = () => null
     await saved(client)
     await untilIdle(client, () => bucket.requests.length)

@@ -54,7 +54,7 @@ test('a session saves no changes if the cluster history has diverged', async () 
   expect(await listFiles(to)).toEqual([beginning.last.name])
 })
 
-test('a replaced agent writes no files dated after the start of the next timeline', async () => {
+test('an agent stops writing files once a newer timeline has started', async () => {
   const { client, to, runner, key, beginning, status } = await newLeader()
   const session = new Session({ ...runner, intervalMs: 20 }, key, beginning)
   const ended = session.run(NEVER, NEVER).catch((error: unknown) => error)

@@ -31,7 +31,7 @@ test.each([0, 249, 250, 251, 1_000])(
   },
 )
 
-test('S3 pages are fetched on demand, and only the first request has start-after', async () => {
+test('fetches S3 listing pages lazily using continuation tokens', async () => {
   const queries: unknown[] = []
   const AWS_ENDPOINT_URL = await startMock(({ url = '' }, response) => {
     const query = new URLSearchParams(url.split('?')[1])

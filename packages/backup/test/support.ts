@@ -120,7 +120,7 @@ export async function untilIdle(client: EtcdClient, lookAtArchive: () => unknown
   const look = async () => [(await client.status()).revision, await lookAtArchive()]
   await eventually(async () => {
     const [before, last] = [await look(), surveys.length + 10]
-    await until('ten surveys have passed', () => surveys.length >= last)
+    await until('ten lease polls have run', () => surveys.length >= last)
     expect(await look()).toEqual(before)
   })
 }

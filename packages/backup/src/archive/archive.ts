@@ -218,11 +218,12 @@ function parseHeader(name: string, line: string): Header {
   try {
     header = Object(JSON.parse(line)) as typeof header
   } catch (cause) {
-    throw damaged(name, 'is damaged: its header is invalid', cause)
+    throw damaged(name, 'is corrupt: its header is invalid', cause)
   }
-  if (header.format !== FORMAT) throw damaged(name, 'is foreign, or was written by a newer release')
+  if (header.format !== FORMAT)
+    throw damaged(name, 'has an unknown format, and may have been written by a newer release')
   if (header.name !== name)
-    throw damaged(name, `is foreign: it was written as ${String(header.name)}`)
+    throw damaged(name, `is misnamed: it was written as ${String(header.name)}`)
   const { origin, previous, witnesses, usersMark, repeatedTimes } = header
   return { origin, previous, witnesses, usersMark, repeatedTimes }
 }
@@ -241,7 +242,7 @@ async function* decompress(name: string, chunks: Chunks): AsyncGenerator<Uint8Ar
   } catch (cause) {
     const { code, message } = Object(cause) as NodeJS.ErrnoException
     if (!String(code).startsWith('Z_')) throw cause
-    throw damaged(name, `is damaged: gzip reports ${message}`, cause)
+    throw damaged(name, `is corrupt: gzip reports ${message}`, cause)
   }
 }
 

@@ -55,13 +55,13 @@ export async function* decrypt(
     new BackupError('WRONG_KEY', `${name} ${problem}`)
   const head = await reader.take(SIGNATURE.length)
   if (head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE)) {
-    if (key !== null) throw wrongKey('is not encrypted, but a key is given')
+    if (key !== null) throw wrongKey('is not encrypted, but a key file was specified')
     return yield* concat(head, reader.rest())
   }
-  if (!head.equals(SIGNATURE)) throw damaged(name, 'is damaged: its file signature is invalid')
-  if (key === null) throw wrongKey('is encrypted: give its key file')
+  if (!head.equals(SIGNATURE)) throw damaged(name, 'is corrupt: its file signature is invalid')
+  if (key === null) throw wrongKey('is encrypted: specify its key file')
   const keyId = await reader.take(KEY_ID_BYTES)
-  if (keyId.length < KEY_ID_BYTES) throw damaged(name, 'is damaged: it is truncated')
+  if (keyId.length < KEY_ID_BYTES) throw damaged(name, 'is corrupt: it is truncated')
   if (!toKeyId(key).equals(keyId)) throw wrongKey('is encrypted with another key')
   const fileKey = deriveKey(key, await reader.take(SALT_BYTES), name)
   for (let number = 0, isLast = false; !isLast; number++) {
@@ -81,7 +81,7 @@ function openBlock(
     decipher.setAuthTag(block.subarray(-TAG_BYTES))
     return Buffer.concat([decipher.update(block.subarray(0, -TAG_BYTES)), decipher.final()])
   } catch (cause) {
-    throw damaged(name, 'is damaged or was renamed: it fails authentication', cause)
+    throw damaged(name, 'is corrupt or was renamed: it fails authentication', cause)
   }
 }
 

@@ -36,7 +36,7 @@ export function checkArchiveOptions(
   const known = [...names, 'keyFile', 'scratch', 'env']
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined)
-    throw new TypeError(`unknown option ${unknown}: there are ${known.join(', ')}`)
+    throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
   for (const name of [names[0], 'keyFile', 'scratch']) {
     const value: unknown = Reflect.get(options, name)
     if (name === names[0] || value !== undefined) checkString(name, value)

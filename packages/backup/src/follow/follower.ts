@@ -96,7 +96,10 @@ export class Follower {
   async #replay(queue: RevisionQueue, signal: AbortSignal): Promise<never> {
     for (;;) {
       const revisions = await queue.take(signal)
-      assert(revisions[0]?.number === this.#revision + 1, "a batch continues the copy's history")
+      assert(
+        revisions[0]?.number === this.#revision + 1,
+        "a batch starts at the target's next revision",
+      )
       await this.#serialised(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )

@@ -71,7 +71,7 @@ export class RevisionQueue {
       if (response === null || response.canceled)
         throw new ClientError({
           code: Code.UNAVAILABLE,
-          message: response?.cancel_reason || 'the cluster has ended the watch',
+          message: response?.cancel_reason || 'the cluster closed the watch',
         })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')

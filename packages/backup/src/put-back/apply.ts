@@ -168,7 +168,7 @@ export class Writer {
         if (await this.#commit([own], [toOperation(catalog), { delete: markers }])) return
       }
     }
-    throw new Conflict('another put-back, or another tool, writes to the database')
+    throw new Conflict('another restore or another tool is writing to the database')
   }
 
   /**
@@ -199,13 +199,14 @@ export class Writer {
   #explain(cause: unknown): unknown {
     if (this.#commits > 0 || this.#closed !== null) {
       const closed = this.#closed && toText(this.#closed)
-      const urgency = closed === null ? '' : `. Calls of the database ${closed} may wait until then`
-      const message = `only some keys may have been put back (${describe(cause)}): retry with the same restore point${urgency}`
+      const urgency =
+        closed === null ? '' : `. Requests to the database ${closed} may block until then`
+      const message = `the restore may be only partially applied (${describe(cause)}): retry with the same restore point${urgency}`
       return new BackupError('UNFINISHED', message, { cause })
     }
     if (!(cause instanceof Conflict)) return cause
     const advice = 'stop all writers under the prefix and retry'
-    return new BackupError('CHANGED', `${cause.message}, so nothing was put back: ${advice}`)
+    return new BackupError('CHANGED', `${cause.message}, so nothing was restored: ${advice}`)
   }
 }
 

@@ -46,7 +46,7 @@ export function checkOpen(key: string, value: Uint8Array): void {
   if (database !== undefined && isClosed(value))
     throw new BackupError(
       'PART_OF_DATABASE',
-      `another put-back of the database ${toText(database)} was in progress at that restore point, so nothing was changed: choose an earlier or later point`,
+      `another in-place restore of the database ${toText(database)} was in progress at that restore point, so nothing was changed: choose an earlier or later point`,
     )
 }
 
@@ -73,7 +73,7 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const whole = toText(database)
   throw new BackupError(
     'PART_OF_DATABASE',
-    `restoring only this part of the database ${whole} would make its indexes or queues inconsistent, so nothing was changed: put back the prefix ${whole}`,
+    `restoring only this part of the database ${whole} would make its indexes or queues inconsistent, so nothing was changed: restore the entire prefix ${whole}`,
   )
 }
 

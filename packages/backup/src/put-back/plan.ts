@@ -92,7 +92,7 @@ export async function planPutBack(
   if (state.mayBeStale === true && !allowStale && steps.length > 0)
     throw new BackupError(
       'NOT_FOUND',
-      'the archive does not cover the requested time, so a put-back could revert writes from before it. Choose a revision, or accept the older state with --allow-stale (the option allowStale)',
+      'the archive does not cover the requested time, so an in-place restore could revert writes made before that time. Choose a revision, or accept the older state with --allow-stale (the option allowStale)',
       { lastWhole: state.moment },
     )
   const databases = [...new Set(steps.flatMap(({ database }) => database ?? []))]
@@ -189,6 +189,6 @@ async function checkTimeline(
   if (own && presumedEnded.includes(own))
     throw new BackupError(
       'AMBIGUOUS',
-      `this cluster's timeline is ${own}, but another cluster has since begun ${moment.timeline}: choose one of them`,
+      `this cluster's timeline is ${own}, but another cluster has since started timeline ${moment.timeline}: choose one of them`,
     )
 }

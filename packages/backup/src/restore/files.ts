@@ -47,7 +47,7 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
   if (snapshot.contents.revision === file.revision)
     return { ...snapshot, file, header: open.header }
   await snapshot[Symbol.asyncDispose]()
-  throw damaged(file.name, `is foreign: it has revision ${snapshot.contents.revision}`)
+  throw damaged(file.name, `is misnamed: it contains revision ${snapshot.contents.revision}`)
 }
 
 export async function readChanges(

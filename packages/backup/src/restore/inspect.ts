@@ -116,7 +116,11 @@ async function inspect(
     const origin = header === null || header instanceof BackupError ? null : header.origin
     if (header instanceof BackupError) damage.push(header)
     if (origin !== null && lineages.size > 0 && !lineages.has(origin.lineage))
-      damage.push(new Error(`timeline ${name} is of another cluster than those before it`))
+      damage.push(
+        new Error(
+          `timeline ${name} belongs to another cluster, unrelated to the earlier timelines`,
+        ),
+      )
     if (origin !== null) lineages.add(origin.lineage)
     if (fulls.length === 0) damage.push(new Error(`timeline ${name} has no full backup`))
     ambiguities.push(

@@ -228,7 +228,7 @@ function toState(parts: {
     const marked = markRestored(contents, moment, full.header.origin.lineage)
     if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, safeRevision))
     checkInteger('bumpRevision', bumpRevision)
-    checkInteger('the raised revision', marked.revision + bumpRevision)
+    checkInteger('the bumped revision', marked.revision + bumpRevision)
     return dropCompacted(toFirstContents(marked, marked.revision + bumpRevision))
   }
   const close = async (): Promise<void> => {

@@ -29,5 +29,5 @@ export async function withReader<Result>(
 }
 
 export function describeForeign({ foreign }: Listing): readonly string[] {
-  return foreign.map((name) => `${name} is foreign, and is ignored`)
+  return foreign.map((name) => `${name} is not a backup file, and is ignored`)
 }

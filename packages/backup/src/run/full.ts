@@ -65,7 +65,7 @@ export async function writeFull(
   if (header.previous === null) {
     const { parent } = header.origin
     const after = parent && `, after revision ${parent.revision} of ${parent.timeline}`
-    const message = `began timeline ${timeline}${after ?? ''}`
+    const message = `started timeline ${timeline}${after ?? ''}`
     log({ level: 'info', type: 'backup-timeline', message, fields: { timeline } })
   }
   return file

@@ -53,7 +53,7 @@ export async function fetchPosition(
   const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   const id = toUnsigned(header?.cluster_id)
-  if (id === UNKNOWN_CLUSTER_ID) throw new Error('the member does not know its cluster yet')
+  if (id === UNKNOWN_CLUSTER_ID) throw new Error("the member's cluster ID is not available yet")
   return { clusterId: id.toString(16), revision: toSafeInteger(header?.revision) }
 }
 

@@ -66,7 +66,11 @@ export class Problems {
 
   solve(what: string): void {
     if (!this.#current.delete(what)) return
-    this.#settings.log({ level: 'info', type: 'backup-resumed', message: `${what} works again` })
+    this.#settings.log({
+      level: 'info',
+      type: 'backup-resumed',
+      message: `${what} succeeded after an earlier failure`,
+    })
     this.#onChange()
   }
 

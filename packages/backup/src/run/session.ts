@@ -21,7 +21,7 @@ import { fetchStatus, STATUS_KEY, type StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
 const SAVING = 'saving changes'
-const FOLLOWING = 'following the cluster'
+const FOLLOWING = 'watching the cluster'
 /**
  * Delay between batches, which lets more writes accumulate. The delay is skipped if there is a
  * backlog. It can make a write's recorded timestamp late by up to this amount.
@@ -188,7 +188,8 @@ export class Session {
       this.#runner.log({
         level: 'warn',
         type: 'backup-failing',
-        message: 'the last change of users or roles is not in the archive; the next agent saves it',
+        message:
+          'the latest user or role change is not in the archive; the next agent will save it',
       })
     return isConfirmed
   }

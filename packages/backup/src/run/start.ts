@@ -134,7 +134,7 @@ async function ensureActiveAgent({ client, log }: AgentContext, state: State): P
     }
   }
   const failure = await within(ELECTION_MS, state.cutOff, wait).then(
-    (isDone) => (isDone ? null : 'no agent is known to be working'),
+    (isDone) => (isDone ? null : 'no active agent was found'),
     describe,
   )
   if (failure === null) return
