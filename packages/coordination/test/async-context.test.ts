@@ -12,7 +12,7 @@ import { locksOf } from '../src/options.ts'
 const user = new AsyncLocalStorage<string>()
 const etcd = { txn() {} } as unknown as EtcdClient
 
-test("a lock request reused by a second caller runs in neither caller's async context", async () => {
+test("a shared lock request does not inherit a caller's async context", async () => {
   const lock = locksOf(etcd, {})('a')
   const request = () => setImmediate().then(() => user.getStore())
   const left = new AbortController()
@@ -28,7 +28,7 @@ test("a lock request reused by a second caller runs in neither caller's async co
   expect(await second).toEqual([undefined, 'bob'])
 })
 
-test('calls onError in the async context of the coordination() call', () => {
+test('onError runs in the async context in which coordination() was called', () => {
   const seen: unknown[] = []
   const onError = (): void => void seen.push(user.getStore())
   const lockOf = user.run('service', () => locksOf(etcd, { onError }))

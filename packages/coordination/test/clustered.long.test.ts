@@ -5,7 +5,7 @@ import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { coordination } from '../src/index.ts'
 
-test('a lock on an embedded cluster survives the loss of the leader and its disk', async () => {
+test('a lock stays held when the Raft leader restarts with an empty disk', async () => {
   const founders = await freeAddresses(3)
   const options = { founders, secret: 's'.repeat(32), log() {} }
   const start = async (address: string) => {

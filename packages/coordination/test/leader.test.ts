@@ -31,7 +31,7 @@ function observe(client: EtcdClient, options?: ObserveOptions) {
 }
 
 describe('observeLeader', () => {
-  test('yields the current leader and each change, ignoring other candidates', async () => {
+  test('yields the current leader and every leader change', async () => {
     const next = observe(etcd)
     expect(await next()).toBeNull()
     const [first] = await Promise.all([next(), etcd.put('a/2', 'first')])
@@ -59,7 +59,7 @@ describe('observeLeader', () => {
     expect(await next()).toBe('leader')
   })
 
-  test('stops on abort and throws permanent errors', async () => {
+  test('stops iterating after an abort or a permanent error', async () => {
     const stop = new AbortController()
     const next = observe(etcd, { signal: stop.signal })
     await next()
@@ -88,7 +88,7 @@ describe('interoperability with the etcd3 package', () => {
     expect(await lock('a', () => old.lock('a').do(() => 'both'))).toBe('both')
   })
 
-  test('both clients agree on the leader under the election/ prefix', async () => {
+  test('etcd3 and Coracle clients can take part in the same election', async () => {
     const election = connectOld().election('a')
     const next = observe(etcd, { prefix: 'election/' })
     const first = await election.campaign('old').wait()

@@ -92,7 +92,7 @@ function lose({ key, signal }: Grant): Promise<unknown> {
 }
 
 describe('lock', () => {
-  test('serialises callbacks from one client and issues increasing tokens', async () => {
+  test('runs concurrent callbacks one at a time with increasing fencing tokens', async () => {
     const { signal } = new AbortController()
     const tokens: number[] = []
     const increment = async ({ token }: Grant): Promise<void> => {
@@ -107,7 +107,7 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test("serves a client's waiters in FIFO order, with one request to the cluster at a time", async () => {
+  test('grants the lock to calls from the same client in FIFO order', async () => {
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
     const client = { ...etcd, lease }
     const release = await take()
@@ -128,7 +128,7 @@ describe('lock', () => {
     expect(lease).toHaveBeenCalledTimes(4)
   })
 
-  test("when a call is aborted, the same client's next call takes over its queue position", async () => {
+  test('a client keeps its queue position when one of its calls is aborted', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const order: string[] = []
@@ -143,7 +143,7 @@ describe('lock', () => {
     expect(order).toEqual(['second', 'other'])
   })
 
-  test("a call does not take over an aborted call's queue position if their `value` options differ", async () => {
+  test('a leader does not publish the value of an earlier, aborted campaign', async () => {
     const release = await take()
     const giveUp = new AbortController()
     let shown: string | undefined
@@ -157,7 +157,7 @@ describe('lock', () => {
     expect(shown).toBe('second')
   })
 
-  test("rejects all of a client's waiters together during an outage", async () => {
+  test('rejects all queued calls together when the cluster is unavailable', async () => {
     const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_RESPONSE)
     const { lock } = over({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
@@ -167,7 +167,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('unblocks waiters in the same process if the holder loses the lock during its callback', async () => {
+  test('grants a lost lock to the next waiter before the old callback finishes', async () => {
     const outer = locks.lock('a', async (grant) => {
       const inner = locks.lock('a', () => etcd.put('inner', ''))
       await lose(grant)
@@ -177,7 +177,7 @@ describe('lock', () => {
     expect(await etcd.get('inner')).not.toBeNull()
   })
 
-  test('propagates callback errors, and tryLock returns without waiting', async () => {
+  test('releases the lock when the callback throws', async () => {
     await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
     expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
     expect(await locks.lock('ab', () => locks.tryLock('a', () => 1))).toEqual({
@@ -186,7 +186,7 @@ describe('lock', () => {
     })
   })
 
-  test('does not grant a held lock to a waiter when the preceding waiter aborts', async () => {
+  test('a waiter keeps waiting when the waiter ahead of it aborts', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
@@ -217,7 +217,7 @@ describe('lock', () => {
     expect(await waiting).toBe(again!.createRevision)
   })
 
-  test('re-reads the queue after the cluster is restored to an earlier revision', async () => {
+  test('a waiter still acquires the lock after the cluster is restored', async () => {
     const release = await take()
     const [holder] = await queued(1)
     const { lock } = over({
@@ -230,7 +230,7 @@ describe('lock', () => {
     expect(await lock('a', ({ token }) => token)).toBeGreaterThan(holder!.createRevision)
   })
 
-  test('reports aborts and lock loss even if the cluster is unresponsive', async () => {
+  test('an aborted call does not hang when the cluster is unresponsive', async () => {
     const { lock } = unableToRelease()
     const release = await take()
     const giveUp = new AbortController()
@@ -258,7 +258,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('rejects with LOCK_LOST even if the watch misses the deletion', async () => {
+  test('rejects with LOCK_LOST if the lock key is deleted', async () => {
     await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
     const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
     await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
@@ -269,7 +269,7 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('fences a late write from a holder paused by SIGSTOP', async () => {
+  test('rejects a write from a paused process whose lock has expired', async () => {
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')
@@ -297,7 +297,7 @@ describe('lock', () => {
 })
 
 describe('lead', () => {
-  test('campaigns again after losing leadership, once the callback settles', async () => {
+  test('campaigns again after losing leadership', async () => {
     const leaders: unknown[] = []
     await locks.lead('a', { value: 'me' }, async (grant) => {
       if (leaders.length === 0) await lose(grant)
@@ -307,7 +307,7 @@ describe('lead', () => {
     expect(reported).toEqual([expect.stringContaining('lost leadership')])
   })
 
-  test('retries after an outage and resolves on abort', async () => {
+  test('retries the campaign after a transient error', async () => {
     const stop = new AbortController()
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
     await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
@@ -347,7 +347,7 @@ describe('schedule', () => {
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
   ] as const)(
-    'in %s mode, losing leadership during the second run results in the run sequence %j',
+    'applies the %s guarantee when leadership is lost during a run',
     async (runs, expected) => {
       const options = await overdue(runs)
       const ticks: number[] = []
@@ -400,7 +400,7 @@ describe('schedule', () => {
     ])
   })
 
-  test("an old leader that finishes a run late does not overwrite the new leader's progress", async () => {
+  test("a former leader cannot overwrite the new leader's progress", async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
@@ -412,7 +412,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
   })
 
-  test('an old leader can mark a run complete while the new leader is retrying that run', async () => {
+  test('a former leader can mark its run as complete', async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     let successor: Promise<void> | undefined
@@ -430,7 +430,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.2', '2.1', '3.1'])
   })
 
-  test('shuts down even if recording a completed run hangs', async () => {
+  test("shutdown does not hang if a run's completion cannot be saved", async () => {
     const stop = new AbortController()
     const { schedule } = over({
       txn: (txn, options) =>
@@ -441,7 +441,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('completed, but may be retried')])
   })
 
-  test('skips a run and reports an error after maxAttempts interruptions', async () => {
+  test('gives up on a run after maxAttempts interrupted attempts', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []
     await locks.schedule('a', options, (run) => {
@@ -463,7 +463,7 @@ describe('schedule', () => {
     return first
   }
 
-  test('does not catch up on earlier run times after the cron expression changes', async () => {
+  test('changing the cron expression does not trigger catch-up runs', async () => {
     await overdue('at-least-once')
     expect(await firstTick('@daily')).toBe(86_400_000)
     expect(await firstTick('@daily')).toBe(2 * 86_400_000)
@@ -471,7 +471,7 @@ describe('schedule', () => {
     expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('reports an error and resumes from now if the stored last run time is in the future', async () => {
+  test('restarts the schedule if the last run time is in the future', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
     expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
@@ -511,7 +511,7 @@ describe('schedule', () => {
     )
   })
 
-  test('executes each scheduled run once despite lost responses and job errors', async () => {
+  test('executes each scheduled run once even if responses are lost', async () => {
     await droppingResponses().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )
@@ -522,7 +522,7 @@ describe('schedule', () => {
     )
   })
 
-  test('starts a new schedule from the current time and never runs early', async () => {
+  test('a new schedule waits until its first run time', async () => {
     const stop = new AbortController()
     const times = [Date.now() + 100]
     const next = (after: Date): Date => new Date(+after + 100)

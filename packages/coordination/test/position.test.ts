@@ -12,13 +12,13 @@ test.each<[Position, string]>([
   [{ tick: 5, attempts: 0, timetable: 0 }, 'passed'],
   [{ tick: 5, attempts: 12, timetable: 2 ** 32 - 1 }, 'pending'],
   [{ tick: 5, attempts: 0, timetable: null }, 'passed'],
-])('cursor %j round-trips, and version 0.2.0 reads its status as %s', (position, state) => {
+])('stores the progress %j in a format that version 0.2.0 can read', (position, state) => {
   const text = formatPosition(position, 17)
   expect(parsePosition(text)).toEqual(position)
   expect(RELEASED.exec(text)?.slice(1)).toEqual(['1970-01-01T00:00:00.005Z', state])
 })
 
-test('treats an unfinished run recorded by version 0.2.0 as attempt 1', () => {
+test('defaults the attempt count to 1 for a pending run stored by version 0.2.0', () => {
   expect(parsePosition(`1970-01-01T00:00:00.005Z pending ${Number.MAX_SAFE_INTEGER}`)).toEqual({
     tick: 5,
     attempts: 1,

@@ -27,14 +27,14 @@ test.each([
   ['2025-10-25T20:00Z', ['10-26T00:30', '10-26T13:30', '10-27T01:30']],
   ['2025-10-26T01:10Z', ['10-26T13:30']],
 ])(
-  'neither repeats nor skips a fixed-time run at the DST transition near %s',
+  'a twice-daily job is neither repeated nor skipped at the DST change near %s',
   (start, expected) => {
     const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
     expect(following(twice, start, expected.length)).toEqual(expected)
   },
 )
 
-test('the schedule hash depends on the cron expression and time zone, but ignores whitespace', () => {
+test('the schedule hash changes only when the cron fields or time zone change', () => {
   const daily = fingerprint({ cron: '0 9 * * *' })
   expect(fingerprint({ cron: ' 0  9 * * *', timeZone: 'UTC' })).toBe(daily)
   expect(fingerprint({ cron: '0 8 * * *' })).not.toBe(daily)
@@ -67,7 +67,7 @@ test.each<[Missed, number, number]>([
   ['skip', 15, 20],
   ['skip', 0, 20],
 ])(
-  'with catch-up policy %s and current time %d, the next run is scheduled for time %d',
+  'selects the next run according to the catch-up policy (policy: %s, now: %d, expected: %d)',
   (missed, now, due) => {
     const everyTen = (after: number): number => after - (after % 10) + 10
     expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)

@@ -6,6 +6,6 @@ test.each([
   ['context canceled', true],
   ['etcdserver: request cancelled', true],
   ['the client is closed', false],
-])('for a CANCELLED error with message "%s", isTransient returns %s', (message, expected) => {
+])('classifies the CANCELLED error "%s" (transient: %s)', (message, expected) => {
   expect(isTransient(new ClientError({ code: Code.CANCELLED, message }))).toBe(expected)
 })
