@@ -9,7 +9,7 @@ test('label values are escaped', () => {
   expect(format({ a: '"\\\n' })).toBe(`${HEAD}m{a="\\"\\\\\\n"} 1\n`)
 })
 
-test('merging keeps one header per metric and the first value of each series', () => {
+test('mergeMetrics removes duplicate headers and series', () => {
   expect(mergeMetrics([format({}), format({ a: '} ' }), format({}, 2)])).toBe(
     `${HEAD}m 1\nm{a="} "} 1\n`,
   )

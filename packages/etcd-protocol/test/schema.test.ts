@@ -9,7 +9,7 @@ test("encodes messages with etcd's field numbers", () => {
 })
 
 test.each([0n, 1n, -1n, 2n ** 53n + 1n, 2n ** 63n - 1n])(
-  'round-trips id %s without losing precision',
+  'encodes and decodes the 64-bit id %s without losing precision',
   (id) => {
     const { lease } = complete(requests, { lease: fromBigInt(id) })
     expect([toBigInt(lease), toUnsigned(lease)]).toEqual([id, BigInt.asUintN(64, id)])
