@@ -129,7 +129,7 @@ async function inProcess(size = 3): Promise<Cluster> {
     return () => leader.restart()
   }
   const cutOff = cluster.members.map((member) => ({
-    name: `${member.name} is cut off`,
+    name: `${member.name} is partitioned`,
     inject: () => cluster.partition([member]).then(() => () => cluster.heal()),
   }))
   return {
@@ -188,7 +188,7 @@ async function overNetwork(
       ...proxyFaults(proxies),
       { name: 'the leader is killed', inject: () => killLeaderOf(servers) },
       ...(links
-        ? [{ name: 'the leader is cut off', inject: () => cutLeaderOff(servers, links) }]
+        ? [{ name: 'the leader is partitioned', inject: () => cutLeaderOff(servers, links) }]
         : []),
     ],
     async [Symbol.asyncDispose]() {
@@ -238,7 +238,7 @@ async function fetchStatus({ address }: processes.Member): ReturnType<EtcdClient
 }
 
 function findLeader(members: readonly processes.Member[]): Promise<processes.Member> {
-  return until('a member leads', async () => {
+  return until('a leader is elected', async () => {
     for (const member of members) {
       const { leader, memberId } = await fetchStatus(member)
       if (leader === memberId) return member
