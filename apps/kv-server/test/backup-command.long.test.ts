@@ -114,7 +114,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
   expect(failed).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(
-      /is damaged.*\nNothing was restored.*\n {2}--timeline \S+ --revision \d+\n$/,
+      /is corrupt.*\nNothing was restored.*\n {2}--timeline \S+ --revision \d+\n$/,
     ),
   })
   await expect(rm(path('new'), { recursive: true })).rejects.toThrow('ENOENT')

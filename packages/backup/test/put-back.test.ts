@@ -141,7 +141,7 @@ test('a restore stops without unlocking the database if a second restore takes o
 
 test('rejects a restore point at which another in-place restore was in progress', async () => {
   const { plan } = await withSaved({ 'db/.catalog': CLOSED })
-  await expect(plan('db/')).rejects.toThrow('another put-back')
+  await expect(plan('db/')).rejects.toThrow('another in-place restore')
 })
 
 test('rejects restoring a single queue if the database uses job keys or job groups', async () => {

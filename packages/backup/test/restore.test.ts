@@ -134,11 +134,11 @@ test('warns about a backward clock jump that happened before the last full backu
 
 test.for<[string, (path: string) => Promise<void>]>([
   ['missing', (path) => rm(path)],
-  ['damaged', (path) => flipByte(path)],
-  ['damaged', (path) => truncate(path, 0)],
-  ['damaged', async (path) => truncate(path, (await readFile(path)).length - 1)],
+  ['corrupt', (path) => flipByte(path)],
+  ['corrupt', (path) => truncate(path, 0)],
+  ['corrupt', async (path) => truncate(path, (await readFile(path)).length - 1)],
   [
-    'foreign',
+    'misnamed',
     async (path) =>
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],

@@ -45,6 +45,7 @@ export interface Header {
    * resumes the backup.
    */
   readonly witnesses: readonly Witness[]
+  /** Fingerprint of the users and roles, used to detect changes to them. */
   readonly usersMark: string
   /**
    * The time range that occurred twice because the system clock was set back. For example, setting

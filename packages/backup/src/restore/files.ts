@@ -42,7 +42,7 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
   const snapshot = await spoolSnapshot(open.body, scratch).catch((error: unknown) => {
     // System errors, such as a full disk, do not indicate corruption.
     if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
-    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+    throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
   })
   if (snapshot.contents.revision === file.revision)
     return { ...snapshot, file, header: open.header }
@@ -78,7 +78,7 @@ export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly Ch
     if (last !== file.revision) throw new RangeError(`it ends at revision ${last}`)
     return records
   } catch (error) {
-    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+    throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
   }
 }
 

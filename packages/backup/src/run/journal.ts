@@ -33,6 +33,7 @@ export class Journal {
   readonly leases: Set<bigint> = new Set()
   /** The most recently saved file. */
   last: StartPoint['last']
+  /** All writes made before this time are in the archive. */
   savedUntil: number
   readonly #runner: AgentContext
   readonly #onSaved: (file: ArchiveFile) => void
