@@ -30,7 +30,7 @@ const HOUR = 3_600_000
 /**
  * Makes the archive unavailable by replacing it with a file. Returns a function that undoes this.
  */
-async function takeAway(to: string): Promise<() => Promise<void>> {
+async function makeUnavailable(to: string): Promise<() => Promise<void>> {
   const aside = join(await newDirectory(), 'archive')
   await rename(to, aside)
   await writeFile(to, '')
@@ -60,7 +60,7 @@ test('the restored state matches the cluster at every revision', async () => {
 })
 
 test('backs up lease grants and revocations, even if they produce no watch event', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const leases = async () =>
     (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
   const [bare, used] = [await client.leases.grant(700), await client.leases.grant(800)]
@@ -70,7 +70,7 @@ test('backs up lease grants and revocations, even if they produce no watch event
   )
   await client.leases.revoke(used)
   await eventually(async () => expect(await leases()).not.toContainEqual({ ...used }))
-  await runner.close()
+  await agent.close()
   await client.leases.revoke(bare)
   await newAgent(client, { to })
   await eventually(async () => expect(await leases()).toHaveLength(1))
@@ -106,12 +106,12 @@ test('the agent writes nothing while the cluster is idle', async () => {
 })
 
 test('a standby agent resumes the backup after failover', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const second = await newAgent(client, { to })
   await second.logged('backup-waiting')
   await saved(client)
   expect(second.events.map(({ type }) => type)).toEqual(['backup-retention', 'backup-waiting'])
-  await runner.close()
+  await agent.close()
   await saved(client)
   expect(await verifyBackups({ from: to })).toMatchObject({
     timelines: [{ fullBackups: 1, spans: [{}] }],
@@ -120,44 +120,44 @@ test('a standby agent resumes the backup after failover', async () => {
 })
 
 test('saved() works on a standby agent until the agent is closed', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const second = await newAgent(client, { to })
   const { revision } = await client.put('a', '')
   await second.saved()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  await Promise.all([second.close(), runner.close()])
+  await Promise.all([second.close(), agent.close()])
   await expect(second.saved()).rejects.toThrow('was closed')
 })
 
 test('close flushes pending writes to the archive', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
-  const runner = await newAgent(client, { to, intervalMs: 60_000 })
+  const agent = await newAgent(client, { to, intervalMs: 60_000 })
   await until('the first file', async () => (await listFiles(to)).length === 2)
   const { revision } = await client.put('last', '')
-  await runner.close()
+  await agent.close()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  expect(await runner.stopped).toBeNull()
+  expect(await agent.stopped).toBeNull()
 })
 
 test('loses no changes if the cluster is compacted during an archive outage', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
-  const bringBack = await takeAway(to)
+  const makeAvailable = await makeUnavailable(to)
   const { revision } = await client.put('during', '')
   await until('the problem is reported', async () =>
     Boolean((await fetchStatus(client))?.problem?.includes('saving changes')),
   )
   await client.compact(revision + 1)
-  await bringBack()
+  await makeAvailable()
   await saved(client)
   await until('the problem is cleared', async () => (await fetchStatus(client))?.problem === null)
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
+  expect(agent.events.map(({ type }) => type)).not.toContain('backup-gap')
 })
 
 test('reports a gap in the backup if the cluster was compacted while the agent was stopped', async () => {
-  const { client, to, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to, agent } = await newBackedUp()
+  await agent.close()
   const { revision } = await client.put('lost', '')
   await client.compact((await client.put('kept', '')).revision)
   await (await newAgent(client, { to })).logged('backup-gap')
@@ -178,10 +178,10 @@ test('reports a gap in the backup if the cluster was compacted while the agent w
 })
 
 test("recreates a deleted change file from the cluster's history", async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const lost = await saved(client)
   const last = await saved(client)
-  await runner.close()
+  await agent.close()
   await rm(join(to, await findFile(to, lost)))
   await newAgent(client, { to })
   await saved(client)
@@ -191,8 +191,8 @@ test("recreates a deleted change file from the cluster's history", async () => {
 })
 
 test('warns if the current timeline is missing from the archive', async () => {
-  const { client, to, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to, agent } = await newBackedUp()
+  await agent.close()
   await rm(to, { recursive: true })
   const next = await newAgent(client, { to })
   expect((await next.logged('backup-gap')).message).toContain('do not share this directory')
@@ -201,8 +201,8 @@ test('warns if the current timeline is missing from the archive', async () => {
 })
 
 test('rejects an archive from another cluster even if the cluster ID matches', async () => {
-  const { to, runner } = await newBackedUp()
-  await runner.close()
+  const { to, agent } = await newBackedUp()
+  await agent.close()
   const [files, { client }] = [await listFiles(to), await newServer()]
   for (let count = 0; count < 30; count++) await client.put('other', '')
   expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
@@ -216,10 +216,10 @@ test.for([
   ['has reused revisions', 30, false],
   ['has reused and compacted revisions', 30, true],
 ] as const)('starts a new timeline if a restored cluster %s', async ([, writes, compacts]) => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const status = (await client.get(BACKUP_KEYS.status))!.text
   await saved(client)
-  await runner.close()
+  await agent.close()
   const { client: copy } = await newServer()
   let { revision } = await copy.put(BACKUP_KEYS.status, status)
   for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
@@ -232,8 +232,8 @@ test.for([
 test.for(['agent running', 'agent stopped'])(
   'deleting all keys does not break the backup chain (%s)',
   async (when) => {
-    const { client, to, runner } = await newBackedUp()
-    if (when === 'agent stopped') await runner.close()
+    const { client, to, agent } = await newBackedUp()
+    if (when === 'agent stopped') await agent.close()
     await client.delete({ prefix: '' })
     if (when === 'agent stopped') await newAgent(client, { to })
     await saved(client)
@@ -265,13 +265,13 @@ async function newWithRetention(keepHours: number) {
 }
 
 test('deletes only the files that are outside the retention period', async () => {
-  const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
+  const { to, agent, toDate, saveAt } = await newWithRetention(1.5)
   const revisions: number[] = []
   for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
   await eventually(async () =>
     expect((await listBackups({ from: to })).timelines[0]?.fullBackups).toBe(4),
   )
-  await runner.close()
+  await agent.close()
   expect(await verifyBackups({ from: to })).toMatchObject({
     timelines: [{ spans: [{}] }],
     problems: [],

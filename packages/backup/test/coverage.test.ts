@@ -16,8 +16,8 @@ import {
 } from './support.ts'
 
 test('an in-place restore requires allowStale if the backup ends before the requested time', async () => {
-  const { client, to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to: from, agent } = await newBackedUp()
+  await agent.close()
   await client.put('k/unsaved', '')
   await using state = await openBackup({ from, at: new Date(Date.now() + 1_000) })
   expect(state.warnings).toEqual([expect.stringContaining('only known to be complete')])
@@ -41,9 +41,9 @@ test('the backup of an idle cluster is not reported as stale', async () => {
 })
 
 test('restore and verify report missing files at the end of a timeline', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   const lost = await findFile(from, await saved(client))
-  await runner.close()
+  await agent.close()
   for (const name of await listFiles(from)) if (name >= lost) await rm(join(from, name))
   await using state = await openBackup({ from })
   expect(state.warnings).toEqual([expect.stringContaining('the last files')])
@@ -51,8 +51,8 @@ test('restore and verify report missing files at the end of a timeline', async (
 })
 
 test('verify reports a backup that is older than maxAgeMs', async () => {
-  const { to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { to: from, agent } = await newBackedUp()
+  await agent.close()
   const options = { from, maxAgeMs: 3_600_000 }
   expect((await verifyBackups(options)).problems).toEqual([])
   const later = Date.now() + 2 * options.maxAgeMs
@@ -78,12 +78,12 @@ test('sets mayBeStale if the agent was stalled at the requested time', async () 
 })
 
 test('restore and verify report that the newest timeline has lost all its files', async () => {
-  const { to: from, runner } = await newBackedUp()
-  await runner.close()
-  const restored = await newRestored({ from })
-  const agent = await newAgent(restored, { to: from })
-  await saved(restored)
+  const { to: from, agent } = await newBackedUp()
   await agent.close()
+  const restored = await newRestored({ from })
+  const nextAgent = await newAgent(restored, { to: from })
+  await saved(restored)
+  await nextAgent.close()
   const lost = (await fetchStatus(restored))!.timeline!
   for (const name of await listFiles(from)) if (name.startsWith(lost)) await rm(join(from, name))
   await using state = await openBackup({ from })

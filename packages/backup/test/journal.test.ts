@@ -11,9 +11,9 @@ const timeline = '20300101T000000000Z-00000000'
 
 test('the journal applies backpressure when its buffer is full', async () => {
   const last = { timeline, name: 'last', revision: 1, time: 0 }
-  const runner = { now: () => 0, archive: { write: async () => last } }
+  const context = { now: () => 0, archive: { write: async () => last } }
   const journal = new Journal(
-    runner as never,
+    context as never,
     { last, header: { witnesses: [] }, savedUntil: 0 } as never,
     () => {},
   )

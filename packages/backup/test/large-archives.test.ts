@@ -16,14 +16,14 @@ const timeline = '20300101T000000000Z-00000000'
  */
 function newLargeArchive(length = 5_000) {
   const files = Array.from({ length }, (_, at): ArchiveFile => {
-    const facts = {
+    const metadata = {
       timeline,
       kind: at % 5_000 === 0 ? 'full' : 'changes',
       after: at || 1,
       revision: at + 1,
       time: at,
     } as const
-    return { ...facts, name: formatName(facts), bytes: 1 }
+    return { ...metadata, name: formatName(metadata), bytes: 1 }
   })
   const counts = { listed: 0, read: 0 }
   const archive = {
@@ -77,9 +77,9 @@ test('verifies a long backup chain in batches', async () => {
 })
 
 test('restoring the latest state does not list files older than the last full backup', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   const { revision } = await requestFullBackup(client)
-  await runner.close()
+  await agent.close()
   using listing = vi.spyOn(Archive.prototype, 'listFiles')
   await using _ = await openBackup({ from })
   expect(new Set(listing.mock.calls.map(([, range]) => range.fromRevision))).toEqual(

@@ -78,8 +78,8 @@ test.each([
 })
 
 test('backup and restore both warn when they use an archive location that looks mistyped', async () => {
-  const { client, runner, to } = await newBackedUp({ to: resolve('p') })
-  await runner.close()
+  const { client, agent, to } = await newBackedUp({ to: resolve('p') })
+  await agent.close()
   await rename(to, `${to}\r`)
   const { message } = await (await newAgent(client, { to: 'p\r' })).logged('backup-location')
   await using state = await openBackup({ from: 'p\r', revision: await saved(client) })

@@ -34,7 +34,7 @@ const FAST = { verifyIntervalMs: 50 }
 test('reports a conflict when two clusters back up to the same archive', async () => {
   const { client, to: from } = await newBackedUp(FAST)
   const staging = await newRestored({ from })
-  const agent = await newAgent(staging, { to: from, ...FAST })
+  const stagingAgent = await newAgent(staging, { to: from, ...FAST })
   for (const each of [client, staging])
     await eventually(async () =>
       expect((await fetchStatus(each))?.problem).toContain('two clusters'),
@@ -43,29 +43,29 @@ test('reports a conflict when two clusters back up to the same archive', async (
     expect.stringContaining('several clusters'),
   ])
   await expectRestorable(client, { from, timeline: (await fetchStatus(client))!.timeline! })
-  await agent.close()
+  await stagingAgent.close()
   await rm(join(from, (await fetchStatus(staging))!.timeline!), { recursive: true })
   await until(async () => (await fetchStatus(client))?.problem === null)
   await expectRestorable(client, { from })
 })
 
 test('a restore fails with AMBIGUOUS if an idle cluster and its clone share an archive', async () => {
-  const { client, to: from, runner } = await newBackedUp({ verifyIntervalMs: 60_000 })
+  const { client, to: from, agent } = await newBackedUp({ verifyIntervalMs: 60_000 })
   await untilIdle(client, () => listFiles(from))
   const staging = await newRestored({ from })
   await newAgent(staging, { to: from })
   await saved(staging)
   // The restore blocks until the next heartbeat. Close the agent to make it write a heartbeat
   // immediately.
-  const progress = () => () => void runner.close()
+  const progress = () => () => void agent.close()
   await expect(openBackup({ from, progress })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })
 
 test('after a crash, the restored cluster takes over the archive', async () => {
-  const { client, to: from, runner } = await newBackedUp(FAST)
+  const { client, to: from, agent } = await newBackedUp(FAST)
   const heartbeat = `${(await fetchStatus(client))!.timeline}/.heartbeat`
   intercept('writeAs', (name) => name === heartbeat && Promise.reject(new Error('crashed')))
-  await runner.close()
+  await agent.close()
   const restored = await newRestored({ from })
   await newAgent(restored, { to: from, ...FAST })
   await expectRestorable(restored, { from })
@@ -76,9 +76,9 @@ test('after a crash, the restored cluster takes over the archive', async () => {
 test.for(['a longer', 'no stored'])(
   'a clone does not delete backups of an original cluster that has %s retention period',
   async (kind) => {
-    const { client, to: from, runner } = await newBackedUp()
+    const { client, to: from, agent } = await newBackedUp()
     await requestFullBackup(client)
-    await runner.close()
+    await agent.close()
     if (kind === 'no stored')
       await rm(join(from, (await fetchStatus(client))!.timeline!, '.heartbeat'))
     const files = await listFiles(from)
@@ -92,19 +92,19 @@ test.for(['a longer', 'no stored'])(
 )
 
 test('an agent can shorten the retention period of its own timeline', async () => {
-  const { client, to, runner } = await newBackedUp({ keepMs: Infinity })
-  await runner.close()
+  const { client, to, agent } = await newBackedUp({ keepMs: Infinity })
+  await agent.close()
   const [oldest] = await listFiles(to)
   await newAgent(client, { to, keepMs: 500, ...FAST })
   await until(async () => (await saved(client)) > 0 && !(await listFiles(to)).includes(oldest!))
 })
 
 test('a cluster that has lost most of its voters starts a new timeline', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const list = await client.members.list()
   const members = [...list.members, ...[7n, 8n].map((id) => ({ ...list.members[0]!, id }))]
   const listing = vi.spyOn(client.members, 'list').mockResolvedValue({ ...list, members })
-  await runner.close()
+  await agent.close()
   listing.mockRestore()
   await (await newAgent(client, { to })).logged('backup-timeline')
   await expectRestorable(client, { from: to })
@@ -131,8 +131,8 @@ test('a cluster and its clone switch to separate timelines after a conflict', as
 })
 
 test('backup and restore work when an old timeline is in cold storage', async () => {
-  const { client, to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to: from, agent } = await newBackedUp()
+  await agent.close()
   const [restored, old] = [await newRestored({ from }), (await fetchStatus(client))!.timeline!]
   intercept('open', (name) => name.startsWith(old) && Promise.reject(s3Error('InvalidObjectState')))
   await newAgent(restored, { to: from })
@@ -144,8 +144,8 @@ test('backup and restore work when an old timeline is in cold storage', async ()
 })
 
 test("an in-place restore does not use a clone's backup by default", async () => {
-  const { client, to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to: from, agent } = await newBackedUp()
+  await agent.close()
   const staging = await newRestored({ from })
   await newAgent(staging, { to: from })
   await saved(staging, 'k/staging')
@@ -159,8 +159,8 @@ test("an in-place restore does not use a clone's backup by default", async () =>
 
 test('reports clock skew if a timeline appears to be older than its parent', async () => {
   const shiftClock = shiftableClock()
-  const { to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { to: from, agent } = await newBackedUp()
+  await agent.close()
   const restored = await newRestored({ from })
   shiftClock(-3_600_000)
   await newAgent(restored, { to: from })
@@ -170,8 +170,8 @@ test('reports clock skew if a timeline appears to be older than its parent', asy
 })
 
 async function newStopped() {
-  const { client, to, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to, agent } = await newBackedUp()
+  await agent.close()
   const archive = await openArchive(to, {})
   const header = await archive.readHeader((await listFiles(to))[0]!, NEVER)
   return { client, to, archive, header, timeline: (await fetchStatus(client))!.timeline! }
@@ -188,7 +188,7 @@ test('a delayed heartbeat from the previous agent does not cause a conflict', as
   const { client, to, archive, timeline, header } = await newStopped()
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>
-    (await readHeartbeat(archive, timeline, NEVER))?.agent !== old.agent
+    (await readHeartbeat(archive, timeline, NEVER))?.stagingAgent !== old.stagingAgent
   await newAgent(client, { to, verifyIntervalMs: 200 })
   await until(isReplaced)
   await writeHeartbeat(archive, { timeline, header }, { ...old, time: old.time + 60_000 }, NEVER)

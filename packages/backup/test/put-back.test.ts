@@ -14,12 +14,12 @@ async function withSaved(
   pairs: Record<string, string>,
   prepare?: (client: EtcdClient) => Promise<unknown>,
 ) {
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   await Promise.all(Object.entries(pairs).map(([key, value]) => client.put(key, value)))
   await prepare?.(client)
   const revision = await saved(client)
   // Stop the agent, because its status writes would shift the expected revisions.
-  await runner.close()
+  await agent.close()
   const plan = async (prefix: string): Promise<PutBack> => {
     await using state = await openBackup({ from, revision })
     return await planPutBack(client, state, { prefix })

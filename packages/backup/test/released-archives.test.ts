@@ -20,7 +20,7 @@ const released = new ReleasedData(join(import.meta.dirname, 'released'))
  * Restores the plain and encrypted sample archives and returns their contents. Each archive is
  * restored twice: to `revision` and to its latest state.
  */
-async function takeInventory(directory: string, revision: number) {
+async function readArchives(directory: string, revision: number) {
   const read = async (name: string, keyFile?: string) => {
     const options = { from: join(directory, name), keyFile }
     const [last, earlier] = [await restore(options), await restore({ ...options, revision })]
@@ -47,7 +47,7 @@ test('a newly written archive contains keys, leases, users and roles', async () 
       join(directory, name),
       name === 'plain' ? undefined : join(directory, 'key'),
     ]
-    const { client, runner } = await newBackedUp({ to: from, keyFile })
+    const { client, agent } = await newBackedUp({ to: from, keyFile })
     await client.roles.add('reader')
     await client.roles.grantPermission('reader', { keys: { prefix: 'a/' }, access: 'read' })
     await client.users.add({ name: 'ada', password: null })
@@ -58,9 +58,9 @@ test('a newly written archive contains keys, leases, users and roles', async () 
     await eventually(async () =>
       expect((await restore({ from, keyFile })).auth.user('ada')).not.toBeNull(),
     )
-    await runner.close()
+    await agent.close()
   }
-  const inventory = await takeInventory(directory, revision)
+  const inventory = await readArchives(directory, revision)
   for (const archive of inventory.archives)
     expect(archive).toMatchObject({
       users: [{ name: 'ada' }],
@@ -73,7 +73,7 @@ test('a newly written archive contains keys, leases, users and roles', async () 
 test.for(released.releases())('restores archives written by release %s', async (release) => {
   const into = await newDirectory()
   const inventory = (await released.unpack(release, { into })) as { revision: number }
-  expect(await takeInventory(into, inventory.revision)).toEqual(inventory)
+  expect(await readArchives(into, inventory.revision)).toEqual(inventory)
 })
 
 test.for(released.releases())(

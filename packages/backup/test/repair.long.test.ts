@@ -28,7 +28,7 @@ import {
 
 const FAST = { verifyIntervalMs: 50 }
 
-const HARMS = {
+const FAULTS = {
   deleted: (path: string) => rm(path),
   truncated: async (path: string) => truncate(path, (await stat(path)).size - 1),
   corrupt: (path: string) => flipByte(path),
@@ -52,15 +52,15 @@ test.for([
   ['restarted', 'truncated', 'full backup'],
   ['restarted', 'deleted', 'change file'],
   ['restarted', 'truncated', 'change file'],
-] as const)('a %s agent replaces a %s %s', async ([agent, harm, kind]) => {
-  const { client, to, runner } = await newBackedUp(FAST)
+] as const)('a %s agent replaces a %s %s', async ([agentState, fault, kind]) => {
+  const { client, to, agent } = await newBackedUp(FAST)
   const changes = await findFile(to, await saved(client, 'a'))
   await saved(client, 'b')
   const full = (await listFiles(to)).find((name) => name.endsWith('.full'))!
-  if (agent === 'restarted') await runner.close()
+  if (agentState === 'restarted') await agent.close()
   const release = blockFulls()
-  await HARMS[harm](join(to, kind === 'full backup' ? full : changes))
-  if (agent === 'restarted') await newAgent(client, { to, ...FAST })
+  await FAULTS[fault](join(to, kind === 'full backup' ? full : changes))
+  if (agentState === 'restarted') await newAgent(client, { to, ...FAST })
   await until(async () => (await fetchStatus(client))?.revision === 0)
   expect((await fetchStatus(client))?.problem).toContain('cannot be restored')
   release()
@@ -106,10 +106,10 @@ test('loses no revisions if the cluster is compacted during the first upload', a
 })
 
 test('a restored cluster can back up to an archive whose last file is corrupt', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const revision = await saved(client)
   await saved(client)
-  await runner.close()
+  await agent.close()
   await truncate(join(to, (await listFiles(to)).at(-1)!), 5)
   const restored = await newRestored({ from: to, revision })
   await newAgent(restored, { to })
@@ -117,11 +117,11 @@ test('a restored cluster can back up to an archive whose last file is corrupt', 
 })
 
 test('a full backup request stays pending until an agent handles it', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const before = await saved(client)
   const { revision } = await requestFullBackup(client)
   expect(revision).toBeGreaterThan(before)
-  await runner.close()
+  await agent.close()
   await expect(requestFullBackup(client)).rejects.toThrow('no backup agent is running')
   await newAgent(client, { to })
   await until(async () => (await fetchStatus(client))!.fullRevision > revision)
@@ -170,9 +170,9 @@ test('the status shows a warning while expired files cannot be deleted', async (
 test('an agent that is closed right after startup does not silently skip the backup', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('k', '')
-  const runner = await newAgent(client, { to })
-  await runner.close()
-  expect(runner.events.some(({ type }) => ['backup-full', 'backup-failing'].includes(type))).toBe(
+  const agent = await newAgent(client, { to })
+  await agent.close()
+  expect(agent.events.some(({ type }) => ['backup-full', 'backup-failing'].includes(type))).toBe(
     true,
   )
 })
@@ -180,9 +180,9 @@ test('an agent that is closed right after startup does not silently skip the bac
 test('close logs a warning if the elected agent has crashed', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
-  const runner = await newAgent(client, { to })
-  await runner.close()
-  expect((await runner.logged('backup-failing')).message).toContain('may not be in the archive')
+  const agent = await newAgent(client, { to })
+  await agent.close()
+  expect((await agent.logged('backup-failing')).message).toContain('may not be in the archive')
 })
 
 test.for([
@@ -190,22 +190,22 @@ test.for([
   [86_400_000, 'info', 'for 1 day'],
   [Infinity, 'info', 'indefinitely'],
 ] as const)('logs a retention of %d ms in human-readable form', async ([keepMs, level, words]) => {
-  const { runner } = await newBackedUp({ keepMs })
-  expect(await runner.logged('backup-retention')).toMatchObject({
+  const { agent } = await newBackedUp({ keepMs })
+  expect(await agent.logged('backup-retention')).toMatchObject({
     level,
     message: expect.stringContaining(words),
   })
 })
 
 test('retention keeps older files if a newer full backup is truncated', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   await requestFullBackup(client)
   await requestFullBackup(client)
   const revision = await saved(client)
-  await runner.close()
+  await agent.close()
   const listFulls = async () => (await listFiles(to)).filter((name) => name.endsWith('.full'))
   const [, intact, name = ''] = await listFulls()
-  await HARMS.truncated(join(to, name))
+  await FAULTS.truncated(join(to, name))
   const time = Date.now() + 30 * 86_400_000
   using archive = await openArchive(to, {})
   const later = { ...resolveSettings({ to }), client, archive, now: () => time }

@@ -36,13 +36,13 @@ import {
 
 /** Creates an archive with three revisions in separate files, then stops the agent. */
 async function newArchive() {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const revisions = [
     await saved(client, 'a'),
     await saved(client, 'b'),
     await saved(client, 'c'),
   ] as const
-  await runner.close()
+  await agent.close()
   return { client, from: to, revisions, middle: await findFile(to, revisions[1]) }
 }
 
@@ -93,8 +93,8 @@ test('a point-in-time restore includes only writes up to that time', async () =>
 
 test('warns when restoring to a time at which no agent was running', async () => {
   const setTime = useFakeDate()
-  const { client, to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to: from, agent } = await newBackedUp()
+  await agent.close()
   const { revision } = await client.put('unseen', '')
   setTime('12:00')
   await newAgent(client, { to: from })
@@ -121,13 +121,13 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
 
 test('warns about a backward clock jump that happened before the last full backup', async () => {
   const setTime = useFakeDate()
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   for (const time of ['10:30', '10:15', '10:40']) {
     setTime(time)
     await saved(client)
   }
   await requestFullBackup(client)
-  await runner.close()
+  await agent.close()
   const { warnings } = await describeState({ from, at: at('10:20') })
   expect(warnings).toContainEqual(expect.stringContaining('was set back'))
 })
@@ -142,9 +142,9 @@ test.for<[string, (path: string) => Promise<void>]>([
     async (path) =>
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],
-])('reports a %s file and the last intact restore point', async ([problem, harm]) => {
+])('reports a %s file and the last intact restore point', async ([problem, corrupt]) => {
   const { client, from, revisions, middle } = await newArchive()
-  await harm(join(from, middle))
+  await corrupt(join(from, middle))
   const message = expect.stringContaining(`${middle} is ${problem}`)
   for (const target of [{}, { revision: revisions[2] }, { at: new Date() }])
     expect(await failureOf({ from, ...target })).toMatchObject({ code: 'DAMAGED', message })
@@ -158,9 +158,9 @@ test.for<[string, (path: string) => Promise<void>]>([
 })
 
 test('detects a missing change file even if no revisions are missing', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   const revision = await saved(client)
-  await runner.close()
+  await agent.close()
   using archive = await openArchive(from, {})
   const { last } = (await scanArchive(archive, { signal: NEVER })).timelines[0]!
   const header = await archive.readHeader(last.name, NEVER)
@@ -178,10 +178,10 @@ test('detects a missing change file even if no revisions are missing', async () 
 })
 
 test('falls back to an older full backup if the newest is corrupt', async () => {
-  const { client, to: from, runner } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
+  const { client, to: from, agent } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
   const revision = await saved(client)
   await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
-  await runner.close()
+  await agent.close()
   const newest = (await listFiles(from)).findLast((name) => name.endsWith('.full'))!
   await flipByte(join(from, newest))
   expect((await describeState({ from })).warnings).toEqual([expect.stringContaining(newest)])
@@ -214,7 +214,7 @@ async function writeOverlap(
 }
 
 test('restores user and lease changes when change files overlap', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
     until(async () => listTtls(await restore({ from })).join() === ttls.join())
@@ -229,7 +229,7 @@ test('restores user and lease changes when change files overlap', async () => {
   await client.raw.call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(reused.id), TTL: 800 })
   await client.put('c', '', { lease: reused })
   await saved(client, 'd')
-  await runner.close()
+  await agent.close()
   await writeOverlap(from, { first, count: Infinity })
   const state = await restore({ from })
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
@@ -237,12 +237,12 @@ test('restores user and lease changes when change files overlap', async () => {
 
 test('ignores a stale lease revocation if the lease ID was reused', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
-  const ledger = new LeaseAuthState({} as AuthState, [])
-  ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
-  ledger.applyRest({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
-  expect(ledger.leases()).toMatchObject([{ id: 7n }])
-  ledger.applyRest({ ...record, ended: [{ ID: 7 }] }, 11)
-  expect(ledger.leases()).toEqual([])
+  const leaseAuth = new LeaseAuthState({} as AuthState, [])
+  leaseAuth.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
+  leaseAuth.applyLeasesAndAuth({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
+  expect(leaseAuth.leases()).toMatchObject([{ id: 7n }])
+  leaseAuth.applyLeasesAndAuth({ ...record, ended: [{ ID: 7 }] }, 11)
+  expect(leaseAuth.leases()).toEqual([])
 })
 
 test.for(['agree', 'disagree'])(
@@ -287,9 +287,9 @@ test('an encrypted archive is unreadable without the correct key', async () => {
   const keys = await newDirectory()
   const [keyFile, otherKey] = [join(keys, 'a'), join(keys, 'b')]
   await Promise.all([writeFile(keyFile, 'ab'.repeat(32)), writeFile(otherKey, 'cd'.repeat(32))])
-  const { client, to: from, runner } = await newBackedUp({ keyFile })
+  const { client, to: from, agent } = await newBackedUp({ keyFile })
   const revision = await saved(client, 'secret', 'x'.repeat(100))
-  await runner.close()
+  await agent.close()
   expect(listPairs(await restore({ from, keyFile, revision }))).toEqual(
     await fetchPairs(client, revision),
   )

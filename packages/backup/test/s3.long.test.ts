@@ -27,9 +27,12 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
   afterEach(() => void (bucket.fault = () => null))
   afterAll(() => bucket[Symbol.asyncDispose]())
 
-  async function open(path: string, { silenceMs = 60_000, variables = {} } = {}): Promise<Store> {
+  async function open(
+    path: string,
+    { idleTimeoutMs = 60_000, variables = {} } = {},
+  ): Promise<Store> {
     const settings = resolveS3(`${bucket.address}/${path}`, { ...bucket.variables, ...variables })
-    const store = await s3Store(settings, silenceMs)
+    const store = await s3Store(settings, idleTimeoutMs)
     onTestFinished(() => store[Symbol.dispose]())
     return store
   }
@@ -66,7 +69,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
   test('retries a stalled request', async () => {
     const content = randomBytes(100_000)
     await (await open('silent')).write('t/file', [content], NEVER)
-    const store = await open('silent', { silenceMs: 500 })
+    const store = await open('silent', { idleTimeoutMs: 500 })
     inject('hang', 'stall')
     expect((await buffer(store.read('t/file', NEVER))).equals(content)).toBe(true)
     inject('stall')
@@ -93,7 +96,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
 
   test('an agent recovers from an S3 outage', async () => {
     const [from, env] = [`${bucket.address}/runner`, bucket.variables]
-    const { client, runner } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
+    const { client, agent } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
     bucket.fault = () => 'lose'
     const { revision } = await client.put('during', '')
     await until(
@@ -109,7 +112,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect((await verifyBackups({ from, env })).problems).toEqual([])
     bucket.fault = () => 'hang'
     await client.put('unsaved', '')
-    await runner.close()
-    expect(runner.events.at(-1)?.message).toContain('closed before saving all changes')
+    await agent.close()
+    expect(agent.events.at(-1)?.message).toContain('closed before saving all changes')
   })
 })

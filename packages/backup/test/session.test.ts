@@ -3,8 +3,8 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
-import { begin } from '../src/run/start-point.ts'
-import { HistoryError, toWitness } from '../src/run/history.ts'
+import { findStartPoint } from '../src/run/start-point.ts'
+import { HistoryError, toWriteSample } from '../src/run/history.ts'
 import { resolveSettings } from '../src/run/options.ts'
 import { Session } from '../src/run/session.ts'
 import { StatusKey } from '../src/run/status.ts'
@@ -25,11 +25,11 @@ import {
 async function newLeader() {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const archive = await openArchive(to, {})
-  const runner = { ...resolveSettings({ to, log() {} }), client, archive }
-  const key = new StatusKey(runner, { held: { key: 'rival', modRevision: 0 }, token: 1 })
-  const beginning = await begin(runner, key, NEVER)
-  onTestFinished(async () => await beginning.snapshot?.[Symbol.asyncDispose]())
-  return { client, to, runner, key, beginning, status: (await fetchStatus(client))! }
+  const context = { ...resolveSettings({ to, log() {} }), client, archive }
+  const key = new StatusKey(context, { held: { key: 'rival', modRevision: 0 }, token: 1 })
+  const startPoint = await findStartPoint(context, key, NEVER)
+  onTestFinished(async () => await startPoint.snapshot?.[Symbol.asyncDispose]())
+  return { client, to, context, key, startPoint, status: (await fetchStatus(client))! }
 }
 
 test('an agent cannot write the status after losing leadership', async () => {
@@ -45,18 +45,18 @@ test('an agent does not overwrite the status after the cluster is restored', asy
 })
 
 test('a session saves no changes if the cluster history has diverged', async () => {
-  const { client, to, runner, key, beginning } = await newLeader()
+  const { client, to, context, key, startPoint } = await newLeader()
   const { revision } = await client.put('k', 'of the restored cluster')
-  const witnesses = [toWitness(Buffer.from('k'), revision, Buffer.from('of the old one'))]
-  const header = { ...beginning.header, witnesses }
-  const session = new Session(runner, key, { ...beginning, header })
+  const witnesses = [toWriteSample(Buffer.from('k'), revision, Buffer.from('of the old one'))]
+  const header = { ...startPoint.header, witnesses }
+  const session = new Session(context, key, { ...startPoint, header })
   await expect(session.run(NEVER, NEVER)).rejects.toThrow(HistoryError)
-  expect(await listFiles(to)).toEqual([beginning.last.name])
+  expect(await listFiles(to)).toEqual([startPoint.last.name])
 })
 
 test('an agent stops writing files once a newer timeline has started', async () => {
-  const { client, to, runner, key, beginning, status } = await newLeader()
-  const session = new Session({ ...runner, intervalMs: 20 }, key, beginning)
+  const { client, to, context, key, startPoint, status } = await newLeader()
+  const session = new Session({ ...context, intervalMs: 20 }, key, startPoint)
   const ended = session.run(NEVER, NEVER).catch((error: unknown) => error)
   await saved(client)
   await untilIdle(client, () => listFiles(to))

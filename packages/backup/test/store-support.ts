@@ -24,8 +24,8 @@ export async function startMock(
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-export async function openBucket(variables: Variables, silenceMs?: number): Promise<Store> {
-  const store = await s3Store(resolveS3('s3://bucket/p', variables), silenceMs)
+export async function openBucket(variables: Variables, idleTimeoutMs?: number): Promise<Store> {
+  const store = await s3Store(resolveS3('s3://bucket/p', variables), idleTimeoutMs)
   onTestFinished(() => store[Symbol.dispose]())
   return store
 }

@@ -93,11 +93,11 @@ export async function newAgent(client: EtcdClient, options: BackupOptions): Prom
 /** Starts a cluster and an agent, and waits for the first full backup. */
 export async function newBackedUp(
   options: Partial<BackupOptions> = {},
-): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; runner: TestAgent }> {
+): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; agent: TestAgent }> {
   const [server, to] = [await newServer(), options.to ?? (await newDirectory())]
-  const runner = await newAgent(server.client, { ...options, to })
+  const agent = await newAgent(server.client, { ...options, to })
   await saved(server.client)
-  return { server, client: server.client, to, runner }
+  return { server, client: server.client, to, agent }
 }
 
 export async function fetchStatus(client: EtcdClient): Promise<BackupStatus | null> {
@@ -116,11 +116,11 @@ export async function saved(client: EtcdClient, key = 'mark', value = ''): Promi
 
 /** Waits until the cluster and archive are unchanged for ten consecutive polls. */
 export async function untilIdle(client: EtcdClient, lookAtArchive: () => unknown): Promise<void> {
-  const surveys = vi.spyOn(client.leases, 'list').mock.calls
+  const polls = vi.spyOn(client.leases, 'list').mock.calls
   const look = async () => [(await client.status()).revision, await lookAtArchive()]
   await eventually(async () => {
-    const [before, last] = [await look(), surveys.length + 10]
-    await until('ten lease polls have run', () => surveys.length >= last)
+    const [before, last] = [await look(), polls.length + 10]
+    await until('ten lease polls have run', () => polls.length >= last)
     expect(await look()).toEqual(before)
   })
 }

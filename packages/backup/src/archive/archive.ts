@@ -34,7 +34,7 @@ export interface Origin extends Pick<BackupStatus, 'parent'> {
  * deletion). If the cluster later has a different value at that revision, its history has diverged
  * from the backup.
  */
-export type Witness = readonly [key: string, revision: number, digest: string]
+export type WriteSample = readonly [key: string, revision: number, digest: string]
 
 export interface Header {
   readonly origin: Origin
@@ -44,7 +44,7 @@ export interface Header {
    * Samples of recent writes. The next backup agent checks them against the cluster before it
    * resumes the backup.
    */
-  readonly witnesses: readonly Witness[]
+  readonly witnesses: readonly WriteSample[]
   /** Fingerprint of the users and roles, used to detect changes to them. */
   readonly usersMark: string
   /**
@@ -61,7 +61,7 @@ export interface OpenFile extends AsyncDisposable {
   readonly body: AsyncIterable<Uint8Array>
 }
 
-export interface Reading {
+export interface ReadOptions {
   readonly signal: AbortSignal
   /** Called with the size of each chunk read from the store. */
   readonly count?: (bytes: number) => void
@@ -130,8 +130,8 @@ export class Archive implements Disposable {
       ...(kind && { suffix: `.${kind}` }),
     }
     for await (const file of this.#store.list(selection, signal)) {
-      const facts = parseName(file.name)
-      if (facts !== null) yield Object.assign(facts, file)
+      const metadata = parseName(file.name)
+      if (metadata !== null) yield Object.assign(metadata, file)
       else if (![heartbeatName(timeline), sharedMarkerName(timeline)].includes(file.name))
         onForeign?.(file.name)
     }
@@ -152,9 +152,9 @@ export class Archive implements Disposable {
     await this.listTimelines(signal)
   }
 
-  async write(facts: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
-    const name = formatName(facts)
-    return { ...facts, name, bytes: await this.writeAs(name, content, signal) }
+  async write(metadata: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
+    const name = formatName(metadata)
+    return { ...metadata, name, bytes: await this.writeAs(name, content, signal) }
   }
 
   /** Writes a file with the given name. Returns the number of bytes stored. */
@@ -165,7 +165,7 @@ export class Archive implements Disposable {
     return await this.#store.write(name, chunks, signal)
   }
 
-  async open(name: string, { signal, count }: Reading): Promise<OpenFile> {
+  async open(name: string, { signal, count }: ReadOptions): Promise<OpenFile> {
     const stored = counted(this.#store.read(name, signal), count)
     const reader = new ByteReader(decompress(name, decrypt(name, stored, this.#key)))
     const close = (): Promise<void> => reader[Symbol.asyncDispose]()
@@ -247,7 +247,7 @@ async function* decompress(name: string, chunks: Chunks): AsyncGenerator<Uint8Ar
   }
 }
 
-async function* counted(chunks: Chunks, count: Reading['count']): AsyncGenerator<Uint8Array> {
+async function* counted(chunks: Chunks, count: ReadOptions['count']): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     count?.(chunk.length)
     yield chunk

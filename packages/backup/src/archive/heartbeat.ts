@@ -34,7 +34,7 @@ export interface Heartbeat {
   readonly voters: readonly string[]
 }
 
-interface Place {
+interface Destination {
   readonly timeline: string
   readonly header: Header
 }
@@ -68,7 +68,7 @@ export async function isShared(
  */
 export async function markShared(
   archive: Archive,
-  { timeline, header }: Place,
+  { timeline, header }: Destination,
   signal: AbortSignal,
 ): Promise<void> {
   await archive.writeAs(sharedMarkerName(timeline), { header, body: [Buffer.from('{}')] }, signal)
@@ -87,7 +87,7 @@ async function readJson(archive: Archive, name: string, signal: AbortSignal): Pr
 
 export async function writeHeartbeat(
   archive: Archive,
-  { timeline, header }: Place,
+  { timeline, header }: Destination,
   heartbeat: Heartbeat,
   signal: AbortSignal,
 ): Promise<void> {

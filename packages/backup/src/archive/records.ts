@@ -21,20 +21,20 @@ export interface Times {
 /**
  * A record of the current auth state or lease list. Watch events do not include this information.
  */
-export interface Note {
+export interface StateRecord {
   readonly auth?: AuthState
   /** Decimal IDs of all live leases. Unlisted leases have expired or been revoked. */
   readonly leases?: readonly string[]
 }
 
-export interface ChangeRecord extends Times, Note, Omit<ReplayRequest, 'fragment'> {}
+export interface ChangeRecord extends Times, StateRecord, Omit<ReplayRequest, 'fragment'> {}
 
 const BATCH = 1
-const NOTE = 2
+const STATE = 2
 const HEAD_BYTES = 21
 /** Changes are stored in the protobuf message that live migration also uses. */
 const REPLAY = codecOf('coracle.ReplayRequest')
-const EVENTS_PER_TURN = 4_000
+const EVENTS_PER_CHUNK = 4_000
 const BYTE_FIELDS = ['key', 'rangeEnd']
 
 export async function encodeBatch(
@@ -49,19 +49,19 @@ export async function encodeBatch(
   const events = ([] as Event[]).concat(...revisions.map((revision) => revision.events))
   // A range deletion can produce a million events, so encode them in chunks and yield to the event
   // loop in between. Protobuf decodes the concatenated chunks as a single message.
-  for (let at = 0; at < events.length; at += EVENTS_PER_TURN) {
+  for (let at = 0; at < events.length; at += EVENTS_PER_CHUNK) {
     if (at > 0) await setImmediate()
-    parts.push(REPLAY.encode({ events: events.slice(at, at + EVENTS_PER_TURN) }))
+    parts.push(REPLAY.encode({ events: events.slice(at, at + EVENTS_PER_CHUNK) }))
   }
   return toRecord(BATCH, times, parts)
 }
 
-export function encodeNote(note: Note, times: Times): Uint8Array {
+export function encodeState(note: StateRecord, times: Times): Uint8Array {
   const text = JSON.stringify(note, function (this: Record<string, Uint8Array>, field, value) {
     // Read the original field, because `Buffer.toJSON` has already converted `value`.
     return BYTE_FIELDS.includes(field) ? Buffer.from(this[field] ?? []).toString('base64') : value
   })
-  return toRecord(NOTE, times, [Buffer.from(text)])
+  return toRecord(STATE, times, [Buffer.from(text)])
 }
 
 /** Decodes the records in a change file. Throws if a record is malformed. */
@@ -69,22 +69,22 @@ export function* decodeRecords(body: Buffer): Generator<ChangeRecord> {
   for (let at = 0; at < body.length;) {
     const end = at + HEAD_BYTES + body.readUInt32BE(at)
     const type = body.readUInt8(at + 4)
-    if (end > body.length || (type !== BATCH && type !== NOTE))
+    if (end > body.length || (type !== BATCH && type !== STATE))
       throw new RangeError(`the record at byte ${at} is invalid`)
     const [since, time] = [body.readDoubleBE(at + 5), body.readDoubleBE(at + 13)]
     const data = body.subarray(at + HEAD_BYTES, end)
     if (type === BATCH) {
       const { granted, events, ended } = REPLAY.decode(data)
       yield { since, time, granted, events, ended }
-    } else yield { ...decodeNote(data), since, time, granted: [], events: [], ended: [] }
+    } else yield { ...decodeState(data), since, time, granted: [], events: [], ended: [] }
     at = end
   }
 }
 
-function decodeNote(data: Buffer): Note {
+function decodeState(data: Buffer): StateRecord {
   return JSON.parse(data.toString(), (field, value: string) =>
     BYTE_FIELDS.includes(field) ? new Uint8Array(Buffer.from(value, 'base64')) : value,
-  ) as Note
+  ) as StateRecord
 }
 
 function toRecord(type: number, { since, time }: Times, data: readonly Uint8Array[]): Uint8Array {

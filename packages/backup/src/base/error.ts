@@ -64,7 +64,7 @@ export function damaged(name: string, problem: string, cause?: unknown): BackupE
  * Whether the error means that a file is missing, corrupt or cannot be decrypted. Other files may
  * still be readable.
  */
-export function isOfFile(error: unknown): error is BackupError {
+export function isFileError(error: unknown): error is BackupError {
   return error instanceof BackupError && (error.code === 'DAMAGED' || error.code === 'WRONG_KEY')
 }
 
@@ -80,7 +80,7 @@ export function isCold(error: unknown): boolean {
 
 /** Whether the error means that a file cannot be read and retrying will not help. */
 export function isUnreadable(error: unknown): error is BackupError {
-  return isOfFile(error) || isCold(error)
+  return isFileError(error) || isCold(error)
 }
 
 export function describe(error: unknown): string {

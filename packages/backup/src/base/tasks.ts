@@ -26,8 +26,8 @@ export async function alongside<Result>(
   try {
     return await main(ended)
   } catch (error) {
-    const isEcho = error instanceof ClientError || (error as Error).name === 'AbortError'
-    throw ended.aborted && isEcho ? ended.reason : error
+    const isAbortError = error instanceof ClientError || (error as Error).name === 'AbortError'
+    throw ended.aborted && isAbortError ? ended.reason : error
   } finally {
     end.abort()
     await Promise.all(running)

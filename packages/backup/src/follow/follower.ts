@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import { assert } from '@coracle/raft-core'
 import type { Batch, Copy } from './copy.ts'
-import { LeaseCopies } from './leases.ts'
+import { LeaseTracker } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
 import { alongside } from '../base/tasks.ts'
@@ -11,7 +11,7 @@ import { alongside } from '../base/tasks.ts'
  * After each lease poll, wait 20 times as long as the poll took. This limits polling to about 5% of
  * the time.
  */
-const IDLE_PER_SURVEY = 20
+const POLL_PAUSE_FACTOR = 20
 
 /**
  * Replicates a source cluster to a target. Each revision is applied exactly once, in order, and
@@ -23,17 +23,17 @@ const IDLE_PER_SURVEY = 20
 export class Follower {
   readonly #source: Source
   readonly #copy: Copy
-  readonly #leases: LeaseCopies
+  readonly #leases: LeaseTracker
   readonly #progress = new EventEmitter()
   #revision = 0
-  #surveyMs = 0
+  #pollMs = 0
   /** Tail of the promise chain that serialises target updates. */
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  #lastUpdate: Promise<unknown> = Promise.resolve()
 
   constructor(source: Source, copy: Copy) {
     this.#source = source
     this.#copy = copy
-    this.#leases = new LeaseCopies(source)
+    this.#leases = new LeaseTracker(source)
   }
 
   /** The last replicated revision, or 0 if not yet known. */
@@ -48,7 +48,7 @@ export class Follower {
 
   /** Minimum delay before the next {@link surveyLeases} call. */
   get surveyPauseMs(): number {
-    return IDLE_PER_SURVEY * this.#surveyMs
+    return POLL_PAUSE_FACTOR * this.#pollMs
   }
 
   /**
@@ -75,13 +75,13 @@ export class Follower {
     // Wait until `run` has loaded the target's state. Until then, the revision is 0.
     await this.reached(1, signal)
     const begun = performance.now()
-    const batch = await this.#leases.survey(signal)
-    this.#surveyMs = performance.now() - begun
+    const batch = await this.#leases.poll(signal)
+    this.#pollMs = performance.now() - begun
     // Wait for the target to catch up. It cannot revoke an expired lease until it has applied the
     // deletion of the lease's keys.
     await this.reached(await fetchRevision(this.#source, signal), signal)
     await this.#serialised(() => this.#apply(this.#leases.withoutReused(batch), signal))
-    this.#leases.surveyApplied()
+    this.#leases.pollApplied()
   }
 
   /** Resolves once the target has reached this revision. */
@@ -120,9 +120,9 @@ export class Follower {
    * concurrent write is about to use.
    */
   #serialised(work: () => Promise<void>): Promise<void> {
-    const turn = this.#lastTurn.then(work)
-    this.#lastTurn = Promise.allSettled([turn])
-    return turn
+    const update = this.#lastUpdate.then(work)
+    this.#lastUpdate = Promise.allSettled([update])
+    return update
   }
 
   #advance(revision: number): void {

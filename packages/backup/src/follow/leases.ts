@@ -13,21 +13,21 @@ import { inParallel } from '../base/tasks.ts'
  * Fallback TTL, used when a replicated write refers to a lease that no longer exists on the source.
  * The target still needs the lease to apply the write.
  */
-export const FORMER_TTL_SECONDS = 60
+export const FALLBACK_TTL_SECONDS = 60
 
-export class LeaseCopies {
+export class LeaseTracker {
   readonly #source: Source
   #copied = new Set<bigint>()
   /**
    * Leases whose TTL the next poll must fetch again. A client can revoke a lease and grant a new
    * lease with the same ID, so the target's TTL may be stale.
    */
-  readonly #doubtful = new Set<bigint>()
+  readonly #needsRecheck = new Set<bigint>()
   /**
    * Leases whose TTL the current poll is rechecking. They stay in this set until the target has
    * applied the result.
    */
-  readonly #surveyed = new Set<bigint>()
+  readonly #rechecking = new Set<bigint>()
 
   constructor(source: Source) {
     this.#source = source
@@ -52,24 +52,24 @@ export class LeaseCopies {
     ids.delete(0n)
     const missing = without(ids, this.#copied)
     const ttls = await fetchTtls(this.#source, missing, { signal })
-    for (const id of ids) if (!ttls.has(id)) this.#doubtful.add(id)
-    return missing.map((id) => ({ id, ttl: ttls.get(id) ?? FORMER_TTL_SECONDS }))
+    for (const id of ids) if (!ttls.has(id)) this.#needsRecheck.add(id)
+    return missing.map((id) => ({ id, ttl: ttls.get(id) ?? FALLBACK_TTL_SECONDS }))
   }
 
   /** Computes the grants and revocations needed to match the source's leases. */
-  async survey(signal?: AbortSignal): Promise<Batch> {
+  async poll(signal?: AbortSignal): Promise<Batch> {
     const source = this.#source
     // Copy the target's lease IDs before listing the source's leases. Otherwise, a lease created
     // during the request could be mistaken for a revoked lease.
     const copied = [...this.#copied]
     // Take the leases that currently need a TTL check. Leases added later wait for the next poll.
-    for (const id of this.#doubtful) this.#surveyed.add(id)
-    this.#doubtful.clear()
-    const doubtful = [...this.#surveyed]
+    for (const id of this.#needsRecheck) this.#rechecking.add(id)
+    this.#needsRecheck.clear()
+    const toRecheck = [...this.#rechecking]
     const originals = await fetchLeaseIds(source, signal)
     const ttls = await fetchTtls(
       source,
-      [...without(originals, this.#copied), ...doubtful.filter((id) => originals.has(id))],
+      [...without(originals, this.#copied), ...toRecheck.filter((id) => originals.has(id))],
       { signal },
     )
     return { granted: toGrants(ttls), ended: without(copied, originals) }
@@ -80,12 +80,12 @@ export class LeaseCopies {
    * during the poll, a client may have granted a new lease with the same ID.
    */
   withoutReused({ ended = [], ...batch }: Batch): Batch {
-    return { ...batch, ended: without(ended, this.#doubtful) }
+    return { ...batch, ended: without(ended, this.#needsRecheck) }
   }
 
   /** Records that the last poll result was applied to the target. */
-  surveyApplied(): void {
-    this.#surveyed.clear()
+  pollApplied(): void {
+    this.#rechecking.clear()
   }
 
   /** Records that a batch was applied to the target. */

@@ -8,7 +8,7 @@ import {
 } from '@coracle/etcd-client'
 import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
-import { isClosed, toText } from './databases.ts'
+import { isLocked, toText } from './databases.ts'
 
 export interface ApplyOptions {
   /** Aborts the restore after the current transaction. */
@@ -50,7 +50,7 @@ const TXN_BYTES = 1 << 20
  * database is locked, so it should stop changing once in-flight requests finish. If it keeps
  * changing, another tool is writing to it.
  */
-const ROUNDS = 10
+const MAX_PASSES = 10
 const CHANGED = 'a key has changed since the preview'
 
 /** Writes the changes in a restore plan to the cluster. Each instance is used once. */
@@ -65,7 +65,7 @@ export class Writer {
    * The prefix of the database that is currently locked for the restore. Also set if the lock
    * request had an unknown outcome.
    */
-  #closed: string | null = null
+  #lockedDatabase: string | null = null
 
   constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
     this.#client = client
@@ -79,7 +79,7 @@ export class Writer {
     try {
       if (!(await this.#write(steps.filter(({ database }) => database === null))))
         throw new Conflict(CHANGED)
-      for (const database of databases) await this.#putBackDatabase(database)
+      for (const database of databases) await this.#restoreDatabase(database)
     } catch (error) {
       throw this.#explain(error)
     }
@@ -93,59 +93,59 @@ export class Writer {
    * therefore locks the database by replacing its catalog with a placeholder. The last transaction
    * restores the catalog, which unlocks the database.
    */
-  async #putBackDatabase(database: string): Promise<void> {
+  async #restoreDatabase(database: string): Promise<void> {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
     const commits = this.#commits
     this.#options.signal?.throwIfAborted()
-    await this.#setRestoreMarker(database, { isClosed: true })
-    this.#closed = database
+    await this.#setRestoreMarker(database, { isLocked: true })
+    this.#lockedDatabase = database
     // Do not pass the abort signal. An aborted write may or may not have been applied.
     const { revision, previous } = await this.#client
       .put(key, CLOSED_CATALOG, { previous: true })
       .catch((error: unknown) => {
-        if (isNotApplied(error)) this.#closed = null
+        if (isNotApplied(error)) this.#lockedDatabase = null
         throw error
       })
-    this.#firstRevision ??= await this.#findClosing(key, revision, previous)
+    this.#firstRevision ??= await this.#findLockRevision(key, revision, previous)
     const own = { key, modRevision: revision }
     try {
       await this.#reconcile(database, own)
     } catch (error) {
-      if (this.#commits === commits && !isClosed(previous?.value)) {
+      if (this.#commits === commits && !isLocked(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
         // No data was changed, so try to unlock the database. If that fails, the caller is told to
         // retry the restore.
         const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
-        if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
+        if (opened.status === 'fulfilled' && opened.value.succeeded) this.#lockedDatabase = null
       }
       throw error
     }
-    this.#closed = null
-    await this.#setRestoreMarker(database, { isClosed: false })
+    this.#lockedDatabase = null
+    await this.#setRestoreMarker(database, { isLocked: false })
   }
 
   /**
    * Creates or deletes the marker key that `coracle status` uses to report a restore in progress.
    * Errors are ignored, because the user may lack permission to write the key.
    */
-  async #setRestoreMarker(database: string, state: { readonly isClosed: boolean }): Promise<void> {
+  async #setRestoreMarker(database: string, state: { readonly isLocked: boolean }): Promise<void> {
     const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
     const client = this.#client
-    await Promise.allSettled([state.isClosed ? client.put(key, '') : client.delete(key)])
+    await Promise.allSettled([state.isLocked ? client.put(key, '') : client.delete(key)])
   }
 
   /**
    * Returns the revision at which the database was locked. If an interrupted restore had already
    * locked the database, returns the revision of that earlier lock.
    */
-  async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
-    if (!previous || !isClosed(previous.value)) return revision
+  async #findLockRevision(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
+    if (!previous || !isLocked(previous.value)) return revision
     const [before] = await Promise.allSettled([
       this.#client.get(key, { revision: previous.modRevision - 1 }),
     ])
     // If older history was compacted, use the earliest known revision.
     const earlier = before.status === 'fulfilled' ? before.value : null
-    return await this.#findClosing(key, previous.modRevision, earlier)
+    return await this.#findLockRevision(key, previous.modRevision, earlier)
   }
 
   /**
@@ -153,7 +153,7 @@ export class Writer {
    * may be stale, because clients could write until the database was locked.
    */
   async #reconcile(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < MAX_PASSES; round++) {
       const steps = await this.#plan.compareAgain(database, this.#options.signal)
       const catalog = steps.find(({ key }) => key.equals(own.key))
       if (catalog?.modRevision !== own.modRevision) break
@@ -197,8 +197,8 @@ export class Writer {
   }
 
   #explain(cause: unknown): unknown {
-    if (this.#commits > 0 || this.#closed !== null) {
-      const closed = this.#closed && toText(this.#closed)
+    if (this.#commits > 0 || this.#lockedDatabase !== null) {
+      const closed = this.#lockedDatabase && toText(this.#lockedDatabase)
       const urgency =
         closed === null ? '' : `. Requests to the database ${closed} may block until then`
       const message = `the restore may be only partially applied (${describe(cause)}): retry with the same restore point${urgency}`

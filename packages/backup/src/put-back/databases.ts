@@ -33,7 +33,7 @@ export function findDatabase(key: string, value: Uint8Array | undefined): string
   return TablesLayout.parseSessionKey(key) ?? null
 }
 
-export function isClosed(catalog: Uint8Array | undefined): boolean {
+export function isLocked(catalog: Uint8Array | undefined): boolean {
   return catalog !== undefined && Buffer.from(catalog).toString() === CLOSED_CATALOG
 }
 
@@ -41,9 +41,9 @@ export function isClosed(catalog: Uint8Array | undefined): boolean {
  * Throws `PART_OF_DATABASE` if the backup was taken while the database was locked for another
  * restore. Restoring that backup would also restore the lock, and nothing would release it.
  */
-export function checkOpen(key: string, value: Uint8Array): void {
+export function checkUnlocked(key: string, value: Uint8Array): void {
   const database = TablesLayout.parseCatalogKey(key)
-  if (database !== undefined && isClosed(value))
+  if (database !== undefined && isLocked(value))
     throw new BackupError(
       'PART_OF_DATABASE',
       `another in-place restore of the database ${toText(database)} was in progress at that restore point, so nothing was changed: choose an earlier or later point`,
@@ -51,7 +51,11 @@ export function checkOpen(key: string, value: Uint8Array): void {
 }
 
 /** Throws `PART_OF_DATABASE` if restoring only this prefix could make the database inconsistent. */
-export function checkPart(prefix: string, key: string, value: Uint8Array | undefined): void {
+export function checkPartialRestore(
+  prefix: string,
+  key: string,
+  value: Uint8Array | undefined,
+): void {
   const database = findDatabase(key, value)
   if (database === null) return
   const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
@@ -70,10 +74,10 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
     (space) => space.startsWith(part) || part.startsWith(space),
   )
   if (!isConcerned) return
-  const whole = toText(database)
+  const databaseName = toText(database)
   throw new BackupError(
     'PART_OF_DATABASE',
-    `restoring only this part of the database ${whole} would make its indexes or queues inconsistent, so nothing was changed: restore the entire prefix ${whole}`,
+    `restoring only this part of the database ${databaseName} would make its indexes or queues inconsistent, so nothing was changed: restore the entire prefix ${databaseName}`,
   )
 }
 

@@ -9,7 +9,13 @@ import { nullIf } from '../follow/source.ts'
 import type { BackupState } from '../restore/open-state.ts'
 import { fetchStatus } from '../run/status.ts'
 import { type ApplyOptions, type Plan, type Step, Writer } from './apply.ts'
-import { checkOpen, checkPart, findDatabase, listOuterDatabases, toText } from './databases.ts'
+import {
+  checkUnlocked,
+  checkPartialRestore,
+  findDatabase,
+  listOuterDatabases,
+  toText,
+} from './databases.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** The key prefix to restore. An empty prefix selects all keys. */
@@ -83,11 +89,15 @@ export async function planPutBack(
     (key) => key.startsWith(prefix) || outer.includes(key),
   )
   for (const key of outer) {
-    checkPart(prefix, key, saved.get(key)?.value)
-    checkPart(prefix, key, (await client.get(Buffer.from(key, 'latin1'), { signal }))?.value)
+    checkPartialRestore(prefix, key, saved.get(key)?.value)
+    checkPartialRestore(
+      prefix,
+      key,
+      (await client.get(Buffer.from(key, 'latin1'), { signal }))?.value,
+    )
     if (!key.startsWith(prefix)) saved.delete(key)
   }
-  for (const [key, { value }] of saved) checkOpen(key, value)
+  for (const [key, { value }] of saved) checkUnlocked(key, value)
   const { steps, leased, revision } = await compare(client, saved, prefix, signal)
   if (state.mayBeStale === true && !allowStale && steps.length > 0)
     throw new BackupError(

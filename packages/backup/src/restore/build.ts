@@ -11,14 +11,14 @@ import type { Timeline } from '../archive/timelines.ts'
 import { spool } from '../base/spool.ts'
 import { type Full, type Reader, revisionOf } from './files.ts'
 import { LeaseAuthState } from './lease-auth-state.ts'
-import { type Piece, Replay } from './replay.ts'
+import { type Segment, Replay } from './replay.ts'
 import type { Target } from './target.ts'
 
 /**
  * The cluster state rebuilt from a backup. `contents` reads from temporary files, so it cannot be
  * used after this object or the full backup is disposed.
  */
-export interface Built extends AsyncDisposable {
+export interface RebuiltState extends AsyncDisposable {
   readonly replay: Replay
   readonly contents: KvContents
 }
@@ -35,13 +35,13 @@ export async function build(
   reader: Reader,
   { timeline, full }: { readonly timeline: Timeline; readonly full: Full },
   target: Target,
-): Promise<Built> {
-  const ledger = new LeaseAuthState(full.contents.auth, await full.contents.leases())
-  const replay = new Replay(timeline, full, ledger, target)
-  const pieces: (Omit<Piece, 'body'> & { readonly bytes: number })[] = []
+): Promise<RebuiltState> {
+  const leaseAuth = new LeaseAuthState(full.contents.auth, await full.contents.leases())
+  const replay = new Replay(timeline, full, leaseAuth, target)
+  const segments: (Omit<Segment, 'body'> & { readonly bytes: number })[] = []
   async function* readBodies(): AsyncGenerator<Uint8Array> {
     for await (const { body, ...range } of replay.run(reader)) {
-      pieces.push({ ...range, bytes: body.length })
+      segments.push({ ...range, bytes: body.length })
       yield body
     }
   }
@@ -54,7 +54,7 @@ export async function build(
       yield batch
     }
     let position = 0
-    for (const { bytes, ...range } of pieces) {
+    for (const { bytes, ...range } of segments) {
       reader.signal.throwIfAborted()
       yield toChanges({ ...range, body: await readFully(file.source, position, bytes) })
       position += bytes
@@ -62,15 +62,15 @@ export async function build(
     }
   }
   const { revision } = replay
-  const leases = ledger.leases()
+  const leases = leaseAuth.leases()
   return {
     replay,
-    contents: { ...full.contents, revision, auth: ledger.auth, leases: () => leases, changes },
+    contents: { ...full.contents, revision, auth: leaseAuth.auth, leases: () => leases, changes },
     [Symbol.asyncDispose]: file[Symbol.asyncDispose],
   }
 }
 
-function toChanges({ body, after, revision }: Piece): readonly KvChange[] {
+function toChanges({ body, after, revision }: Segment): readonly KvChange[] {
   const changes: KvChange[] = []
   for (const { events } of decodeRecords(body))
     for (const event of events)

@@ -1,11 +1,11 @@
 /** Reads archive files. Each file is fully verified before any of its contents are used. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import type { Archive, Header, Reading } from '../archive/archive.ts'
+import type { Archive, Header, ReadOptions } from '../archive/archive.ts'
 import type { ArchiveFile } from '../archive/names.ts'
 import { type ChangeRecord, decodeRecords } from '../archive/records.ts'
 import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
-import { BackupError, damaged, describe, isOfFile } from '../base/error.ts'
+import { BackupError, damaged, describe, isFileError } from '../base/error.ts'
 import type { SourceOptions } from './target.ts'
 
 /** An archive that is open for a restore. */
@@ -30,8 +30,8 @@ export interface Changes {
  * A `catch` handler that returns the error if a file is missing, corrupt or cannot be decrypted.
  * All other errors are rethrown.
  */
-export function asDamage(error: unknown): BackupError {
-  if (isOfFile(error)) return error
+export function catchFileError(error: unknown): BackupError {
+  if (isFileError(error)) return error
   throw error
 }
 
@@ -53,7 +53,7 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
 export async function readChanges(
   archive: Archive,
   file: ArchiveFile,
-  reading: Reading,
+  reading: ReadOptions,
 ): Promise<Changes> {
   await using open = await archive.open(file.name, reading)
   const chunks: Uint8Array[] = []

@@ -13,7 +13,7 @@ import {
   resolveConcurrent,
 } from './concurrent.ts'
 import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
-import { asDamage, decodeChanges, readChanges, readFull, type Reader } from './files.ts'
+import { catchFileError, decodeChanges, readChanges, readFull, type Reader } from './files.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
 import { checkSource, type SourceOptions, toMoment } from './target.ts'
@@ -102,27 +102,27 @@ type Spans = TimelineReport['spans']
 async function inspect(
   reader: Reader,
   listing: Listing,
-  findWhole: (reader: Reader, timeline: Timeline, damage: Error[]) => Promise<Spans>,
+  findRestorable: (reader: Reader, timeline: Timeline, fileErrors: Error[]) => Promise<Spans>,
 ): Promise<ArchiveReport> {
   const timelines: TimelineReport[] = []
-  const damage: Error[] = []
+  const fileErrors: Error[] = []
   const ambiguities: string[] = []
   const lineages = new Set<string>()
   for (const timeline of listing.timelines) {
     const { name, first, fulls, files, bytes } = timeline
     const header = await reader.archive
       .readHeader(first.name, reader.signal)
-      .catch((error: unknown) => (isCold(error) ? null : asDamage(error)))
+      .catch((error: unknown) => (isCold(error) ? null : catchFileError(error)))
     const origin = header === null || header instanceof BackupError ? null : header.origin
-    if (header instanceof BackupError) damage.push(header)
+    if (header instanceof BackupError) fileErrors.push(header)
     if (origin !== null && lineages.size > 0 && !lineages.has(origin.lineage))
-      damage.push(
+      fileErrors.push(
         new Error(
           `timeline ${name} belongs to another cluster, unrelated to the earlier timelines`,
         ),
       )
     if (origin !== null) lineages.add(origin.lineage)
-    if (fulls.length === 0) damage.push(new Error(`timeline ${name} has no full backup`))
+    if (fulls.length === 0) fileErrors.push(new Error(`timeline ${name} has no full backup`))
     ambiguities.push(
       ...(await describeSharing(reader, timeline)),
       ...describeMisordered(name, origin, listing.timelines.at(-1)),
@@ -130,13 +130,13 @@ async function inspect(
     timelines.push({
       name,
       parent: origin?.parent ?? null,
-      spans: await findWhole(reader, timeline, damage),
+      spans: await findRestorable(reader, timeline, fileErrors),
       fullBackups: fulls.length,
       files,
       bytes,
     })
   }
-  const messages = new Set(damage.map(({ message }) => message))
+  const messages = new Set(fileErrors.map(({ message }) => message))
   return {
     timelines,
     problems: [
@@ -152,22 +152,26 @@ async function inspect(
 async function verifyUnlessCold(
   reader: Reader,
   timeline: Timeline,
-  damage: Error[],
+  fileErrors: Error[],
 ): Promise<Spans> {
-  return await verifyTimeline(reader, timeline, damage).catch((error: unknown) => {
+  return await verifyTimeline(reader, timeline, fileErrors).catch((error: unknown) => {
     if (!isCold(error)) throw error
-    damage.push(
+    fileErrors.push(
       new Error(`timeline ${timeline.name} has files in cold storage, and was not verified`),
     )
     return []
   })
 }
 
-async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[]): Promise<Spans> {
+async function verifyTimeline(
+  reader: Reader,
+  timeline: Timeline,
+  fileErrors: Error[],
+): Promise<Spans> {
   const spans: { first: Moment; last: Moment }[] = []
   for (const [at, file] of timeline.fulls.entries()) {
     const until = timeline.fulls[at + 1]?.revision ?? Infinity
-    const last = await verifyFull(reader, { timeline, file, until }, damage)
+    const last = await verifyFull(reader, { timeline, file, until }, fileErrors)
     const before = spans.at(-1)
     if (last === null) continue
     if (before?.last.revision === file.revision) before.last = last
@@ -186,10 +190,10 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
     const check = async (file: ArchiveFile): Promise<void> => {
       decodeChanges(file, await readChanges(archive, file, { signal, count }))
     }
-    for await (const error of readAhead(unread, (file) => check(file).catch(asDamage)))
-      if (error !== undefined) damage.push(error)
+    for await (const error of readAhead(unread, (file) => check(file).catch(catchFileError)))
+      if (error !== undefined) fileErrors.push(error)
   }
-  const [wrongKey] = damage.filter((error) => (error as BackupError).code === 'WRONG_KEY')
+  const [wrongKey] = fileErrors.filter((error) => (error as BackupError).code === 'WRONG_KEY')
   if (spans.length === 0 && wrongKey !== undefined) throw wrongKey
   return spans
 }
@@ -201,24 +205,26 @@ async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[
 async function verifyFull(
   reader: Reader,
   { timeline, file, until }: { timeline: Timeline; file: ArchiveFile; until: number },
-  damage: Error[],
+  fileErrors: Error[],
 ): Promise<Moment | null> {
   try {
     await using full = await readFull(reader, file)
     await using built = await build(reader, { timeline, full }, { revision: until, time: Infinity })
     const { revision, time } = built.replay
-    damage.push(...built.replay.damage)
+    fileErrors.push(...built.replay.fileErrors)
     try {
       for await (const _ of encodeSnapshot(built.contents));
     } catch (error) {
       reader.signal.throwIfAborted()
-      damage.push(new Error(`${file.name} and its changes cannot be restored: ${describe(error)}`))
+      fileErrors.push(
+        new Error(`${file.name} and its changes cannot be restored: ${describe(error)}`),
+      )
       return null
     }
     return toMoment({ ...file, revision, time })
   } catch (error) {
-    damage.push(error instanceof RevisionConflict ? error : asDamage(error))
+    fileErrors.push(error instanceof RevisionConflict ? error : catchFileError(error))
     if (!(error instanceof RevisionConflict)) return null
-    return await verifyFull(reader, { timeline, file, until: error.revision - 1 }, damage)
+    return await verifyFull(reader, { timeline, file, until: error.revision - 1 }, fileErrors)
   }
 }

@@ -6,7 +6,7 @@ import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, Lease } from '@coracle/kv-state-machine'
 import type { ChangeRecord } from '../archive/records.ts'
-import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
+import { FALLBACK_TTL_SECONDS } from '../follow/leases.ts'
 
 export class LeaseAuthState {
   auth: AuthState
@@ -35,7 +35,7 @@ export class LeaseAuthState {
     for (const { kv } of events) {
       const id = toBigInt(kv?.lease)
       if (id === 0n) continue
-      this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FORMER_TTL_SECONDS)
+      this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FALLBACK_TTL_SECONDS)
       this.#usedAt.set(id, toSafeInteger(kv?.mod_revision))
     }
   }
@@ -46,7 +46,7 @@ export class LeaseAuthState {
    * Records can arrive out of order when change files overlap. A revocation is therefore ignored if
    * a later write has already used the same lease ID.
    */
-  applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
+  applyLeasesAndAuth({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
     const end = (id: bigint): void => {
       if ((this.#usedAt.get(id) ?? 0) > revision) return
       this.#ttls.delete(id)

@@ -5,12 +5,12 @@ import type { KvContents } from '@coracle/kv-state-machine'
 import { checkInteger, checkObject } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
 import { BackupError, type Moment } from '../base/error.ts'
-import { build, type Built } from './build.ts'
+import { build, type RebuiltState } from './build.ts'
 import { chooseTimeline } from './choose-timeline.ts'
 import { describeSharing } from './concurrent.ts'
 import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
 import { dropCompacted } from './compact.ts'
-import { asDamage, type Full, readFull, type Reader } from './files.ts'
+import { catchFileError, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
@@ -83,9 +83,9 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
     if (mixed.length > 0 && !isNamed)
       throw new BackupError('AMBIGUOUS', `${mixed.join()}: name the timeline to use it anyway`)
     const isByTime = !isNamed && target.revision === Infinity
-    const { timeline, full, damage } = await findBase(reader, chosen, target)
+    const { timeline, full, fileErrors } = await findBase(reader, chosen, target)
     try {
-      const built = await buildWhole(reader, { timeline, full, damage }, target)
+      const built = await buildToTarget(reader, { timeline, full, fileErrors }, target)
       const staleness = [
         ...describeStaleness(timeline, built, target),
         ...(isByTime ? describeLostTimelines(listing, target.time) : []),
@@ -93,7 +93,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
       const warnings = [
         ...reader.archive.warnings,
         ...describeForeign(listing),
-        ...describeDoubts(built, damage),
+        ...describeUnneededFiles(built, fileErrors),
         ...staleness,
         ...mixed,
         ...describeClock(timeline, target),
@@ -117,7 +117,7 @@ interface Base {
   readonly timeline: Timeline
   readonly full: Full
   /** Errors from newer full backups that could not be read. */
-  readonly damage: readonly BackupError[]
+  readonly fileErrors: readonly BackupError[]
 }
 
 /**
@@ -127,23 +127,23 @@ interface Base {
 async function findBase(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   if (!timeline.isPartial) return await findFull(reader, timeline, target)
   const file = await seekFull(reader, timeline, target)
-  const full = file && (await readFull(reader, file).catch(asDamage))
-  if (full && !(full instanceof BackupError)) return { timeline, full, damage: [] }
+  const full = file && (await readFull(reader, file).catch(catchFileError))
+  if (full && !(full instanceof BackupError)) return { timeline, full, fileErrors: [] }
   const complete = await scanTimeline(reader.archive, timeline.name, { signal: reader.signal })
   return await findFull(reader, complete ?? timeline, target)
 }
 
 /** Finds the newest intact full backup before the target, skipping corrupt backups. */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
-  const damage: BackupError[] = []
+  const fileErrors: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {
     if (file.revision > target.revision || file.time > target.time) continue
-    const full = await readFull(reader, file).catch(asDamage)
-    if (!(full instanceof BackupError)) return { timeline, full, damage }
-    damage.push(full)
+    const full = await readFull(reader, file).catch(catchFileError)
+    if (!(full instanceof BackupError)) return { timeline, full, fileErrors }
+    fileErrors.push(full)
   }
   const [first] = timeline.fulls
-  if (damage[0] !== undefined) throw damage[0]
+  if (fileErrors[0] !== undefined) throw fileErrors[0]
   if (first === undefined)
     throw new BackupError(
       'DAMAGED',
@@ -155,7 +155,7 @@ async function findFull(reader: Reader, timeline: Timeline, target: Target): Pro
   )
 }
 
-async function buildWhole(reader: Reader, base: Base, target: Target): Promise<Built> {
+async function buildToTarget(reader: Reader, base: Base, target: Target): Promise<RebuiltState> {
   const { name: timeline, last } = base.timeline
   let disagreement: RevisionConflict | undefined
   const built = await build(reader, base, target).catch((error: unknown) => {
@@ -163,13 +163,13 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
     disagreement = error
     return build(reader, base, { ...target, revision: error.revision - 1 })
   })
-  const { isWhole, revision, time } = built.replay
-  if (isWhole && disagreement === undefined) return built
+  const { isComplete, revision, time } = built.replay
+  if (isComplete && disagreement === undefined) return built
   await built[Symbol.asyncDispose]()
   const lastWhole = toMoment({ timeline, revision, time })
-  const damage = [disagreement ?? [], base.damage, built.replay.damage].flat()
-  if (damage.length > 0)
-    throw new BackupError('DAMAGED', listMessages(damage).join('; '), { lastWhole })
+  const fileErrors = [disagreement ?? [], base.fileErrors, built.replay.fileErrors].flat()
+  if (fileErrors.length > 0)
+    throw new BackupError('DAMAGED', listMessages(fileErrors).join('; '), { lastWhole })
   const problem =
     revision === last.revision
       ? `timeline ${timeline} ends at revision ${revision}`
@@ -177,14 +177,17 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
   throw new BackupError('NOT_FOUND', problem, { lastWhole })
 }
 
-function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Iterable<string> {
-  for (const message of listMessages([...damage, ...replay.damage]))
+function* describeUnneededFiles(
+  { replay }: RebuiltState,
+  fileErrors: readonly BackupError[],
+): Iterable<string> {
+  for (const message of listMessages([...fileErrors, ...replay.fileErrors]))
     yield `${message}, but this restore does not need it`
 }
 
 function describeStaleness(
   timeline: Timeline,
-  { replay }: Built,
+  { replay }: RebuiltState,
   target: Target,
 ): readonly string[] {
   if (replay.isApproximate)
@@ -215,7 +218,7 @@ function listMessages(errors: readonly Error[]): readonly string[] {
 
 function toState(parts: {
   readonly full: Full
-  readonly built: Built
+  readonly built: RebuiltState
   readonly warnings: readonly string[]
   readonly safeRevision: number
 }): BackupState {

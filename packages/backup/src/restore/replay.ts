@@ -11,7 +11,7 @@ import { sumBytes, type Timeline } from '../archive/timelines.ts'
 import { BackupError, damaged } from '../base/error.ts'
 import { readAhead } from '../base/tasks.ts'
 import {
-  asDamage,
+  catchFileError,
   type Changes,
   decodeChanges,
   type Full,
@@ -26,7 +26,7 @@ import type { Target } from './target.ts'
  * The contents of a change file, and the range of revisions to apply. `after` is exclusive and
  * `revision` is inclusive.
  */
-export interface Piece extends Pick<FileMetadata, 'after' | 'revision'> {
+export interface Segment extends Pick<FileMetadata, 'after' | 'revision'> {
   readonly body: Buffer
 }
 
@@ -47,10 +47,10 @@ export class Replay {
    */
   isApproximate = false
   /** Errors for all missing or corrupt files, including files that the replay did not need. */
-  readonly damage: BackupError[] = []
+  readonly fileErrors: BackupError[] = []
   readonly #timeline: Timeline
   readonly #full: ArchiveFile
-  readonly #ledger: LeaseAuthState
+  readonly #leaseAuth: LeaseAuthState
   readonly #target: Target
   readonly #names = new Set<string>()
   /**
@@ -63,17 +63,17 @@ export class Replay {
   readonly #overlaps = new Map<number, { readonly name: string; readonly digest: string }>()
   #end: 'target' | 'break' | null = null
 
-  constructor(timeline: Timeline, { file }: Full, ledger: LeaseAuthState, target: Target) {
+  constructor(timeline: Timeline, { file }: Full, leaseAuth: LeaseAuthState, target: Target) {
     this.#timeline = timeline
     this.#full = file
-    this.#ledger = ledger
+    this.#leaseAuth = leaseAuth
     this.#target = target
     this.revision = file.revision
     this.time = file.time
   }
 
   /** Whether the replay reached the target. */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     const { revision, time } = this.#target
     if (revision !== Infinity) return this.revision === revision
     if (this.#end === 'target' || this.time >= time) return true
@@ -85,12 +85,12 @@ export class Replay {
     return this.#end === 'target'
   }
 
-  async *run(reader: Reader): AsyncGenerator<Piece> {
+  async *run(reader: Reader): AsyncGenerator<Segment> {
     const { archive, signal, progress } = reader
     const files = await this.#chooseFiles(reader)
     const count = progress('reading changes', sumBytes(files))
     const read = (file: ArchiveFile): Promise<Changes | BackupError> =>
-      readChanges(archive, file, { signal, count }).catch(asDamage)
+      readChanges(archive, file, { signal, count }).catch(catchFileError)
     let at = 0
     for await (const changes of readAhead(files, read)) {
       const file = files[at++] as ArchiveFile
@@ -101,11 +101,11 @@ export class Replay {
         this.#applyFile(file, changes, files[at]?.after ?? Infinity)
         if (this.revision > after) yield { after, revision: this.revision, body: changes.body }
       } catch (error) {
-        this.#lose(file, asDamage(error))
+        this.#recordFileError(file, catchFileError(error))
       }
       if (this.#end !== null) break
     }
-    if (!this.isWhole) await this.#nameMissing(reader)
+    if (!this.isComplete) await this.#reportMissingFiles(reader)
   }
 
   /**
@@ -134,7 +134,7 @@ export class Replay {
   #applyFile(file: ArchiveFile, changes: Changes, nextAfter: number): void {
     const records = decodeChanges(file, changes)
     const previous = this.#findMissing(changes.header.previous)
-    if (previous !== null) this.#lose(previous, damaged(previous.name, 'is missing'))
+    if (previous !== null) this.#recordFileError(previous, damaged(previous.name, 'is missing'))
     this.#compareOverlap(file, records, nextAfter)
     let position = file.after
     for (const record of records) {
@@ -144,7 +144,8 @@ export class Replay {
       if (position >= this.revision) this.#applyRecord(record, position)
       // These revisions were already replayed from another file. Apply only the lease and auth
       // changes, which the other file may lack.
-      else if (record.time <= this.#target.time) this.#ledger.applyRest(record, position)
+      else if (record.time <= this.#target.time)
+        this.#leaseAuth.applyLeasesAndAuth(record, position)
     }
   }
 
@@ -161,9 +162,9 @@ export class Replay {
     const reached = Math.min(position, revision)
     const isNew = (event: Event): boolean =>
       revisionOf(event) > this.revision && revisionOf(event) <= reached
-    this.#ledger.applyEvents(record, record.events.filter(isNew))
+    this.#leaseAuth.applyEvents(record, record.events.filter(isNew))
     if (position > revision) this.#end = 'target'
-    else this.#ledger.applyRest(record, position)
+    else this.#leaseAuth.applyLeasesAndAuth(record, position)
     if (reached > this.revision || position <= revision)
       this.time = Math.max(this.time, record.time)
     this.revision = reached
@@ -195,8 +196,8 @@ export class Replay {
    * may contain the same revisions. It stops if the file held only lease or auth changes, which
    * cannot be recovered from other files.
    */
-  #lose(file: FileMetadata, damage: BackupError): void {
-    this.damage.push(damage)
+  #recordFileError(file: FileMetadata, error: BackupError): void {
+    this.fileErrors.push(error)
     const isNeeded = file.revision >= this.revision && file.time > this.#full.time
     if (isNeeded && file.after === file.revision) this.#end = 'break'
   }
@@ -206,12 +207,12 @@ export class Replay {
    * file, so this reads the first header after the gap. Nothing is reported if compaction caused
    * the gap.
    */
-  async #nameMissing({ archive, signal }: Reader): Promise<void> {
+  async #reportMissingFiles({ archive, signal }: Reader): Promise<void> {
     for (const files of [this.#changes, this.#fulls]) {
       const next = files.find(({ after }) => after > this.revision)
-      const header = next && (await archive.readHeader(next.name, signal).catch(asDamage))
+      const header = next && (await archive.readHeader(next.name, signal).catch(catchFileError))
       const missing = header instanceof BackupError ? null : this.#findMissing(header?.previous)
-      if (missing !== null) this.damage.push(damaged(missing.name, 'is missing'))
+      if (missing !== null) this.fileErrors.push(damaged(missing.name, 'is missing'))
     }
   }
 
@@ -221,11 +222,11 @@ export class Replay {
    */
   #findMissing(name: string | null | undefined): (FileMetadata & { readonly name: string }) | null {
     if (!name || this.#names.has(name)) return null
-    const facts = parseName(name)
-    const isExpired = facts === null || facts.revision < this.#full.revision
-    return isExpired || (facts.kind === 'full' && facts.revision === this.#full.revision)
+    const metadata = parseName(name)
+    const isExpired = metadata === null || metadata.revision < this.#full.revision
+    return isExpired || (metadata.kind === 'full' && metadata.revision === this.#full.revision)
       ? null
-      : { ...facts, name }
+      : { ...metadata, name }
   }
 }
 

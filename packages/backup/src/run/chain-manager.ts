@@ -9,13 +9,13 @@ import { sleep, type Task } from '../base/tasks.ts'
 import type { StartPoint } from './start-point.ts'
 import { Chain } from './chain.ts'
 import type { AgentContext } from './options.ts'
-import type { Problems } from './problems.ts'
+import type { ProblemTracker } from './problems.ts'
 
 /**
  * A full backup is triggered when the change files grow larger than the last full backup. This
  * minimum size prevents frequent full backups of a small database.
  */
-const LEAST_CHANGE_BYTES = 32 << 20
+const MIN_CHANGE_BYTES = 32 << 20
 const VERIFYING = 'verifying the archive'
 
 export class ChainManager {
@@ -26,20 +26,20 @@ export class ChainManager {
   /** The last time at which the archive was known to be restorable. */
   intactTime: number
   gapTime: number
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #onChange: () => void
   readonly #events = new EventEmitter()
   /** Change files saved while a full backup is being uploaded. Null if no upload is in progress. */
   #duringUpload: ArchiveFile[] | null = null
   #requestedRevision = 0
 
-  constructor(runner: AgentContext, beginning: StartPoint, onChange: () => void) {
-    this.#runner = runner
+  constructor(context: AgentContext, startPoint: StartPoint, onChange: () => void) {
+    this.#context = context
     this.#onChange = onChange
-    this.chain = beginning.chain && new Chain(runner.archive, beginning.chain)
-    this.intactTime = beginning.intactTime
-    this.gapTime = beginning.gapTime
-    if (beginning.damage !== null) this.#abandon(beginning.damage)
+    this.chain = startPoint.chain && new Chain(context.archive, startPoint.chain)
+    this.intactTime = startPoint.intactTime
+    this.gapTime = startPoint.gapTime
+    if (startPoint.damage !== null) this.#abandon(startPoint.damage)
   }
 
   add(file: ArchiveFile): void {
@@ -58,10 +58,10 @@ export class ChainManager {
    * changes are saved, so an idle cluster is not backed up repeatedly.
    */
   async untilFullIsDue(signal: AbortSignal): Promise<void> {
-    const { fullIntervalMs, now } = this.#runner
+    const { fullIntervalMs, now } = this.#context
     for (let hasChanged = false; this.chain !== null; hasChanged = true) {
       const { full, changeBytes } = this.chain
-      const isOutgrown = changeBytes >= Math.max(full.bytes, LEAST_CHANGE_BYTES)
+      const isOutgrown = changeBytes >= Math.max(full.bytes, MIN_CHANGE_BYTES)
       const isOld = Math.abs(now() - full.time) >= fullIntervalMs
       if (full.revision < this.#requestedRevision || (hasChanged && (isOutgrown || isOld))) return
       await once(this.#events, 'changed', { signal })
@@ -72,20 +72,20 @@ export class ChainManager {
   async replace(save: () => Promise<ArchiveFile>): Promise<void> {
     const changes: ArchiveFile[] = (this.#duringUpload = [])
     const full = await save().finally(() => (this.#duringUpload = null))
-    this.chain = new Chain(this.#runner.archive, { full, changes, isSizeKnown: true })
+    this.chain = new Chain(this.#context.archive, { full, changes, isSizeKnown: true })
     this.damage = null
     this.intactTime = full.time
     this.#onChange()
   }
 
-  async keepVerifying(problems: Problems, signal: AbortSignal): Promise<never> {
+  async verifyLoop(problems: ProblemTracker, signal: AbortSignal): Promise<never> {
     const verify: Task<void> = () => this.#verify(signal)
     for (;;) {
       // An unverified full backup must be downloaded completely, which can take a long time. Do not
       // report that download as stalled.
       const task = this.chain?.isSizeKnown ? problems.watch(VERIFYING, verify) : verify
-      await problems.persist(VERIFYING, signal, task)
-      await sleep(this.#runner.verifyIntervalMs, signal)
+      await problems.retry(VERIFYING, signal, task)
+      await sleep(this.#context.verifyIntervalMs, signal)
     }
   }
 
@@ -97,7 +97,7 @@ export class ChainManager {
       await chain.verifyFull(signal)
       if (!isSizeKnown) this.#onChange()
       await chain.verifyChanges(signal)
-      this.intactTime = this.#runner.now()
+      this.intactTime = this.#context.now()
     } catch (error) {
       if (!isUnreadable(error)) throw error
       if (chain === this.chain) this.#abandon(describe(error))
@@ -107,8 +107,8 @@ export class ChainManager {
   #abandon(reason: string): void {
     this.chain = null
     this.damage = `the latest state cannot be restored (${reason}); taking a new full backup`
-    this.gapTime = this.#runner.now()
-    this.#runner.log({ level: 'warn', type: 'backup-damaged', message: this.damage })
+    this.gapTime = this.#context.now()
+    this.#context.log({ level: 'warn', type: 'backup-damaged', message: this.damage })
     this.#events.emit('changed')
     this.#onChange()
   }

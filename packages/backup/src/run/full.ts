@@ -18,13 +18,13 @@ export interface TakenSnapshot extends Snapshot {
  * snapshot open on the server for longer.
  */
 export async function takeSnapshot(
-  runner: AgentContext,
+  context: AgentContext,
   signal: AbortSignal,
 ): Promise<TakenSnapshot> {
-  const { client, scratch, now } = runner
+  const { client, scratch, now } = context
   // A lagging member can return a stale snapshot. Read the cluster's current revision first, so
   // that the snapshot can be checked against it.
-  const least = await fetchRevision(runner, signal)
+  const minRevision = await fetchRevision(context, signal)
   let time = 0
   async function* receive(): AsyncGenerator<Uint8Array> {
     // Disable the timeout. The first chunk can take a long time, because the server must first
@@ -35,12 +35,12 @@ export async function takeSnapshot(
     }
   }
   const snapshot = await spoolSnapshot(receive(), scratch)
-  if (snapshot.contents.revision >= least) return { ...snapshot, time }
+  if (snapshot.contents.revision >= minRevision) return { ...snapshot, time }
   await snapshot[Symbol.asyncDispose]()
-  throw new Error(`the snapshot comes from a member that lacks revision ${least}`)
+  throw new Error(`the snapshot comes from a member that lacks revision ${minRevision}`)
 }
 
-export function toFullFacts(timeline: string, { time, contents }: TakenSnapshot): FileMetadata {
+export function toFullMetadata(timeline: string, { time, contents }: TakenSnapshot): FileMetadata {
   return { timeline, kind: 'full', after: contents.revision, revision: contents.revision, time }
 }
 
@@ -52,7 +52,7 @@ export async function writeFull(
 ): Promise<ArchiveFile> {
   const { revision } = snapshot.contents
   const file = await archive.write(
-    toFullFacts(timeline, snapshot),
+    toFullMetadata(timeline, snapshot),
     { header, body: snapshot.read() },
     signal,
   )

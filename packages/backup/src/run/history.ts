@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto'
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
 import { BACKUP_KEYS, toSafeInteger, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
-import type { Header, Witness } from '../archive/archive.ts'
+import type { Header, WriteSample } from '../archive/archive.ts'
 import { hasCode } from '../follow/source.ts'
 
 /**
@@ -41,7 +41,11 @@ export class HistoryError extends Error {
  * Creates a sample of a write, for later comparison with the cluster. `value` is null for a
  * deletion.
  */
-export function toWitness(key: Uint8Array, revision: number, value: Uint8Array | null): Witness {
+export function toWriteSample(
+  key: Uint8Array,
+  revision: number,
+  value: Uint8Array | null,
+): WriteSample {
   return [Buffer.from(key).toString('base64'), revision, value === null ? '' : digest(value)]
 }
 
@@ -82,15 +86,15 @@ export async function compareHistory(
     })
   const now = await fetchPosition(client, signal)
   if (now.clusterId !== origin.clusterId || now.revision < revision) return 'diverged'
-  for (const witness of witnesses) {
-    const [name, changed] = witness
+  for (const sample of witnesses) {
+    const [name, changed] = sample
     const key = Buffer.from(name, 'base64')
     const then = await read(key, changed)
     const isContradicted =
       then === 'compacted'
         ? ((await client.get(key, { signal }))?.modRevision ?? changed) < changed
-        : toWitness(key, then?.modRevision ?? changed, then?.value ?? null).join() !==
-          witness.join()
+        : toWriteSample(key, then?.modRevision ?? changed, then?.value ?? null).join() !==
+          sample.join()
     if (isContradicted) return 'diverged'
   }
   if ((await read(BACKUP_KEYS.status, revision)) !== 'compacted') return 'continues'

@@ -9,7 +9,7 @@ import type { ChainManager } from './chain-manager.ts'
 import type { Journal } from './journal.ts'
 import type { AgentContext } from './options.ts'
 import { Ownership } from './ownership.ts'
-import { Problems } from './problems.ts'
+import { ProblemTracker } from './problems.ts'
 import { removeExpired } from './retention.ts'
 import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
@@ -19,29 +19,33 @@ import type { StatusKey } from './status.ts'
  * delay is long because each attempt lists the archive, and permission errors are rarely fixed
  * quickly.
  */
-const INTERVALS_PER_DELETION = 720
+const MAX_DELETE_BACKOFF = 720
 
 export class Housekeeping {
   /** An error message if another cluster is writing to the same archive, otherwise null. */
   conflict: string | null = null
-  readonly #runner: AgentContext
-  readonly #keeper: ChainManager
+  readonly #context: AgentContext
+  readonly #chainManager: ChainManager
   readonly #ownership: Ownership
-  readonly #problems: Problems
+  readonly #problems: ProblemTracker
   readonly #onChange: () => void
   readonly #events = new EventEmitter()
   #standbyWarnings: readonly string[] = []
   #expireFrom: ArchiveFile | null = null
 
   constructor(
-    runner: AgentContext,
-    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainManager },
+    context: AgentContext,
+    session: {
+      readonly key: StatusKey
+      readonly journal: Journal
+      readonly chainManager: ChainManager
+    },
     onChange: () => void,
   ) {
-    this.#runner = runner
-    this.#keeper = session.keeper
-    this.#ownership = new Ownership(runner, session.key, session.journal)
-    this.#problems = new Problems(runner, onChange)
+    this.#context = context
+    this.#chainManager = session.chainManager
+    this.#ownership = new Ownership(context, session.key, session.journal)
+    this.#problems = new ProblemTracker(context, onChange)
     this.#onChange = onChange
   }
 
@@ -55,15 +59,15 @@ export class Housekeeping {
       (what: string, task: Task<void>): Task<never> =>
       async (ended) => {
         for (;;) {
-          await this.#problems.persist(what, ended, task)
-          await sleep(this.#runner.verifyIntervalMs, ended)
+          await this.#problems.retry(what, ended, task)
+          await sleep(this.#context.verifyIntervalMs, ended)
         }
       }
     const loops = [
       repeat('writing the heartbeat', (ended) => this.#renew(false, ended)),
       repeat('checking for other agents', (ended) => this.#checkOthers(ended)),
     ]
-    return alongside(loops, signal, (ended) => this.#keepExpiring(ended))
+    return alongside(loops, signal, (ended) => this.#retentionLoop(ended))
   }
 
   /**
@@ -76,32 +80,32 @@ export class Housekeeping {
 
   /** Schedules the removal of expired files. `previous` is the second-newest full backup. */
   expire(previous: ArchiveFile): void {
-    if (this.#runner.keepMs === Infinity) return
+    if (this.#context.keepMs === Infinity) return
     this.#expireFrom = previous
     this.#events.emit('expire')
   }
 
-  async #keepExpiring(signal: AbortSignal): Promise<never> {
+  async #retentionLoop(signal: AbortSignal): Promise<never> {
     for (;;) {
       while (this.#expireFrom === null) await once(this.#events, 'expire', { signal })
       const previous = this.#expireFrom
       this.#expireFrom = null
-      const remove = (): Promise<void> => removeExpired(this.#runner, previous, signal)
-      await this.#problems.persist('removing old files', signal, remove, INTERVALS_PER_DELETION)
+      const remove = (): Promise<void> => removeExpired(this.#context, previous, signal)
+      await this.#problems.retry('removing old files', signal, remove, MAX_DELETE_BACKOFF)
     }
   }
 
   #renew(isLast: boolean, signal: AbortSignal): Promise<void> {
-    const fullRevision = this.#keeper.chain?.full.revision ?? 0
+    const fullRevision = this.#chainManager.chain?.full.revision ?? 0
     return this.#ownership.renew({ fullRevision, isLast }, signal)
   }
 
   async #checkOthers(signal: AbortSignal): Promise<void> {
     const conflict = await this.#ownership.findConflict(signal)
-    const warnings = await fetchStandbyWarnings(this.#runner, signal)
+    const warnings = await fetchStandbyWarnings(this.#context, signal)
     if (conflict === this.conflict && warnings.join() === this.#standbyWarnings.join()) return
     if (conflict !== null && conflict !== this.conflict)
-      this.#runner.log({ level: 'error', type: 'backup-conflict', message: conflict })
+      this.#context.log({ level: 'error', type: 'backup-conflict', message: conflict })
     this.conflict = conflict
     this.#standbyWarnings = warnings
     this.#onChange()

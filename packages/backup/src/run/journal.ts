@@ -2,19 +2,19 @@
 import { EventEmitter, once } from 'node:events'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
-import { type Header, trackClock, type Witness } from '../archive/archive.ts'
+import { type Header, trackClock, type WriteSample } from '../archive/archive.ts'
 import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
-import { encodeBatch, encodeNote, type Times } from '../archive/records.ts'
+import { encodeBatch, encodeState, type Times } from '../archive/records.ts'
 import type { Batch } from '../follow/copy.ts'
 import type { Revision } from '../follow/revisions.ts'
 import type { StartPoint } from './start-point.ts'
-import { toWitness } from './history.ts'
+import { toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 import { STATUS_KEY } from './status.ts'
 
 /** An immutable file awaiting upload. Retries write identical contents. */
-interface Sealed {
-  readonly facts: FileMetadata
+interface PendingFile {
+  readonly metadata: FileMetadata
   readonly header: Header
   readonly body: Uint8Array
   readonly currentAt: number
@@ -25,7 +25,7 @@ interface Sealed {
  * for the flush.
  */
 const FILE_BYTES = 4 << 20
-const RECENT_WITNESSES = 8
+const RECENT_SAMPLES = 8
 
 export class Journal {
   /** The last revision added to the buffer. */
@@ -35,7 +35,7 @@ export class Journal {
   last: StartPoint['last']
   /** All writes made before this time are in the archive. */
   savedUntil: number
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #onSaved: (file: ArchiveFile) => void
   readonly #changes = new EventEmitter()
   #header: Header
@@ -47,7 +47,7 @@ export class Journal {
    * flush updates the status, so counting those updates would cause an endless loop of flushes.
    */
   #isDirty = false
-  #sealed: Sealed | null = null
+  #sealed: PendingFile | null = null
   #saving: Promise<unknown> = Promise.resolve()
   /**
    * Set while the backup is lagging behind the cluster. `since` is the last time that the backup
@@ -58,12 +58,12 @@ export class Journal {
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
-    runner: AgentContext,
+    context: AgentContext,
     { last, header, savedUntil }: StartPoint,
     onSaved: (file: ArchiveFile) => void,
   ) {
     this.#onSaved = onSaved
-    this.#runner = runner
+    this.#context = context
     this.#header = header
     this.last = last
     this.revision = last.revision
@@ -85,12 +85,12 @@ export class Journal {
     for (const id of ended) this.leases.delete(id)
     this.revision += revisions.length
     for (const revision of revisions)
-      if (revision === revisions.at(-1) || isOfStatus(revision)) this.#witness(revision)
-    this.#add(record, leaseCount > 0 || !revisions.every(isOfStatus))
+      if (revision === revisions.at(-1) || isStatusUpdate(revision)) this.#sampleWrite(revision)
+    this.#add(record, leaseCount > 0 || !revisions.every(isStatusUpdate))
     while (this.#bytes >= 2 * FILE_BYTES) {
-      this.fallBehind()
+      this.markLagging()
       await once(this.#changes, 'sealed', { signal })
-      this.fallBehind()
+      this.markLagging()
     }
   }
 
@@ -98,20 +98,20 @@ export class Journal {
    * Records the IDs of all current leases. A restore drops any other leases, such as leases that
    * expired while no agent was running.
    */
-  noteLeases(): void {
-    this.#add(encodeNote({ leases: Array.from(this.leases, String) }, this.#times()), true)
+  recordLeases(): void {
+    this.#add(encodeState({ leases: Array.from(this.leases, String) }, this.#times()), true)
   }
 
-  noteUsers(auth: AuthState, usersMark: string): void {
+  recordUsers(auth: AuthState, usersMark: string): void {
     this.#header = { ...this.#header, usersMark }
-    this.#add(encodeNote({ auth }, this.#times()), true)
+    this.#add(encodeState({ auth }, this.#times()), true)
   }
 
   /**
    * Marks the backup as lagging behind the cluster. While it lags, a write's arrival time is not a
    * good estimate of its commit time.
    */
-  fallBehind(): void {
+  markLagging(): void {
     const { since, time } = this.#times()
     this.#lag = { since, until: time }
   }
@@ -121,7 +121,7 @@ export class Journal {
    * called again by `overdueAt`, the backup is considered to be lagging.
    */
   confirm(time: number, overdueAt: number): void {
-    this.#noteStall(this.#runner.now())
+    this.#detectStall(this.#context.now())
     this.#confirmed = { time, overdueAt }
     if (this.#lag !== null && time >= this.#lag.until) this.#lag = null
     if (!this.#isDirty && this.#sealed === null) this.savedUntil = time
@@ -129,7 +129,7 @@ export class Journal {
 
   /** Resolves when there are changes to flush. */
   async untilDirty(signal: AbortSignal): Promise<void> {
-    while (!this.#isDirty) await once(this.#changes, 'news', { signal })
+    while (!this.#isDirty) await once(this.#changes, 'dirty', { signal })
   }
 
   /** Resolves when the buffer reaches the flush threshold. */
@@ -159,7 +159,7 @@ export class Journal {
     const time = Math.max(this.#time, revision === last.revision ? last.time + 1 : 0)
     this.#header = trackClock(this.#header, last.time, time)
     this.#sealed = {
-      facts: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
+      metadata: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
       header: this.header,
       body: Buffer.concat(this.#records),
       currentAt: this.#times().since,
@@ -172,26 +172,26 @@ export class Journal {
 
   async #writeSealed(signal: AbortSignal): Promise<void> {
     if (this.#sealed === null) return
-    const { facts, header, body, currentAt } = this.#sealed
-    const file = await this.#runner.archive.write(facts, { header, body: [body] }, signal)
+    const { metadata, header, body, currentAt } = this.#sealed
+    const file = await this.#context.archive.write(metadata, { header, body: [body] }, signal)
     this.last = file
     this.savedUntil = currentAt
     this.#sealed = null
     this.#onSaved(file)
   }
 
-  #add(record: Uint8Array, isNews: boolean): void {
+  #add(record: Uint8Array, needsFlush: boolean): void {
     this.#records.push(record)
     this.#bytes += record.length
-    this.#time = this.#runner.now()
-    this.#isDirty ||= isNews || this.#bytes >= FILE_BYTES
-    if (this.#isDirty) this.#changes.emit('news')
+    this.#time = this.#context.now()
+    this.#isDirty ||= needsFlush || this.#bytes >= FILE_BYTES
+    if (this.#isDirty) this.#changes.emit('dirty')
     if (this.#bytes >= FILE_BYTES) this.#changes.emit('full')
   }
 
   #times(): Times {
-    const time = this.#runner.now()
-    this.#noteStall(time)
+    const time = this.#context.now()
+    this.#detectStall(time)
     return { since: this.#lag?.since ?? time, time }
   }
 
@@ -199,7 +199,7 @@ export class Journal {
    * Marks the backup as lagging if a `confirm` call is overdue. This detects process pauses and
    * network stalls, which do not raise errors.
    */
-  #noteStall(now: number): void {
+  #detectStall(now: number): void {
     const { time, overdueAt } = this.#confirmed
     if (now > overdueAt) this.#lag = { since: this.#lag?.since ?? time, until: now }
   }
@@ -209,15 +209,15 @@ export class Journal {
    * The sample always includes the latest backup status update, because compaction never removes a
    * key's latest value.
    */
-  #witness(revision: Revision): void {
+  #sampleWrite(revision: Revision): void {
     const event = revision.events.at(-1)
     if (!event?.kv) return
     const value = event.type === Event_EventType.DELETE ? null : event.kv.value
-    const witness = toWitness(event.kv.key, revision.number, value)
-    const [ofStatus = witness, ...recent] = this.#header.witnesses
-    const witnesses: readonly Witness[] = isOfStatus(revision)
-      ? [witness, ...recent]
-      : [ofStatus, ...recent.slice(1 - RECENT_WITNESSES), witness]
+    const sample = toWriteSample(event.kv.key, revision.number, value)
+    const [statusSample = sample, ...recent] = this.#header.witnesses
+    const witnesses: readonly WriteSample[] = isStatusUpdate(revision)
+      ? [sample, ...recent]
+      : [statusSample, ...recent.slice(1 - RECENT_SAMPLES), sample]
     this.#header = { ...this.#header, witnesses }
   }
 }
@@ -226,7 +226,7 @@ export class Journal {
  * Whether the revision's only change is a put to the backup status key. Deleting that key counts as
  * an ordinary change, so it triggers a flush that recreates the key.
  */
-function isOfStatus({ events: [event, other] }: Revision): boolean {
+function isStatusUpdate({ events: [event, other] }: Revision): boolean {
   if (other !== undefined || event?.type === Event_EventType.DELETE) return false
   return event?.kv?.key.length === STATUS_KEY.length && STATUS_KEY.equals(event.kv.key)
 }

@@ -20,7 +20,7 @@ import type { StatusKey } from './status.ts'
 const SLACK_MS = 2_000
 
 export class Ownership {
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #timeline: string
@@ -38,12 +38,12 @@ export class Ownership {
    */
   #delayed: Heartbeat | null = null
 
-  constructor(runner: AgentContext, key: StatusKey, journal: Journal) {
-    this.#runner = runner
+  constructor(context: AgentContext, key: StatusKey, journal: Journal) {
+    this.#context = context
     this.#key = key
     this.#journal = journal
     this.#timeline = journal.last.timeline
-    this.#ttlMs = 2 * runner.verifyIntervalMs + SLACK_MS
+    this.#ttlMs = 2 * context.verifyIntervalMs + SLACK_MS
   }
 
   /**
@@ -54,7 +54,7 @@ export class Ownership {
     { fullRevision, isLast }: { readonly fullRevision: number; readonly isLast: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const { archive, client, agent, now } = this.#runner
+    const { archive, client, agent, now } = this.#context
     const timeline = this.#timeline
     const wasShared = await isShared(archive, timeline, signal)
     const stored = await readHeartbeat(archive, timeline, signal)
@@ -72,9 +72,9 @@ export class Ownership {
     // Wait two heartbeat TTLs before shortening the retention period. That allows time to detect
     // whether this cluster is a clone, which must not delete the original cluster's backups.
     const isOwner =
-      storedMs <= this.#runner.keepMs ||
+      storedMs <= this.#context.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
-    const keepMs = isOwner ? this.#runner.keepMs : storedMs
+    const keepMs = isOwner ? this.#context.keepMs : storedMs
     const { header, last, savedUntil } = this.#journal
     const heartbeat: Heartbeat = {
       agent,
@@ -96,7 +96,7 @@ export class Ownership {
    * started. Otherwise returns null.
    */
   async findConflict(signal: AbortSignal): Promise<string | null> {
-    const { archive } = this.#runner
+    const { archive } = this.#context
     const own = this.#timeline
     for (const other of await archive.listTimelines(signal))
       if (other !== own && (await this.#isConcurrent(other, signal)))
@@ -109,7 +109,7 @@ export class Ownership {
    * agent does not count, because that write may have been in flight during failover.
    */
   #isForeign(stored: Heartbeat): boolean {
-    if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false
+    if (this.#claimedAtMs === null || stored.agent === this.#context.agent) return false
     if (stored.token >= this.#key.token) return true
     if (stored.token === this.#delayed?.token) return stored.time !== this.#delayed.time
     this.#delayed = stored
@@ -117,7 +117,7 @@ export class Ownership {
   }
 
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
-    const { archive } = this.#runner
+    const { archive } = this.#context
     const heartbeat = await readHeartbeat(archive, other, signal)
     // Also check the files, because agents running release 0.4 write no heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0

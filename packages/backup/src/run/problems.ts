@@ -8,12 +8,12 @@ import type { Settings } from './options.ts'
 const FIRST_PAUSE_MS = 100
 const STALL_SECONDS = 120
 
-/** Exponential backoff, capped at `mostMs`. */
-export function toPauseMs(failures: number, mostMs: number): number {
-  return Math.min(FIRST_PAUSE_MS * 2 ** failures, mostMs)
+/** Exponential backoff, capped at `maxMs`. */
+export function backoffMs(failures: number, maxMs: number): number {
+  return Math.min(FIRST_PAUSE_MS * 2 ** failures, maxMs)
 }
 
-export class Problems {
+export class ProblemTracker {
   readonly #settings: Settings
   readonly #onChange: () => void
   readonly #current = new Map<string, string>()
@@ -33,7 +33,7 @@ export class Problems {
    * diverged history are rethrown. `what` is the task's name in log messages. The delay is capped
    * at `intervals * intervalMs`.
    */
-  async persist<Result>(
+  async retry<Result>(
     what: string,
     signal: AbortSignal,
     task: Task<Result>,
@@ -42,13 +42,13 @@ export class Problems {
     for (let failures = 0; ; failures++) {
       try {
         const result = await task(signal)
-        this.solve(what)
+        this.clear(what)
         return result
       } catch (error) {
         if (signal.aborted || isEndOfHistory(error)) throw error
         this.#report(what, `${what} failed: ${describe(error)}`)
       }
-      await sleep(toPauseMs(failures, intervals * this.#settings.intervalMs), signal)
+      await sleep(backoffMs(failures, intervals * this.#settings.intervalMs), signal)
     }
   }
 
@@ -64,7 +64,7 @@ export class Problems {
     }
   }
 
-  solve(what: string): void {
+  clear(what: string): void {
     if (!this.#current.delete(what)) return
     this.#settings.log({
       level: 'info',

@@ -2,7 +2,7 @@
 import type { Archive } from '../archive/archive.ts'
 import { readHeartbeat } from '../archive/heartbeat.ts'
 import type { ArchiveFile } from '../archive/names.ts'
-import { isCold, isOfFile } from '../base/error.ts'
+import { isCold, isFileError } from '../base/error.ts'
 import { inBatches, inParallel } from '../base/tasks.ts'
 import type { AgentContext } from './options.ts'
 
@@ -95,7 +95,7 @@ async function findBase(
       // A backup in cold storage cannot be verified. Assume that it is intact, because otherwise
       // older files would never be deleted.
       if (isCold(error)) return file
-      if (!isOfFile(error)) throw error
+      if (!isFileError(error)) throw error
     }
   }
   return fulls.at(-1)

@@ -15,10 +15,10 @@ import { compareHistory, HistoryError } from './history.ts'
 import { Housekeeping } from './housekeeping.ts'
 import { Journal } from './journal.ts'
 import type { AgentContext } from './options.ts'
-import { Problems } from './problems.ts'
+import { ProblemTracker } from './problems.ts'
 import { FULL_REQUEST_KEY } from './request-full.ts'
 import { fetchStatus, STATUS_KEY, type StatusKey } from './status.ts'
-import { fetchUsersMark } from './users.ts'
+import { fetchAuthFingerprint } from './users.ts'
 
 const SAVING = 'saving changes'
 const FOLLOWING = 'watching the cluster'
@@ -26,19 +26,19 @@ const FOLLOWING = 'watching the cluster'
  * Delay between batches, which lets more writes accumulate. The delay is skipped if there is a
  * backlog. It can make a write's recorded timestamp late by up to this amount.
  */
-const GATHER_MS = 50
+const BATCH_DELAY_MS = 50
 const BACKLOG_BYTES = 256 << 10
 /**
  * Backing up a user or role change requires a snapshot. After each snapshot, wait 20 times as long
  * as it took. This limits snapshots to about 5% of the time.
  */
-const IDLE_PER_SNAPSHOT = 20
+const SNAPSHOT_PAUSE_FACTOR = 20
 /**
  * Maximum delay before retrying a snapshot, as a multiple of `intervalMs`. The delay is long
  * because failures can be expensive. For example, the disk may fill up near the end of every
  * download.
  */
-const INTERVALS_PER_SNAPSHOT = 60
+const MAX_SNAPSHOT_BACKOFF = 60
 /** Timeout for requests during shutdown, when the cluster may have lost its quorum. */
 const SHUTDOWN_REQUEST_MS = 500
 /**
@@ -62,14 +62,14 @@ const STALL_MS = 5_000
  * hung request in one task does not block the other tasks.
  */
 export class Session {
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #follower: Follower
-  readonly #problems: Problems
+  readonly #problems: ProblemTracker
   readonly #events = new EventEmitter()
-  readonly #beginning: StartPoint
-  readonly #keeper: ChainManager
+  readonly #startPoint: StartPoint
+  readonly #chainManager: ChainManager
   readonly #housekeeping: Housekeeping
   /** True until the initial snapshot is uploaded. */
   #isUploading: boolean
@@ -78,17 +78,19 @@ export class Session {
   #hasUnsavedUsers = false
   #quorumWaitMs = SHUTDOWN_REQUEST_MS
 
-  constructor(runner: AgentContext, key: StatusKey, beginning: StartPoint) {
-    this.#runner = runner
+  constructor(context: AgentContext, key: StatusKey, startPoint: StartPoint) {
+    this.#context = context
     this.#key = key
-    this.#beginning = beginning
-    this.#isUploading = beginning.snapshot !== null
-    const onChange = (): void => this.#outdateStatus()
-    this.#problems = new Problems(runner, onChange)
-    const keeper = (this.#keeper = new ChainManager(runner, beginning, onChange))
-    const journal = (this.#journal = new Journal(runner, beginning, (file) => keeper.add(file)))
-    this.#housekeeping = new Housekeeping(runner, { key, journal, keeper }, onChange)
-    this.#follower = new Follower(runner, {
+    this.#startPoint = startPoint
+    this.#isUploading = startPoint.snapshot !== null
+    const onChange = (): void => this.#invalidateStatus()
+    this.#problems = new ProblemTracker(context, onChange)
+    const chainManager = (this.#chainManager = new ChainManager(context, startPoint, onChange))
+    const journal = (this.#journal = new Journal(context, startPoint, (file) =>
+      chainManager.add(file),
+    ))
+    this.#housekeeping = new Housekeeping(context, { key, journal, chainManager }, onChange)
+    this.#follower = new Follower(context, {
       fetchRevision: (signal) => this.#checkHistory(signal),
       fetchLeaseIds: () => Promise.resolve(journal.leases),
       apply: (batch, signal) => this.#take(batch, signal),
@@ -102,53 +104,53 @@ export class Session {
    * Buffered changes are flushed before returning, because the cluster may no longer have them. The
    * `deadline` signal aborts that flush. Returns true if the cluster still had a quorum at the end.
    */
-  async run(leading: AbortSignal, cutOff: AbortSignal): Promise<boolean> {
+  async run(leading: AbortSignal, deadline: AbortSignal): Promise<boolean> {
     // Upload the snapshot in the background and start watching immediately. Otherwise, new
     // revisions could be compacted before the upload finishes.
-    const uploading = this.#uploadSnapshot(cutOff)
+    const uploading = this.#uploadSnapshot(deadline)
     const afterUpload =
       (loop: Task<never>): Task<never> =>
       (signal) =>
         uploading.then(() => loop(signal))
     const loops: readonly Task<never>[] = [
-      (signal) => this.#keepFollowing(signal),
-      (signal) => this.#keepSurveying(signal),
-      (signal) => this.#keepUsers(signal),
-      (signal) => this.#keepSaving(signal),
-      (signal) => this.#keepPublishing(signal),
-      afterUpload((signal) => this.#keepFulls(signal)),
-      afterUpload((signal) => this.#keeper.keepVerifying(this.#problems, signal)),
+      (signal) => this.#watchLoop(signal),
+      (signal) => this.#leasePollLoop(signal),
+      (signal) => this.#authPollLoop(signal),
+      (signal) => this.#flushLoop(signal),
+      (signal) => this.#statusLoop(signal),
+      afterUpload((signal) => this.#fullBackupLoop(signal)),
+      afterUpload((signal) => this.#chainManager.verifyLoop(this.#problems, signal)),
       afterUpload((signal) => this.#housekeeping.run(signal)),
     ]
     let isConfirmed: boolean | undefined
     try {
-      await alongside(loops, cutOff, async (signal) => {
+      await alongside(loops, deadline, async (signal) => {
         await untilAborted(leading, signal)
         isConfirmed = await this.#readLastChanges(signal)
       })
     } finally {
-      if (!this.#isUploading) await this.#save(cutOff, isConfirmed)
+      if (!this.#isUploading) await this.#save(deadline, isConfirmed)
     }
     await uploading
-    if (this.#keeper.damage !== null)
-      this.#runner.log({
+    if (this.#chainManager.damage !== null)
+      this.#context.log({
         level: 'warn',
         type: 'backup-damaged',
         message: 'the agent stopped before it had repaired the archive; the next agent will retry',
       })
     // It is safe for this write to fail. Restores do not read the status, and the next agent will
     // update it.
-    const isPublished = await this.#tryBriefly(
+    const isPublished = await this.#tryWithTimeout(
       'writing the last status',
-      cutOff,
-      (brief) => this.#publish(brief),
+      deadline,
+      (timeout) => this.#publish(timeout),
       { ms: this.#quorumWaitMs, level: 'info' },
     )
     if (isPublished)
-      await this.#tryBriefly(
+      await this.#tryWithTimeout(
         'writing the last heartbeat',
-        cutOff,
-        (brief) => this.#housekeeping.release(brief),
+        deadline,
+        (timeout) => this.#housekeeping.release(timeout),
         { ms: RELEASE_MS },
       )
     return isConfirmed || isPublished
@@ -159,33 +161,38 @@ export class Session {
    * linearizable read confirmed that no changes were missed.
    */
   async #readLastChanges(signal: AbortSignal): Promise<boolean> {
-    const catchUp: Task<void> = async (brief) => {
+    const catchUp: Task<void> = async (timeout) => {
       const begun = performance.now()
-      const { revision } = await this.#runner.client.range(STATUS_KEY, { ...LOCAL, signal: brief })
+      const { revision } = await this.#context.client.range(STATUS_KEY, {
+        ...LOCAL,
+        signal: timeout,
+      })
       this.#quorumWaitMs = Math.min(
         SHUTDOWN_REQUEST_MS + ROUND_TRIPS * (performance.now() - begun),
         SLOW_LINK_MS,
       )
-      await this.#follower.reached(revision, brief)
+      await this.#follower.reached(revision, timeout)
     }
-    const confirm: Task<void> = async (brief) => {
-      await this.#follower.surveyLeases(brief)
-      await this.#saveUsers(brief)
+    const confirm: Task<void> = async (timeout) => {
+      await this.#follower.surveyLeases(timeout)
+      await this.#saveUsers(timeout)
     }
     if (
-      !(await this.#tryBriefly('reading the last changes', signal, catchUp, { ms: SLOW_LINK_MS }))
+      !(await this.#tryWithTimeout('reading the last changes', signal, catchUp, {
+        ms: SLOW_LINK_MS,
+      }))
     )
       return false
     // Log a failure at info level, because quorum loss is normal when the entire cluster is
     // shutting down.
-    const isConfirmed = await this.#tryBriefly(
+    const isConfirmed = await this.#tryWithTimeout(
       'confirming the last changes with a quorum',
       signal,
       confirm,
       { ms: this.#quorumWaitMs, level: 'info' },
     )
     if (!isConfirmed && this.#hasUnsavedUsers)
-      this.#runner.log({
+      this.#context.log({
         level: 'warn',
         type: 'backup-failing',
         message:
@@ -195,18 +202,18 @@ export class Session {
   }
 
   async #uploadSnapshot(signal: AbortSignal): Promise<void> {
-    const { last, header, previousFull } = this.#beginning
-    await using snapshot = this.#beginning.snapshot
+    const { last, header, previousFull } = this.#startPoint
+    await using snapshot = this.#startPoint.snapshot
     if (snapshot === null) return
-    const place = { timeline: last.timeline, header }
-    await this.#keeper.replace(() => writeFull(this.#runner, snapshot, place, signal))
+    const destination = { timeline: last.timeline, header }
+    await this.#chainManager.replace(() => writeFull(this.#context, snapshot, destination, signal))
     this.#isUploading = false
     if (previousFull !== undefined) this.#housekeeping.expire(previousFull)
   }
 
-  #keepFollowing(signal: AbortSignal): Promise<never> {
-    return this.#problems.persist(FOLLOWING, signal, () =>
-      this.#follower.run(signal).finally(() => this.#journal.fallBehind()),
+  #watchLoop(signal: AbortSignal): Promise<never> {
+    return this.#problems.retry(FOLLOWING, signal, () =>
+      this.#follower.run(signal).finally(() => this.#journal.markLagging()),
     )
   }
 
@@ -219,11 +226,11 @@ export class Session {
       number,
       events: [event],
     } of batch.revisions ?? [])
-      if (event?.kv && FULL_REQUEST_KEY.equals(event.kv.key)) this.#keeper.requestFull(number)
+      if (event?.kv && FULL_REQUEST_KEY.equals(event.kv.key)) this.#chainManager.requestFull(number)
     await this.#journal.apply(batch, signal)
     const bytes = batch.revisions?.reduce((sum, revision) => sum + revision.bytes, 0) ?? Infinity
     if (bytes < BACKLOG_BYTES)
-      await sleep(Math.min(GATHER_MS, this.#runner.intervalMs / 10), signal)
+      await sleep(Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10), signal)
   }
 
   /**
@@ -232,38 +239,38 @@ export class Session {
    */
   async #checkHistory(signal: AbortSignal): Promise<number> {
     const { header, revision } = this.#journal
-    const verdict = await compareHistory(this.#runner.client, { ...header, revision }, signal)
-    if (verdict !== 'continues') throw new HistoryError(verdict)
+    const comparison = await compareHistory(this.#context.client, { ...header, revision }, signal)
+    if (comparison !== 'continues') throw new HistoryError(comparison)
     return revision
   }
 
-  async #keepSurveying(signal: AbortSignal): Promise<never> {
-    const { intervalMs, now } = this.#runner
+  async #leasePollLoop(signal: AbortSignal): Promise<never> {
+    const { intervalMs, now } = this.#context
     for (let isFirst = true; ; isFirst = false) {
       const begun = now()
-      await this.#problems.persist('listing leases', signal, () =>
+      await this.#problems.retry('listing leases', signal, () =>
         this.#follower.surveyLeases(signal),
       )
       // Poll twice per backup interval. This reduces the backup delay for lease changes, which must
       // wait for both a poll and a flush.
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
-      this.#problems.solve(FOLLOWING)
-      if (isFirst) this.#journal.noteLeases()
+      this.#problems.clear(FOLLOWING)
+      if (isFirst) this.#journal.recordLeases()
       await sleep(pauseMs, signal)
     }
   }
 
-  async #keepUsers(signal: AbortSignal): Promise<never> {
-    const { intervalMs } = this.#runner
+  async #authPollLoop(signal: AbortSignal): Promise<never> {
+    const { intervalMs } = this.#context
     for (;;) {
-      const busyMs = await this.#problems.persist(
+      const busyMs = await this.#problems.retry(
         'reading users',
         signal,
         () => this.#saveUsers(signal),
-        INTERVALS_PER_SNAPSHOT,
+        MAX_SNAPSHOT_BACKOFF,
       )
-      await sleep(Math.max(intervalMs / 2, IDLE_PER_SNAPSHOT * busyMs), signal)
+      await sleep(Math.max(intervalMs / 2, SNAPSHOT_PAUSE_FACTOR * busyMs), signal)
     }
   }
 
@@ -272,33 +279,33 @@ export class Session {
    * long the snapshot took in milliseconds, or 0 if nothing changed.
    */
   async #saveUsers(signal: AbortSignal): Promise<number> {
-    const mark = await fetchUsersMark(this.#runner, signal)
+    const mark = await fetchAuthFingerprint(this.#context, signal)
     this.#hasUnsavedUsers = mark !== this.#journal.header.usersMark
     if (!this.#hasUnsavedUsers) return 0
     const begun = performance.now()
-    await using snapshot = await takeSnapshot(this.#runner, signal)
+    await using snapshot = await takeSnapshot(this.#context, signal)
     const busyMs = performance.now() - begun
     await this.#follower.reached(snapshot.contents.revision, signal)
     // Check that the cluster was not restored in the meantime. If it was, the snapshot's users and
     // roles belong to a different timeline.
     await this.#checkHistory(signal)
-    this.#journal.noteUsers(snapshot.contents.auth, mark)
+    this.#journal.recordUsers(snapshot.contents.auth, mark)
     this.#hasUnsavedUsers = false
     return busyMs
   }
 
   /** Flushes once per interval. The first change after an idle period is flushed immediately. */
-  async #keepSaving(signal: AbortSignal): Promise<never> {
+  async #flushLoop(signal: AbortSignal): Promise<never> {
     // Change files cannot be restored until the full backup is uploaded. Until then, flush only
     // when the buffer is full.
     while (this.#isUploading)
-      if (await within(GATHER_MS, signal, (brief) => this.#journal.untilFull(brief)))
+      if (await within(BATCH_DELAY_MS, signal, (timeout) => this.#journal.untilFull(timeout)))
         await this.#save(signal)
     for (;;) {
       await this.#journal.untilDirty(signal)
       const begun = performance.now()
       await this.#save(signal)
-      const restMs = this.#runner.intervalMs - (performance.now() - begun)
+      const restMs = this.#context.intervalMs - (performance.now() - begun)
       await within(restMs, signal, (resting) => this.#journal.untilFull(resting))
     }
   }
@@ -307,8 +314,8 @@ export class Session {
     const save = this.#problems.watch(SAVING, async () =>
       this.#journal.save(signal, await this.#fetchEndTime(signal, hasQuorum)),
     )
-    await this.#problems.persist(SAVING, signal, save)
-    this.#outdateStatus()
+    await this.#problems.retry(SAVING, signal, save)
+    this.#invalidateStatus()
   }
 
   /**
@@ -318,10 +325,10 @@ export class Session {
    */
   async #fetchEndTime(signal: AbortSignal, hasQuorum: boolean): Promise<number> {
     let endTime = Infinity
-    const fetch: Task<void> = async (brief) => {
-      const { status } = await fetchStatus(this.#runner.client, {
+    const fetch: Task<void> = async (timeout) => {
+      const { status } = await fetchStatus(this.#context.client, {
         ...(!hasQuorum && LOCAL),
-        signal: brief,
+        signal: timeout,
       })
       if (status?.timeline && status.timeline > this.#journal.last.timeline)
         endTime = parseTime(status.timeline)
@@ -332,49 +339,49 @@ export class Session {
     return endTime
   }
 
-  async #keepFulls(signal: AbortSignal): Promise<never> {
-    const keeper = this.#keeper
-    const request = await this.#problems.persist('reading backup requests', signal, () =>
-      this.#runner.client.get(FULL_REQUEST_KEY, { signal }),
+  async #fullBackupLoop(signal: AbortSignal): Promise<never> {
+    const chainManager = this.#chainManager
+    const request = await this.#problems.retry('reading backup requests', signal, () =>
+      this.#context.client.get(FULL_REQUEST_KEY, { signal }),
     )
-    keeper.requestFull(request?.modRevision ?? 0)
+    chainManager.requestFull(request?.modRevision ?? 0)
     for (;;) {
-      await keeper.untilFullIsDue(signal)
+      await chainManager.untilFullIsDue(signal)
       // `previous` is undefined if the last backup is corrupt. Expired files are then kept, because
       // they may be the only intact backups.
-      const previous = keeper.chain?.full
-      await keeper.replace(() => this.#saveFull(signal))
+      const previous = chainManager.chain?.full
+      await chainManager.replace(() => this.#saveFull(signal))
       if (previous !== undefined) this.#housekeeping.expire(previous)
     }
   }
 
   async #saveFull(signal: AbortSignal): Promise<ArchiveFile> {
-    const persist = <Result>(task: Task<Result>): Promise<Result> =>
-      this.#problems.persist('taking a full backup', signal, task, INTERVALS_PER_SNAPSHOT)
+    const retry = <Result>(task: Task<Result>): Promise<Result> =>
+      this.#problems.retry('taking a full backup', signal, task, MAX_SNAPSHOT_BACKOFF)
     const journal = this.#journal
-    await using snapshot = await persist(() => takeSnapshot(this.#runner, signal))
+    await using snapshot = await retry(() => takeSnapshot(this.#context, signal))
     // Save all changes up to the snapshot's revision before uploading the snapshot. After a crash,
     // the next agent resumes from the newest file, so earlier unsaved revisions would be skipped.
     await this.#follower.reached(snapshot.contents.revision, signal)
-    await persist(() => this.#checkHistory(signal))
+    await retry(() => this.#checkHistory(signal))
     await this.#save(signal)
-    const place = { timeline: journal.last.timeline, header: journal.header }
-    return await persist(() => writeFull(this.#runner, snapshot, place, signal))
+    const destination = { timeline: journal.last.timeline, header: journal.header }
+    return await retry(() => writeFull(this.#context, snapshot, destination, signal))
   }
 
-  async #keepPublishing(signal: AbortSignal): Promise<never> {
+  async #statusLoop(signal: AbortSignal): Promise<never> {
     // Use a separate error tracker that only logs. The main tracker publishes errors in the status
     // key, which is impossible if writing that key fails.
-    const problems = new Problems(this.#runner, () => {})
+    const problems = new ProblemTracker(this.#context, () => {})
     for (;;) {
       if (this.#isPublished) await once(this.#events, 'outdated', { signal })
-      await problems.persist('writing the status', signal, () => this.#publish(signal))
+      await problems.retry('writing the status', signal, () => this.#publish(signal))
     }
   }
 
   async #publish(signal: AbortSignal): Promise<void> {
     const { header, last, savedUntil } = this.#journal
-    const { chain, damage, intactTime, gapTime } = this.#keeper
+    const { chain, damage, intactTime, gapTime } = this.#chainManager
     const { conflict, warnings } = this.#housekeeping
     const [failure = null] = this.#problems.all
     this.#isPublished = true
@@ -386,7 +393,7 @@ export class Session {
       lineage: header.origin.lineage,
       timeline: last.timeline,
       parent: header.origin.parent,
-      to: this.#runner.archive.address,
+      to: this.#context.archive.address,
       revision: verified ? last.revision : 0,
       fullRevision: verified?.revision ?? 0,
       fullBytes: verified?.bytes,
@@ -399,7 +406,7 @@ export class Session {
     await this.#key.write(status, signal)
   }
 
-  #outdateStatus(): void {
+  #invalidateStatus(): void {
     this.#isPublished = false
     this.#events.emit('outdated')
   }
@@ -408,7 +415,7 @@ export class Session {
    * Runs a shutdown task with a timeout, and returns whether it succeeded. Failures are only
    * logged, because the next agent completes any unfinished work.
    */
-  async #tryBriefly(
+  async #tryWithTimeout(
     what: string,
     signal: AbortSignal,
     task: Task<void>,
@@ -419,7 +426,7 @@ export class Session {
       describe,
     )
     if (failure === null) return true
-    this.#runner.log({
+    this.#context.log({
       level,
       type: level === 'warn' ? 'backup-failing' : 'backup-closing',
       message: `${what} failed: ${failure}`,

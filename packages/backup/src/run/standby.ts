@@ -30,24 +30,24 @@ export async function fetchStandbyWarnings(
 }
 
 export class Standby {
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   #misses = 0
   /**
    * The fencing token of the agent that was failing at the previous check. If the same agent is
    * still failing at the next check, this standby takes over.
    */
-  #suspect: number | undefined
+  #failingToken: number | undefined
   #warning: { readonly end: AbortController; readonly ended: Promise<void> } | null = null
   #lastFailure: string | null = null
 
-  constructor(runner: AgentContext) {
-    this.#runner = runner
+  constructor(context: AgentContext) {
+    this.#context = context
   }
 
   async run(isActive: () => boolean, signal: AbortSignal): Promise<never> {
     try {
       for (;;) {
-        await sleep(this.#runner.verifyIntervalMs / 2, signal)
+        await sleep(this.#context.verifyIntervalMs / 2, signal)
         if (isActive()) await this.#withdrawWarning()
         else await this.#check(signal).catch((error: unknown) => this.#logFailure(error, signal))
       }
@@ -57,13 +57,13 @@ export class Standby {
   }
 
   async #check(signal: AbortSignal): Promise<void> {
-    const suspect = this.#suspect
-    this.#suspect = undefined
-    const { status } = await fetchStatus(this.#runner.client, { serializable: true, signal })
+    const failingToken = this.#failingToken
+    this.#failingToken = undefined
+    const { status } = await fetchStatus(this.#context.client, { serializable: true, signal })
     if (status?.failingAgent !== undefined) {
-      await this.#runner.archive.probe(signal)
-      this.#suspect = status.failingAgent
-      if (suspect === status.failingAgent) await this.#takeOver(status, signal)
+      await this.#context.archive.probe(signal)
+      this.#failingToken = status.failingAgent
+      if (failingToken === status.failingAgent) await this.#takeOver(status, signal)
     } else if (status?.timeline && status.revision > 0)
       await this.#checkShared(status.timeline, status, signal)
     this.#lastFailure = null
@@ -77,7 +77,7 @@ export class Standby {
    * would discard buffered changes that the cluster may have already compacted.
    */
   async #takeOver({ failingAgent, problem }: BackupStatus, signal: AbortSignal): Promise<void> {
-    const { client, log } = this.#runner
+    const { client, log } = this.#context
     const prefix = `${BACKUP_KEYS.prefix}${BACKUP_KEYS.election}/`
     const { pairs } = await client.range({ prefix }, { signal })
     const failing = pairs.find(({ createRevision }) => createRevision === failingAgent)
@@ -88,7 +88,7 @@ export class Standby {
   }
 
   async #checkShared(timeline: string, status: BackupStatus, signal: AbortSignal): Promise<void> {
-    const { archive } = this.#runner
+    const { archive } = this.#context
     let reason = `it lacks the files that the active agent writes to ${status.to}`
     try {
       for await (const _ of archive.listFiles(timeline, { fromRevision: status.revision, signal }))
@@ -104,7 +104,7 @@ export class Standby {
   }
 
   #raiseWarning(message: string): void {
-    const { client, log } = this.#runner
+    const { client, log } = this.#context
     log({ level: 'warn', type: 'backup-unshared', message })
     const end = new AbortController()
     const onError = (error: unknown): void => this.#logFailure(error, end.signal)
@@ -128,6 +128,6 @@ export class Standby {
     const message = `a standby check failed, and will be retried: ${describe(error)}`
     if (signal.aborted || message === this.#lastFailure) return
     this.#lastFailure = message
-    this.#runner.log({ level: 'warn', type: 'backup-failing', message })
+    this.#context.log({ level: 'warn', type: 'backup-failing', message })
   }
 }

@@ -10,11 +10,11 @@ import { type ArchiveFile, formatName, formatTimeline } from '../archive/names.t
 import { lastActiveTime, readOrigin, scanTimeline, type Timeline } from '../archive/timelines.ts'
 import { BackupError, describe, isUnreadable } from '../base/error.ts'
 import type { ChainFiles } from './chain.ts'
-import { type TakenSnapshot, takeSnapshot, toFullFacts } from './full.ts'
+import { type TakenSnapshot, takeSnapshot, toFullMetadata } from './full.ts'
 import { compareHistory, fetchPosition, fetchVoters, type HistoryComparison } from './history.ts'
 import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
-import { fetchUsersMark } from './users.ts'
+import { fetchAuthFingerprint } from './users.ts'
 
 /** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
 export interface StartPoint {
@@ -55,25 +55,26 @@ const REREAD_BYTES = 16 << 20
  * Compares the cluster with the archive to find where the backup should resume. If the archive
  * belongs to another cluster, rejects with `OTHER_CLUSTER` and writes nothing.
  */
-export async function begin(
-  runner: AgentContext,
+export async function findStartPoint(
+  context: AgentContext,
   key: StatusKey,
   signal: AbortSignal,
 ): Promise<StartPoint> {
-  const { client, archive, now } = runner
+  const { client, archive, now } = context
   const status = await key.read(signal)
-  const timeline = await findTimeline(runner, status, signal)
-  const times = { intactTime: status.time, gapTime: noteLoss(runner, status, timeline) }
+  const timeline = await findTimeline(context, status, signal)
+  const times = { intactTime: status.time, gapTime: detectLostTimeline(context, status, timeline) }
   if (timeline === null)
-    return { ...(await beginTimeline(runner, key, { status, timeline }, signal)), ...times }
+    return { ...(await beginTimeline(context, key, { status, timeline }, signal)), ...times }
   const isOwn = timeline.name === status.timeline
   const last = timeline.spans.at(-1)?.last ?? timeline.last
-  const header = await readLastHeader(runner, last, signal)
-  const verdict = header && (await compareHistory(client, { ...header, ...last }, signal))
+  const header = await readLastHeader(context, last, signal)
+  const comparison = header && (await compareHistory(client, { ...header, ...last }, signal))
   const origin = header?.origin ?? (await readOrigin(archive, timeline, signal))
   // The lineage ID links a cluster to its archive, and is stored in the backup status key. If that
   // key was deleted, recover the ID from the archive, unless the histories have diverged.
-  const lineage = status.lineage ?? (verdict === 'diverged' ? null : header?.origin.lineage) ?? null
+  const lineage =
+    status.lineage ?? (comparison === 'diverged' ? null : header?.origin.lineage) ?? null
   if (lineage === null && header === null)
     throw new BackupError(
       'DAMAGED',
@@ -84,24 +85,28 @@ export async function begin(
       'OTHER_CLUSTER',
       `${archive.address} has the backups of another cluster, and is unchanged: restore from it, or back up to another location`,
     )
-  if (isOwn && (header === null || verdict === 'compacted')) times.gapTime = now()
-  if (header && verdict && (await isSameCluster(runner, timeline, verdict, signal))) {
+  if (isOwn && (header === null || comparison === 'compacted')) times.gapTime = now()
+  if (header && comparison && (await isSameCluster(context, timeline, comparison, signal))) {
     const end = { timeline, last, header }
-    if (verdict === 'continues' && (isOwn || status.lineage === null))
-      return { ...(await resume(runner, status, end, signal)), ...times }
-    if (isOwn) return { ...(await bridgeGap(runner, end, signal)), ...times }
+    if (comparison === 'continues' && (isOwn || status.lineage === null))
+      return { ...(await resume(context, status, end, signal)), ...times }
+    if (isOwn) return { ...(await bridgeGap(context, end, signal)), ...times }
   }
   const parent = isOwn ? { timeline: timeline.name, revision: status.revision } : status.parent
   const before = { status: { ...status, lineage, parent }, timeline }
-  return { ...(await beginTimeline(runner, key, before, signal)), ...times }
+  return { ...(await beginTimeline(context, key, before, signal)), ...times }
 }
 
 /**
  * Checks whether this cluster's timeline has disappeared from the archive. If so, logs a warning
  * and returns the current time as the new `gapTime`. Otherwise returns the existing `gapTime`.
  */
-function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
-  const { archive, log, now } = runner
+function detectLostTimeline(
+  context: AgentContext,
+  status: BackupStatus,
+  found: Timeline | null,
+): number {
+  const { archive, log, now } = context
   const { to, revision, timeline, gapTime } = status
   if (to !== archive.address || revision === 0 || found?.name === timeline) return gapTime
   const message = `${archive.address} no longer contains timeline ${timeline}: it was deleted, or the agents do not share this directory`
@@ -149,16 +154,16 @@ async function readLastHeader(
 async function isSameCluster(
   { client, agent, now }: AgentContext,
   { heartbeat, last }: Timeline,
-  verdict: HistoryComparison,
+  comparison: HistoryComparison,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (verdict === 'diverged') return false
+  if (comparison === 'diverged') return false
   if (heartbeat !== null) {
     const voters = await fetchVoters(client, signal)
     const dropped = heartbeat.voters.filter((id) => !voters.includes(id))
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
-  if (verdict === 'continues') return true
+  if (comparison === 'continues') return true
   // Revisions are missing, because of either a compaction or a restore. If another agent's
   // heartbeat is still valid, assume that the original cluster is running and this cluster is a
   // restored copy.
@@ -197,15 +202,15 @@ async function resume(
 }
 
 async function bridgeGap(
-  runner: AgentContext,
+  context: AgentContext,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
 ): Promise<Position> {
   const next = { timeline: timeline.name, header: { ...header, previous: last.name } }
-  const position = await beginWithSnapshot(runner, next, signal)
+  const position = await beginWithSnapshot(context, next, signal)
   const [from, to] = [last.revision + 1, position.last.revision - 1]
   const message = `the cluster has compacted its history before it was saved: revisions ${from} to ${to} cannot be restored`
-  runner.log({ level: 'warn', type: 'backup-gap', message, fields: { from, to } })
+  context.log({ level: 'warn', type: 'backup-gap', message, fields: { from, to } })
   return {
     ...position,
     header: trackClock(position.header, last.time, position.last.time),
@@ -219,12 +224,12 @@ async function bridgeGap(
  * recognise the files as this cluster's backups.
  */
 async function beginTimeline(
-  runner: AgentContext,
+  context: AgentContext,
   key: StatusKey,
   before: { readonly status: BackupStatus; readonly timeline: Timeline | null },
   signal: AbortSignal,
 ): Promise<Position> {
-  const { client, archive, now } = runner
+  const { client, archive, now } = context
   // Make the new timeline start after the previous timeline ended, even if this agent's clock is
   // slightly behind.
   const ended = before.timeline
@@ -238,20 +243,20 @@ async function beginTimeline(
   const empty = { lineage, timeline, to: archive.address, revision: 0, fullRevision: 0 }
   const witnesses = [await key.write({ ...before.status, ...empty }, signal)]
   const header = { origin, previous: null, witnesses, repeatedTimes: null }
-  return await beginWithSnapshot(runner, { timeline, header }, signal)
+  return await beginWithSnapshot(context, { timeline, header }, signal)
 }
 
 async function beginWithSnapshot(
-  runner: AgentContext,
+  context: AgentContext,
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {
   // Read the auth fingerprint before taking the snapshot. If a user or role changes in between, the
   // next poll detects the change.
-  const header = { ...next.header, usersMark: await fetchUsersMark(runner, signal) }
-  const snapshot = await takeSnapshot(runner, signal)
-  const facts = toFullFacts(timeline, snapshot)
-  const last = { ...facts, name: formatName(facts) }
+  const header = { ...next.header, usersMark: await fetchAuthFingerprint(context, signal) }
+  const snapshot = await takeSnapshot(context, signal)
+  const metadata = toFullMetadata(timeline, snapshot)
+  const last = { ...metadata, name: formatName(metadata) }
   return {
     last,
     header,

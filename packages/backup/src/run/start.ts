@@ -6,9 +6,9 @@ import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { BackupError, describe } from '../base/error.ts'
 import { alongside, sleep, untilAborted, within } from '../base/tasks.ts'
-import { begin } from './start-point.ts'
+import { findStartPoint } from './start-point.ts'
 import { type BackupOptions, resolveSettings, type AgentContext } from './options.ts'
-import { isEndOfHistory, toPauseMs } from './problems.ts'
+import { isEndOfHistory, backoffMs } from './problems.ts'
 import { logRetention } from './retention.ts'
 import { Session } from './session.ts'
 import { Standby } from './standby.ts'
@@ -37,12 +37,12 @@ const CLOSING_MS = 3_000
 /** Maximum time that `close` waits for an agent to become active. */
 const ELECTION_MS = 1_500
 const POLL_MS = 20
-const CUT_OFF_MS = 2_000
+const ABORT_WAIT_MS = 2_000
 /**
  * Maximum delay before restarting a failed agent, as a multiple of `intervalMs`. Each restart
  * writes to the cluster twice, to join and leave the election.
  */
-const INTERVALS_PER_ATTEMPT = 6
+const MAX_RESTART_BACKOFF = 6
 
 /**
  * Starts a continuous backup agent. Only one agent per cluster is active at a time. The client must
@@ -76,41 +76,41 @@ export async function prepareBackup(
   return (client) => start({ ...settings, client, archive })
 }
 
-function start(runner: AgentContext): RunningBackup {
-  const [closing, cutOff] = [new AbortController(), new AbortController()]
+function start(context: AgentContext): RunningBackup {
+  const [closing, deadline] = [new AbortController(), new AbortController()]
   const abandoned = new AbortController()
   const state: State = {
     closing: closing.signal,
-    cutOff: cutOff.signal,
+    deadline: deadline.signal,
     abandon: () => abandoned.abort(),
     role: 'standby',
     statusRevision: Infinity,
   }
-  logRetention(runner)
-  for (const message of runner.archive.warnings)
-    runner.log({ level: 'warn', type: 'backup-location', message })
-  const stopped = keepRunning(runner, state)
+  logRetention(context)
+  for (const message of context.archive.warnings)
+    context.log({ level: 'warn', type: 'backup-location', message })
+  const stopped = keepRunning(context, state)
   const ended = Promise.race([stopped, untilAborted(abandoned.signal)])
   const resign = async (): Promise<void> => {
-    await ensureActiveAgent(runner, state)
+    await ensureActiveAgent(context, state)
     closing.abort()
     await ended
   }
   let resigned: Promise<void> | undefined
   const close = async (): Promise<void> => {
     await waitAtMost(CLOSING_MS, (resigned ??= resign()))
-    cutOff.abort()
+    deadline.abort()
     // Bound the wait, because a hung file system call cannot be aborted.
-    await waitAtMost(CUT_OFF_MS, ended)
+    await waitAtMost(ABORT_WAIT_MS, ended)
   }
-  const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(runner, stopped, signal)
+  const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(context, stopped, signal)
   return { stopped, saved, close, [Symbol.asyncDispose]: close }
 }
 
 interface State {
   readonly closing: AbortSignal
   /** Aborts when the shutdown timeout expires. */
-  readonly cutOff: AbortSignal
+  readonly deadline: AbortSignal
   /** Lets `close` return without waiting for the election lease to be revoked. */
   readonly abandon: () => void
   role: 'standby' | 'active' | 'stopped'
@@ -133,7 +133,7 @@ async function ensureActiveAgent({ client, log }: AgentContext, state: State): P
       await sleep(POLL_MS, signal)
     }
   }
-  const failure = await within(ELECTION_MS, state.cutOff, wait).then(
+  const failure = await within(ELECTION_MS, state.deadline, wait).then(
     (isDone) => (isDone ? null : 'no active agent was found'),
     describe,
   )
@@ -146,16 +146,16 @@ async function ensureActiveAgent({ client, log }: AgentContext, state: State): P
  * Runs the agent and restarts it after failures. Between attempts, the agent leaves the election so
  * that a healthy standby can take over.
  */
-async function keepRunning(runner: AgentContext, state: State): Promise<BackupError | null> {
-  using _ = runner.archive
-  const { log, intervalMs } = runner
-  const longestPauseMs = INTERVALS_PER_ATTEMPT * intervalMs
+async function keepRunning(context: AgentContext, state: State): Promise<BackupError | null> {
+  using _ = context.archive
+  const { log, intervalMs } = context
+  const longestPauseMs = MAX_RESTART_BACKOFF * intervalMs
   for (let failures = 0; !state.closing.aborted; failures++) {
     const begun = performance.now()
     try {
       const standBy = (signal: AbortSignal): Promise<never> =>
-        new Standby(runner).run(() => state.role === 'active', signal)
-      await alongside([standBy], state.cutOff, () => campaign(runner, state))
+        new Standby(context).run(() => state.role === 'active', signal)
+      await alongside([standBy], state.deadline, () => campaign(context, state))
     } catch (error) {
       if (isFinal(error)) {
         log({ level: 'error', type: 'backup-stopped', message: `no backup: ${error.message}` })
@@ -168,14 +168,14 @@ async function keepRunning(runner: AgentContext, state: State): Promise<BackupEr
       log({ level: 'warn', type: 'backup-failing', message })
     }
     if (performance.now() - begun > longestPauseMs) failures = 0
-    await Promise.allSettled([sleep(toPauseMs(failures, longestPauseMs), state.closing)])
+    await Promise.allSettled([sleep(backoffMs(failures, longestPauseMs), state.closing)])
   }
   return null
 }
 
-async function campaign(runner: AgentContext, state: State): Promise<void> {
+async function campaign(context: AgentContext, state: State): Promise<void> {
   const { closing } = state
-  const { client, archive, log, intervalMs } = runner
+  const { client, archive, log, intervalMs } = context
   const { lead, leader } = coordination(client, {
     prefix: BACKUP_KEYS.prefix,
     // Match the lease TTL to the backup interval, so that failover after a crash takes about one
@@ -203,22 +203,22 @@ async function campaign(runner: AgentContext, state: State): Promise<void> {
   }
   await lead(BACKUP_KEYS.election, { signal: closing, value: archive.address }, (grant) => {
     state.role = 'active'
-    return work(runner, grant, state).finally(() => (state.role = 'standby'))
+    return work(context, grant, state).finally(() => (state.role = 'standby'))
   })
 }
 
 async function work(
-  runner: AgentContext,
+  context: AgentContext,
   grant: Grant,
-  { closing, cutOff, abandon }: State,
+  { closing, deadline, abandon }: State,
 ): Promise<void> {
-  const key = new StatusKey(runner, grant)
+  const key = new StatusKey(context, grant)
   try {
-    const beginning = await begin(runner, key, cutOff)
-    const { timeline, revision } = beginning.last
-    const message = `backing up to ${runner.archive.address}, after revision ${revision}`
-    runner.log({ level: 'info', type: 'backup-working', message, fields: { timeline, revision } })
-    const hasQuorum = await new Session(runner, key, beginning).run(grant.signal, cutOff)
+    const startPoint = await findStartPoint(context, key, deadline)
+    const { timeline, revision } = startPoint.last
+    const message = `backing up to ${context.archive.address}, after revision ${revision}`
+    context.log({ level: 'info', type: 'backup-working', message, fields: { timeline, revision } })
+    const hasQuorum = await new Session(context, key, startPoint).run(grant.signal, deadline)
     if (!hasQuorum && closing.aborted) abandon()
   } catch (error) {
     // Try to publish the error in the backup status. If that fails, the caller still logs the

@@ -3,8 +3,8 @@ import { setTimeout } from 'node:timers/promises'
 import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
-import type { Witness } from '../archive/archive.ts'
-import { HistoryError, toWitness } from './history.ts'
+import type { WriteSample } from '../archive/archive.ts'
+import { HistoryError, toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 
 export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
@@ -46,22 +46,22 @@ export async function untilSaved(
 export class StatusKey {
   /** This agent's fencing token from the leader election. */
   readonly token: number
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #held: Condition
   /** The status as last read or written by this agent. */
   #known = { modRevision: 0, timeline: null as string | null }
 
   /** `held` is a transaction condition that is true while this agent is the leader. */
-  constructor(runner: AgentContext, { held, token }: Pick<Grant, 'held' | 'token'>) {
+  constructor(context: AgentContext, { held, token }: Pick<Grant, 'held' | 'token'>) {
     this.token = token
-    this.#runner = runner
+    this.#context = context
     this.#held = held
   }
 
   async read(signal: AbortSignal): Promise<BackupStatus> {
-    const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
+    const { status, modRevision } = await fetchStatus(this.#context.client, { signal })
     this.#known = { modRevision, timeline: status?.timeline ?? null }
-    const { archive, now } = this.#runner
+    const { archive, now } = this.#context
     const none = { revision: 0, fullRevision: 0, time: now(), gapTime: 0, problem: null }
     return status ?? { lineage: null, timeline: null, parent: null, to: archive.address, ...none }
   }
@@ -71,10 +71,10 @@ export class StatusKey {
    * since the last read. In that case the key is left unchanged, because the next session needs it
    * to detect the restore.
    */
-  async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
+  async write(next: BackupStatus, signal: AbortSignal): Promise<WriteSample> {
     const modRevision = await this.#checkHistory(signal)
     const value = Buffer.from(JSON.stringify(next))
-    const { succeeded, revision } = await this.#runner.client.txn(
+    const { succeeded, revision } = await this.#context.client.txn(
       {
         compare: [this.#held, { key: STATUS_KEY, modRevision }],
         success: [{ put: STATUS_KEY, value }],
@@ -83,7 +83,7 @@ export class StatusKey {
     )
     if (!succeeded) throw new Error(TAKEN_OVER)
     this.#known = { modRevision: revision, timeline: next.timeline }
-    return toWitness(STATUS_KEY, revision, value)
+    return toWriteSample(STATUS_KEY, revision, value)
   }
 
   /**
@@ -92,7 +92,7 @@ export class StatusKey {
    */
   async checkHeld(signal: AbortSignal): Promise<void> {
     await this.#checkHistory(signal)
-    const { succeeded } = await this.#runner.client.txn({ compare: [this.#held] }, { signal })
+    const { succeeded } = await this.#context.client.txn({ compare: [this.#held] }, { signal })
     if (!succeeded) throw new Error(TAKEN_OVER)
   }
 
@@ -111,7 +111,7 @@ export class StatusKey {
   async #checkHistory(signal: AbortSignal): Promise<number> {
     // Copy the expected state before the request, because a concurrent `write` call may replace it.
     const known = this.#known
-    const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
+    const { status, modRevision } = await fetchStatus(this.#context.client, { signal })
     if (status !== null && (status.timeline !== known.timeline || modRevision < known.modRevision))
       throw new HistoryError('diverged')
     return modRevision

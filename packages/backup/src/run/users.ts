@@ -9,7 +9,7 @@ import { nullIf, type Source } from '../follow/source.ts'
 import { fetchUsers } from '../follow/users.ts'
 
 /** Returns a fingerprint of the users and roles. */
-export async function fetchUsersMark(source: Source, signal: AbortSignal): Promise<string> {
+export async function fetchAuthFingerprint(source: Source, signal: AbortSignal): Promise<string> {
   const status = await source.client.raw
     .call('etcdserverpb.Auth/AuthStatus', {}, { signal })
     .catch(nullIf(Code.UNIMPLEMENTED))

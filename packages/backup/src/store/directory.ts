@@ -51,10 +51,11 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
         await removeAbandoned(dirname(partial))
         await writeFile(partial, chunks, { mode: 0o600, flush: true, signal })
         const { size } = await stat(partial)
-        const isNewFolder = await mkdir(dirname(file), { recursive: true, mode: 0o700 })
+        const isNewDirectory = await mkdir(dirname(file), { recursive: true, mode: 0o700 })
         await rename(partial, file)
         await syncDirectory(dirname(file))
-        if (isNewFolder) await Promise.all([root, dirname(root)].map((each) => syncDirectory(each)))
+        if (isNewDirectory)
+          await Promise.all([root, dirname(root)].map((each) => syncDirectory(each)))
         return size
       } catch (error) {
         // Try to delete the temporary file. If that fails, a later write will clean it up.
@@ -67,10 +68,10 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
   }
 }
 
-async function removeAbandoned(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) {
-    const found = await stat(join(folder, name)).catch(nullIfMissing)
+async function removeAbandoned(directory: string): Promise<void> {
+  for (const name of await readdir(directory)) {
+    const found = await stat(join(directory, name)).catch(nullIfMissing)
     if (found !== null && Date.now() - found.mtimeMs > ABANDONED_MS)
-      await rm(join(folder, name), { force: true })
+      await rm(join(directory, name), { force: true })
   }
 }

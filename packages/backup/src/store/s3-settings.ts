@@ -33,10 +33,10 @@ export function resolveS3(address: string, variables: Variables): S3Settings {
   const pathStyle = read('S3_FORCE_PATH_STYLE') ?? String(endpoint !== undefined)
   if (!/^(?:true|false|1|0)$/i.test(pathStyle))
     throw new RangeError('AWS_S3_FORCE_PATH_STYLE must be true or false')
-  const folders = path.split('/').filter((folder) => folder !== '')
+  const directories = path.split('/').filter((directory) => directory !== '')
   return {
     bucket,
-    prefix: folders.map((folder) => `${folder}/`).join(''),
+    prefix: directories.map((directory) => `${directory}/`).join(''),
     client: {
       ...resolveCredentials(address, variables),
       region: read('REGION') ?? read('DEFAULT_REGION') ?? 'us-east-1',

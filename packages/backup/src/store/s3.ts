@@ -12,7 +12,7 @@ const PART_BYTES = 8 << 20
 /** Maximum attempts per request. The SDK backs off between attempts. */
 const ATTEMPTS = 4
 /** Idle timeout. There is no limit on total request duration. */
-const SILENCE_MS = 15_000
+const IDLE_TIMEOUT_MS = 15_000
 /**
  * Large uploads use a longer idle timeout. Kernel and proxy buffers can hold megabytes of data, and
  * the socket appears idle while they drain. For example, draining one 8 MiB part takes 42 seconds
@@ -23,18 +23,18 @@ const WRITE_BYTES = 64 << 10
 
 export async function s3Store(
   settings: S3Settings,
-  silenceMs: number = SILENCE_MS,
+  idleTimeoutMs: number = IDLE_TIMEOUT_MS,
 ): Promise<Store> {
   const { S3 } = await loadLibrary()
   const configure = (socketTimeout: number): Library.S3ClientConfig => ({
     ...settings.client,
     maxAttempts: ATTEMPTS,
-    requestHandler: { connectionTimeout: silenceMs, socketTimeout },
+    requestHandler: { connectionTimeout: idleTimeoutMs, socketTimeout },
   })
-  const s3 = new S3(configure(silenceMs))
-  const uploader = new S3(configure(LARGE_UPLOAD.timeoutFactor * silenceMs))
+  const s3 = new S3(configure(idleTimeoutMs))
+  const uploader = new S3(configure(LARGE_UPLOAD.timeoutFactor * idleTimeoutMs))
   streamRequestBodies(uploader)
-  return new S3Store({ s3, uploader }, settings, silenceMs)
+  return new S3Store({ s3, uploader }, settings, idleTimeoutMs)
 }
 
 /**
@@ -80,19 +80,19 @@ class S3Store implements Store {
   readonly #uploader: Library.S3
   readonly #bucket: string
   readonly #prefix: string
-  readonly #silenceMs: number
+  readonly #idleTimeoutMs: number
 
   constructor(
     { s3, uploader }: Readonly<Record<'s3' | 'uploader', Library.S3>>,
     { bucket, prefix }: S3Settings,
-    silenceMs: number,
+    idleTimeoutMs: number,
   ) {
     this.address = `s3://${bucket}/${prefix}`.slice(0, -1)
     this.#s3 = s3
     this.#uploader = uploader
     this.#bucket = bucket
     this.#prefix = prefix
-    this.#silenceMs = silenceMs
+    this.#idleTimeoutMs = idleTimeoutMs
   }
 
   async *list(
@@ -128,7 +128,7 @@ class S3Store implements Store {
         throw (error.cause as Error)?.name === 'NoSuchKey' ? damaged(name, 'is missing') : error
       })
       try {
-        for await (const chunk of untilSilent(Body as Readable, this.#silenceMs)) {
+        for await (const chunk of withIdleTimeout(Body as Readable, this.#idleTimeoutMs)) {
           at += chunk.length
           failures = 0
           yield chunk
@@ -211,7 +211,7 @@ class S3Store implements Store {
     } catch (error) {
       // Try to abort the multipart upload. If that fails, the uploaded parts remain until a bucket
       // lifecycle rule removes them.
-      const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#silenceMs)
+      const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#idleTimeoutMs)
       await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
       throw error
     }
@@ -254,9 +254,9 @@ function toBody(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: str
  * Reads a response body, and fails if no data arrives within the idle timeout. Time that the caller
  * spends processing a chunk does not count.
  */
-async function* untilSilent(body: Readable, silenceMs: number): AsyncGenerator<Uint8Array> {
+async function* withIdleTimeout(body: Readable, idleTimeoutMs: number): AsyncGenerator<Uint8Array> {
   const wait = (): NodeJS.Timeout =>
-    setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs)
+    setTimeout(() => body.destroy(new Error(`no data for ${idleTimeoutMs} ms`)), idleTimeoutMs)
   let timer = wait()
   try {
     for await (const chunk of body) {
