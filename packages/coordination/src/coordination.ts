@@ -90,9 +90,9 @@ export function coordination(etcd: EtcdClient, options: CoordinationOptions = {}
     },
     async tryLock<Result>(name: string, ...rest: Arguments<Result>): Promise<Attempt<Result>> {
       const [given, callback] = split(rest, ['signal'])
-      const ticket = await tryAcquire(lockOf(name), given)
-      if (ticket === null) return { acquired: false }
-      return { acquired: true, result: await hold(ticket, callback) }
+      const entry = await tryAcquire(lockOf(name), given)
+      if (entry === null) return { acquired: false }
+      return { acquired: true, result: await hold(entry, callback) }
     },
     async lead(name: string, ...rest: Arguments<unknown>) {
       await lead(lockOf(name), ...split(rest, ['signal', 'value']))

@@ -2,7 +2,7 @@
 import type { Condition, Pair } from '@coracle/etcd-client'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
-import { formatPosition, parsePosition, type Position } from './position.ts'
+import { formatProgress, parseProgress, type Progress } from './progress.ts'
 import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
 /** How long to keep trying to mark a run as complete after shutdown or loss of leadership. */
@@ -27,7 +27,7 @@ export class Cursor {
   }
 
   /** Reads the schedule's stored progress. Returns null for a new schedule. */
-  async read(): Promise<Position | null> {
+  async read(): Promise<Progress | null> {
     const { signal } = this.#grant
     const pair = await retry(
       this.#lock.clock,
@@ -36,21 +36,21 @@ export class Cursor {
     )
     this.#modRevision = pair?.modRevision ?? 0
     if (pair === null) return null
-    const position = parsePosition(pair.text)
-    if (position === null)
+    const progress = parseProgress(pair.text)
+    if (progress === null)
       throw new Error(
         `${this.#key} is not a schedule cursor: delete the key or choose another name`,
       )
-    return position
+    return progress
   }
 
   /**
    * Stores the schedule's progress. Returns false if leadership was lost or the cursor key changed
    * since the last read.
    */
-  async move(position: Position): Promise<boolean> {
+  async move(progress: Progress): Promise<boolean> {
     const { held, signal } = this.#grant
-    const { isWritten } = await this.#write(position, [held], signal)
+    const { isWritten } = await this.#write(progress, [held], signal)
     if (isWritten) return true
     // Pause before the caller retries. If the write failed because leadership was lost, the abort
     // signal will fire shortly.
@@ -65,27 +65,27 @@ export class Cursor {
    * for a job that loses leadership on every attempt. Such a job would otherwise be repeated until
    * it reached `maxAttempts`.
    */
-  async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
+  async finish(progress: Progress, conditions: readonly Condition[]): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
     try {
       for (;;) {
-        const { isWritten, stored } = await this.#write(position, conditions, grace.signal)
+        const { isWritten, stored } = await this.#write(progress, conditions, grace.signal)
         if (isWritten || stored === undefined || stored.modRevision === this.#modRevision) return
-        const current = parsePosition(stored.text)
-        if (current?.tick !== position.tick || current.attempts === 0) return
+        const current = parseProgress(stored.text)
+        if (current?.tick !== progress.tick || current.attempts === 0) return
         this.#modRevision = stored.modRevision
       }
     } catch (error) {
       if (!grace.signal.aborted) throw error
       this.#lock.report(
-        `the run scheduled for ${new Date(position.tick).toISOString()} completed, but may be retried`,
+        `the run scheduled for ${new Date(progress.tick).toISOString()} completed, but may be retried`,
         `its completion could not be recorded within ${RECORD_GRACE_MS} ms`,
       )
     }
   }
 
   async #write(
-    position: Position,
+    progress: Progress,
     conditions: readonly Condition[],
     signal: AbortSignal,
   ): Promise<{ readonly isWritten: boolean; readonly stored: Pair | undefined }> {
@@ -93,7 +93,7 @@ export class Cursor {
     const key = this.#key
     // Include the fencing token, which makes the value unique to this leader. If a response is
     // lost, the retry can compare the stored value to see whether the first attempt succeeded.
-    const value = formatPosition(position, this.#grant.token)
+    const value = formatProgress(progress, this.#grant.token)
     const txn = {
       compare: [...conditions, { key, modRevision: this.#modRevision }],
       success: [{ put: key, value }, { get: key }],

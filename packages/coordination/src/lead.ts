@@ -2,7 +2,7 @@
 import type { Holder } from './grant.ts'
 import { acquire, hold } from './lock.ts'
 import type { LeadOptions, Lock } from './options.ts'
-import type { Ticket } from './ticket.ts'
+import type { QueueEntry } from './queue-entry.ts'
 import { anyOf, isAbortOf, isTransient, retryWhileFull } from './waiting.ts'
 
 export async function lead(
@@ -16,18 +16,18 @@ export async function lead(
     await callback({ ...grant, signal: leading.signal })
   }
   while (!signal.aborted) {
-    let ticket: Ticket | undefined
+    let entry: QueueEntry | undefined
     try {
-      ticket = await retryWhileFull(lock.clock, () => campaign(lock, options), signal, lock.report)
-      return await hold(ticket, untilStopped, signal)
+      entry = await retryWhileFull(lock.clock, () => campaign(lock, options), signal, lock.report)
+      return await hold(entry, untilStopped, signal)
     } catch (error) {
-      if (ticket?.isLost) lock.report('this process lost leadership', error)
+      if (entry?.isLost) lock.report('this process lost leadership', error)
       else if (!isAbortOf(signal, error)) throw error
     }
   }
 }
 
-async function campaign(lock: Lock, options: LeadOptions): Promise<Ticket> {
+async function campaign(lock: Lock, options: LeadOptions): Promise<QueueEntry> {
   try {
     return await acquire(lock, options)
   } catch (error) {

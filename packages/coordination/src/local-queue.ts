@@ -67,7 +67,7 @@ export async function requestInOrder<Result>(
   queues.set(etcd, byName.set(name, queue))
   const inherited = existing ? await queue.wait(name, call) : null
   const pending = inherited ?? start(request)
-  const { arrivals } = queue
+  const { lastSequence } = queue
   let isPassedOn = false
   try {
     return await new Promise<Result>((resolve, reject) => {
@@ -82,7 +82,7 @@ export async function requestInOrder<Result>(
     })
   } catch (error) {
     // Fail queued calls together during an outage, instead of letting them time out one by one.
-    if (!signal?.aborted && isTransient(error)) queue.rejectFirst(arrivals, error)
+    if (!signal?.aborted && isTransient(error)) queue.rejectUpTo(lastSequence, error)
     throw error
   } finally {
     if (!isPassedOn && !queue.admitNext()) byName.delete(name)
@@ -100,7 +100,7 @@ function start(request: (signal: AbortSignal) => Promise<unknown>): PendingReque
 }
 
 export class LocalQueue {
-  arrivals = 0
+  lastSequence = 0
   readonly #waiters = new Set<Waiter>()
   readonly #limit: number
 
@@ -125,7 +125,7 @@ export class LocalQueue {
     }
     let stopListening = (): void => {}
     return await new Promise<PendingRequest | null>((admit, reject) => {
-      const waiter = { signature, number: ++this.arrivals, admit, reject }
+      const waiter = { signature, number: ++this.lastSequence, admit, reject }
       this.#waiters.add(waiter)
       stopListening = onAbort(signal, () => {
         this.#waiters.delete(waiter)
@@ -142,9 +142,9 @@ export class LocalQueue {
   }
 
   /** Rejects all waiters whose sequence number is at most `lastSequence`. */
-  rejectFirst(arrivals: number, reason: unknown): void {
+  rejectUpTo(lastSequence: number, reason: unknown): void {
     for (const waiter of this.#waiters) {
-      if (waiter.number > arrivals) return
+      if (waiter.number > lastSequence) return
       this.#waiters.delete(waiter)
       waiter.reject(reason)
     }

@@ -3,18 +3,18 @@ import { Code } from '@coracle/etcd-client'
 import { type Holder, LockLostError } from './grant.ts'
 import { requestInOrder, isRequested } from './local-queue.ts'
 import type { LeadOptions, Lock } from './options.ts'
-import { deletion, Ticket } from './ticket.ts'
+import { waitForDeletion, QueueEntry } from './queue-entry.ts'
 import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 
 /** Waits until the lock is acquired, and returns the holder's queue entry. */
-export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
-  return enqueue(lock, 'wait', options, async (ticket, signal) => {
+export function acquire(lock: Lock, options: LeadOptions): Promise<QueueEntry> {
+  return enqueue(lock, 'wait', options, async (entry, signal) => {
     // Wait for the preceding waiter's key to be deleted, then check the queue again. The deletion
     // does not mean that the lock is free, because that waiter may have cancelled its request.
     for (;;) {
-      const predecessor = await ticket.predecessor(signal)
-      if (predecessor === null) return ticket
-      await deletion(lock, predecessor, signal).catch((error: unknown) => {
+      const predecessor = await entry.predecessor(signal)
+      if (predecessor === null) return entry
+      await waitForDeletion(lock, predecessor, signal).catch((error: unknown) => {
         // ABORTED means the cluster was restored or replaced, so re-read the queue.
         if (!hasCode(error, Code.ABORTED)) throw error
       })
@@ -23,12 +23,12 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
 }
 
 /** Acquires the lock without waiting. Returns null if the lock is already held or has waiters. */
-export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
+export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<QueueEntry | null> {
   options.signal?.throwIfAborted()
   if (isRequested(lock)) return null
-  return await enqueue(lock, 'try', options, async (ticket, signal) => {
-    if ((await ticket.predecessor(signal)) === null) return ticket
-    await ticket.release(options.signal)
+  return await enqueue(lock, 'try', options, async (entry, signal) => {
+    if ((await entry.predecessor(signal)) === null) return entry
+    await entry.release(options.signal)
     return null
   })
 }
@@ -38,35 +38,33 @@ export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Tick
  * meantime. That check is skipped if the `stop` signal has aborted.
  */
 export async function hold<Result>(
-  ticket: Ticket,
+  entry: QueueEntry,
   callback: Holder<Result>,
   stop?: AbortSignal,
 ): Promise<Result> {
   try {
-    return await runConfirmed(ticket, callback, stop)
+    return await runConfirmed(entry, callback, stop)
   } finally {
-    await ticket.release(stop)
+    await entry.release(stop)
   }
 }
 
 async function runConfirmed<Result>(
-  ticket: Ticket,
+  entry: QueueEntry,
   callback: Holder<Result>,
   stop: AbortSignal | undefined,
 ): Promise<Result> {
   const confirm = async (): Promise<void> => {
-    if (!stop?.aborted) await ticket.confirm()
+    if (!stop?.aborted) await entry.confirm()
   }
   let result: Result
   try {
-    result = await callback(ticket.grant)
+    result = await callback(entry.grant)
   } catch (error) {
     // If the lock was lost, throw the LockLostError instead of the callback's error. Losing the
     // lock is often the reason that the callback failed.
     await confirm().catch((loss: LockLostError) => {
-      throw isAbortOf(ticket.ended, error)
-        ? loss
-        : new LockLostError(loss.message, { cause: error })
+      throw isAbortOf(entry.ended, error) ? loss : new LockLostError(loss.message, { cause: error })
     })
     throw error
   }
@@ -82,21 +80,21 @@ function enqueue<Result>(
   lock: Lock,
   kind: 'wait' | 'try',
   options: LeadOptions,
-  advance: (ticket: Ticket, signal: AbortSignal) => Promise<Result>,
+  advance: (entry: QueueEntry, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const { value = '' } = options
   const call = { signature: `${kind} ${lock.ttl} ${value}`, signal: options.signal }
   return requestInOrder(lock, call, async (signal) => {
     for (;;) {
       signal.throwIfAborted()
-      const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))
-      using waiting = anyOf(signal, ticket.ended)
+      const entry = new QueueEntry(lock, await lock.etcd.lease(lock.ttl, { signal }))
+      using waiting = anyOf(signal, entry.ended)
       try {
-        await ticket.join(value, waiting.signal)
-        return await advance(ticket, waiting.signal)
+        await entry.join(value, waiting.signal)
+        return await advance(entry, waiting.signal)
       } catch (error) {
-        await ticket.release(signal)
-        if (!ticket.isLost) throw error
+        await entry.release(signal)
+        if (!entry.isLost) throw error
       }
     }
   })

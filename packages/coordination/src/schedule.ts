@@ -4,7 +4,7 @@ import { lead } from './lead.ts'
 import { checkChoice, checkOptions, checkType, type LeadOptions, type Lock } from './options.ts'
 import { runJob, type ScheduledRun } from './run.ts'
 import { MAX_SKEW_MS, nextStep, type Rules } from './step.ts'
-import { fingerprint, type Missed, ticksOf, type Timetable } from './ticks.ts'
+import { fingerprint, type Missed, parseSchedule, type Timetable } from './ticks.ts'
 import { pause } from './waiting.ts'
 
 export type ScheduleOptions = Timetable &
@@ -54,13 +54,14 @@ export function schedule(
         await cursor.move(step.to)
         continue
       }
-      const { tick, attempt, timetable } = step
+      const { tick, attempt, scheduleHash } = step
       if (!(await pauseUntil(lock, tick, grant.signal))) continue
-      if (!(await cursor.move({ tick, timetable, attempts: isRepeatable ? attempt : 0 }))) continue
+      if (!(await cursor.move({ tick, scheduleHash, attempts: isRepeatable ? attempt : 0 })))
+        continue
       const outcome = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
       if (isRepeatable && outcome !== 'interrupted')
         await cursor.finish(
-          { tick, timetable, attempts: 0 },
+          { tick, scheduleHash, attempts: 0 },
           outcome === 'finished' ? [] : [grant.held],
         )
     }
@@ -84,7 +85,12 @@ function parseRules(options: ScheduleOptions): Rules {
   checkType('maxAttempts', maxAttempts, 'number')
   if (maxAttempts < 1 || Math.floor(maxAttempts) !== maxAttempts)
     throw new RangeError(`maxAttempts must be a positive integer or Infinity, not ${maxAttempts}`)
-  return { ticks: ticksOf(options), timetable: fingerprint(options), missed, maxAttempts }
+  return {
+    nextRunAfter: parseSchedule(options),
+    scheduleHash: fingerprint(options),
+    missed,
+    maxAttempts,
+  }
 }
 
 /**

@@ -1,24 +1,24 @@
 /** Computes the scheduler's next action. Times are milliseconds since the epoch. */
-import type { Position } from './position.ts'
-import { dueTick, type Missed, type Ticks } from './ticks.ts'
+import type { Progress } from './progress.ts'
+import { selectNextRun, type Missed, type NextRunAfter } from './ticks.ts'
 
 export interface Rules {
-  readonly ticks: Ticks
+  readonly nextRunAfter: NextRunAfter
   /** Hash of the cron expression and time zone, used to detect schedule changes. */
-  readonly timetable: number
+  readonly scheduleHash: number
   readonly missed: Missed
   readonly maxAttempts: number
 }
 
 export type Step =
   /** Updates the schedule's stored progress without running the job. */
-  | { readonly type: 'move'; readonly to: Position; readonly warning?: Warning }
+  | { readonly type: 'move'; readonly to: Progress; readonly warning?: Warning }
   /** Runs the job at its scheduled time. */
   | {
       readonly type: 'run'
       readonly tick: number
       readonly attempt: number
-      readonly timetable: number
+      readonly scheduleHash: number
     }
   | { readonly type: 'end' }
 
@@ -34,9 +34,9 @@ interface Warning {
  */
 export const MAX_SKEW_MS = 60_000
 
-export function nextStep(last: Position | null, now: number, rules: Rules): Step {
-  const { ticks, timetable, missed, maxAttempts } = rules
-  const countFrom = (tick: number): Position => ({ tick, attempts: 0, timetable })
+export function nextStep(last: Progress | null, now: number, rules: Rules): Step {
+  const { nextRunAfter, scheduleHash, missed, maxAttempts } = rules
+  const countFrom = (tick: number): Progress => ({ tick, attempts: 0, scheduleHash })
   if (last === null) return { type: 'move', to: countFrom(now) }
   const time = new Date(last.tick).toISOString()
   if (last.tick > now + MAX_SKEW_MS) {
@@ -55,12 +55,13 @@ export function nextStep(last: Position | null, now: number, rules: Rules): Step
       type: 'run',
       tick: last.tick,
       attempt: last.attempts + 1,
-      timetable: last.timetable ?? timetable,
+      scheduleHash: last.scheduleHash ?? scheduleHash,
     }
-  if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
+  if (last.scheduleHash === null) return { type: 'move', to: countFrom(last.tick) }
   // If the schedule has changed, start it from the current time. Its earlier run times do not count
   // as missed runs.
-  if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
-  const tick = dueTick(ticks, { last: last.tick, now, missed })
-  return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }
+  if (last.scheduleHash !== scheduleHash)
+    return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
+  const tick = selectNextRun(nextRunAfter, { last: last.tick, now, missed })
+  return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, scheduleHash }
 }

@@ -32,10 +32,10 @@ export type Timetable =
 export type Missed = 'skip' | 'latest' | 'all'
 
 /** Returns the next run time following the given time, or Infinity if there are no more runs. */
-export type Ticks = (after: number) => number
+export type NextRunAfter = (after: number) => number
 
-export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
-  if (next === undefined) return ticksOf({ next: parseCron(cron, timeZone) })
+export function parseSchedule({ cron, timeZone, next }: Timetable): NextRunAfter {
+  if (next === undefined) return parseSchedule({ next: parseCron(cron, timeZone) })
   if (cron !== undefined || timeZone !== undefined)
     throw new TypeError('next cannot be combined with cron or timeZone')
   checkType('next', next, 'function')
@@ -57,23 +57,23 @@ export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number 
 }
 
 /** Returns the scheduled time of the next run, according to the catch-up policy. */
-export function dueTick(
-  ticks: Ticks,
+export function selectNextRun(
+  nextRunAfter: NextRunAfter,
   { last, now, missed }: { readonly last: number; readonly now: number; readonly missed: Missed },
 ): number {
-  const first = ticks(last)
+  const first = nextRunAfter(last)
   if (first > now || missed === 'all') return first
-  if (missed === 'skip') return ticks(now)
-  if (ticks(first) > now) return first
+  if (missed === 'skip') return nextRunAfter(now)
+  if (nextRunAfter(first) > now) return first
   // Find the most recent missed run. Use binary search, because millions of runs may have been
   // missed. Invariant: nextRunAfter(low) <= now < nextRunAfter(high).
   let [low, high] = [first, now]
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2)
-    if (ticks(middle) <= now) low = middle
+    if (nextRunAfter(middle) <= now) low = middle
     else high = middle
   }
-  return ticks(low)
+  return nextRunAfter(low)
 }
 
 function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date | null {

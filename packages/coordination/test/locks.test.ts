@@ -22,7 +22,7 @@ let reported: string[]
 beforeAll(async () => {
   server = await startServer({ listen: ['127.0.0.1:0'] })
   etcd = server.client
-  locks = over({})
+  locks = withStubs({})
 })
 beforeEach(async () => {
   reported = []
@@ -39,7 +39,7 @@ const LOST_RESPONSE = new ClientError(
 )
 
 /** Creates a coordination instance with some client methods stubbed. */
-function over(replaced: Partial<EtcdClient>): Coordination {
+function withStubs(replaced: Partial<EtcdClient>): Coordination {
   return coordination(
     { ...etcd, ...replaced },
     { ttl: 600, onError: ({ message }) => reported.push(message) },
@@ -52,9 +52,11 @@ function over(replaced: Partial<EtcdClient>): Coordination {
  */
 function droppingResponses(): Coordination {
   let count = 0
-  return over({
+  return withStubs({
     txn: (txn) =>
-      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : answer)),
+      etcd
+        .txn(txn)
+        .then((response) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : response)),
   })
 }
 
@@ -77,12 +79,12 @@ function take(): Promise<() => Promise<void>> {
 
 /** Creates a coordination instance whose `get` and lease `revoke` requests never get a response. */
 function unableToRelease(): Coordination {
-  const silence = new Promise<never>(() => {})
-  return over({
+  const pending = new Promise<never>(() => {})
+  return withStubs({
     get: (_, options) => setTimeout(1e9, null, options),
     lease: async (ttl) => {
       const lease = await etcd.lease(ttl)
-      return { ...lease, revoke: () => lease.revoke().then(() => silence) }
+      return { ...lease, revoke: () => lease.revoke().then(() => pending) }
     },
   })
 }
@@ -135,7 +137,7 @@ describe('lock', () => {
     const first = locks.lock('a', { signal: giveUp.signal }, () => order.push('first'))
     const second = locks.lock('a', () => order.push('second'))
     await queued(2)
-    const other = over({}).lock('a', () => order.push('other'))
+    const other = withStubs({}).lock('a', () => order.push('other'))
     await queued(3)
     giveUp.abort()
     await expect(first).rejects.toBe(giveUp.signal.reason)
@@ -159,7 +161,7 @@ describe('lock', () => {
 
   test('rejects all queued calls together when the cluster is unavailable', async () => {
     const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_RESPONSE)
-    const { lock } = over({ lease })
+    const { lock } = withStubs({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
     expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_RESPONSE]))
     expect(lease).toHaveBeenCalledTimes(2)
@@ -192,7 +194,7 @@ describe('lock', () => {
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
     await queued(2)
     const watch = vi.fn<EtcdClient['watch']>(etcd.watch)
-    const third = over({ watch }).lock('a', () => 'third')
+    const third = withStubs({ watch }).lock('a', () => 'third')
     await until(
       'the third waiter watches its own key and its predecessor',
       async () => watch.mock.calls[1] ?? null,
@@ -220,7 +222,7 @@ describe('lock', () => {
   test('a waiter still acquires the lock after the cluster is restored', async () => {
     const release = await take()
     const [holder] = await queued(1)
-    const { lock } = over({
+    const { lock } = withStubs({
       async *watch(keys, options) {
         if (typeof keys === 'string') return yield* etcd.watch(keys, options)
         await release()
@@ -247,7 +249,7 @@ describe('lock', () => {
   test('detects that the lock was released even if the delete event was compacted', async () => {
     const release = await take()
     let compacted: Promise<unknown> | undefined
-    const { lock } = over({
+    const { lock } = withStubs({
       async *watch(keys, options) {
         await (compacted ??= release().then(async () =>
           etcd.compact((await etcd.put('x', '')).revision),
@@ -260,7 +262,7 @@ describe('lock', () => {
 
   test('rejects with LOCK_LOST if the lock key is deleted', async () => {
     await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
-    const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
+    const { lock } = withStubs({ watch: (_, options) => etcd.watch('other', options) })
     await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
       code: 'LOCK_LOST',
     })
@@ -310,7 +312,7 @@ describe('lead', () => {
   test('retries the campaign after a transient error', async () => {
     const stop = new AbortController()
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
-    await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
+    await withStubs({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
     })
@@ -329,7 +331,7 @@ describe('lead', () => {
 
   test('rejects when the client is closed', async () => {
     const client = server.connect()
-    await expect(over(client).lead('a', () => client.close())).rejects.toMatchObject({
+    await expect(withStubs(client).lead('a', () => client.close())).rejects.toMatchObject({
       code: Code.CANCELLED,
     })
     await server.reset()
@@ -384,7 +386,7 @@ describe('schedule', () => {
       'is retried',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
-  ])('if the job %s, the run %s', async (_, verdict, first) => {
+  ])('if the job %s, the run %s', async (_, outcome, first) => {
     const options = await overdue('at-least-once')
     const stop = new AbortController()
     const runs: string[] = []
@@ -394,7 +396,7 @@ describe('schedule', () => {
     await locks.schedule('a', options, job)
     expect(runs).toEqual([
       '1.1',
-      ...(verdict === 'is marked complete' ? [] : ['1.2']),
+      ...(outcome === 'is marked complete' ? [] : ['1.2']),
       '2.1',
       '3.1',
     ])
@@ -432,7 +434,7 @@ describe('schedule', () => {
 
   test("shutdown does not hang if a run's completion cannot be saved", async () => {
     const stop = new AbortController()
-    const { schedule } = over({
+    const { schedule } = withStubs({
       txn: (txn, options) =>
         stop.signal.aborted ? setTimeout(1e9, null as never, options) : etcd.txn(txn, options),
     })
@@ -455,7 +457,7 @@ describe('schedule', () => {
   })
 
   /** Runs the job once and returns its scheduled time. */
-  async function firstTick(cron: string): Promise<number> {
+  async function firstRunTime(cron: string): Promise<number> {
     const stop = new AbortController()
     const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
     let first = NaN
@@ -465,16 +467,16 @@ describe('schedule', () => {
 
   test('changing the cron expression does not trigger catch-up runs', async () => {
     await overdue('at-least-once')
-    expect(await firstTick('@daily')).toBe(86_400_000)
-    expect(await firstTick('@daily')).toBe(2 * 86_400_000)
+    expect(await firstRunTime('@daily')).toBe(86_400_000)
+    expect(await firstRunTime('@daily')).toBe(2 * 86_400_000)
     const changedAt = Date.now()
-    expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
+    expect(await firstRunTime('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
   test('restarts the schedule if the last run time is in the future', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
-    expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
+    expect(await firstRunTime('* * * * * *')).toBeLessThanOrEqual(Date.now())
     expect(reported).toEqual([expect.stringContaining(`its cursor is in the future, at ${future}`)])
   })
 

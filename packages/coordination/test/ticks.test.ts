@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest'
-import { dueTick, fingerprint, type Missed, ticksOf, type Timetable } from '../src/ticks.ts'
+import {
+  selectNextRun,
+  fingerprint,
+  type Missed,
+  parseSchedule,
+  type Timetable,
+} from '../src/ticks.ts'
 
 function following(timetable: Timetable, start: string, count: number): readonly string[] {
-  const ticks = ticksOf(timetable)
+  const nextRunAfter = parseSchedule(timetable)
   let at = Date.parse(start)
-  return Array.from({ length: count }, () => new Date((at = ticks(at))).toISOString().slice(5, 16))
+  return Array.from({ length: count }, () =>
+    new Date((at = nextRunAfter(at))).toISOString().slice(5, 16),
+  )
 }
 
 test('evaluates cron expressions in UTC by default', () => {
@@ -49,10 +57,10 @@ test.each([
 ])(
   'the next run time is always in the future during a DST transition (%s, %s)',
   (timeZone, start) => {
-    const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
+    const nextRunAfter = parseSchedule({ cron: '*/20 * * * *', timeZone })
     for (let minutes = 0; minutes < 240; minutes += 7) {
       const at = Date.parse(start) + minutes * 60_000
-      expect(ticks(at)).toBeGreaterThan(at)
+      expect(nextRunAfter(at)).toBeGreaterThan(at)
     }
   },
 )
@@ -70,7 +78,7 @@ test.each<[Missed, number, number]>([
   'selects the next run according to the catch-up policy (policy: %s, now: %d, expected: %d)',
   (missed, now, due) => {
     const everyTen = (after: number): number => after - (after % 10) + 10
-    expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
+    expect(selectNextRun(everyTen, { last: 10, now, missed })).toBe(due)
   },
 )
 
@@ -83,5 +91,5 @@ test.each([
   [{ next: (after: Date) => after }, 'next must return null or a Date after'],
   [{ next: () => 5 }, 'next must return null or a Date after'],
 ])('rejects the invalid schedule %j', (timetable, message) => {
-  expect(() => ticksOf(timetable as Timetable)(0)).toThrow(message)
+  expect(() => parseSchedule(timetable as Timetable)(0)).toThrow(message)
 })

@@ -20,7 +20,7 @@ const SHORT_RELEASE_MS = 1_000
  * Releasing the entry revokes its lease. This also prevents a delayed request from creating the key
  * after the release.
  */
-export class Ticket {
+export class QueueEntry {
   readonly #lock: Lock
   readonly #lease: Lease
   readonly #key: string
@@ -72,7 +72,7 @@ export class Ticket {
       )
       this.#token = results[0]?.[0]?.createRevision ?? revision
       const own = { key, createRevision: this.#token, revision }
-      this.#watching = deletion(this.#lock, own, this.ended).then(
+      this.#watching = waitForDeletion(this.#lock, own, this.ended).then(
         () => this.#lose('its key was deleted'),
         (error: unknown) => this.#lose('its key cannot be watched', error),
       )
@@ -158,7 +158,7 @@ export interface SeenKey {
 }
 
 /** Resolves once the key has been deleted. */
-export async function deletion(
+export async function waitForDeletion(
   { etcd, clock }: Lock,
   seen: SeenKey,
   signal: AbortSignal,

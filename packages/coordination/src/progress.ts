@@ -11,7 +11,7 @@
  * These fields cannot go in a separate key, because users may lack permission to write it.
  */
 
-export interface Position {
+export interface Progress {
   /**
    * The scheduled time of the most recently started run. Before the first run, this is the time
    * when the schedule started.
@@ -23,26 +23,26 @@ export interface Position {
    */
   readonly attempts: number
   /** Hash of the cron expression and time zone, or null if no hash was stored. */
-  readonly timetable: number | null
+  readonly scheduleHash: number | null
 }
 
 const MAX_ATTEMPTS = 999_999
 
 /** Returns null if the string is malformed. */
-export function parsePosition(text: string): Position | null {
-  const [, time = '', state, timetable, attempts = '1'] =
+export function parseProgress(text: string): Progress | null {
+  const [, time = '', state, scheduleHash, attempts = '1'] =
     /^(\S+) (pending|passed) (?:0(\d{10})(\d{6}))?\d+$/.exec(text) ?? []
   const tick = Date.parse(time)
   if (Number.isNaN(tick)) return null
   return {
     tick,
     attempts: state === 'pending' ? Number(attempts) : 0,
-    timetable: timetable === undefined ? null : Number(timetable),
+    scheduleHash: scheduleHash === undefined ? null : Number(scheduleHash),
   }
 }
 
-export function formatPosition({ tick, attempts, timetable }: Position, token: number): string {
+export function formatProgress({ tick, attempts, scheduleHash }: Progress, token: number): string {
   const count = String(Math.min(attempts, MAX_ATTEMPTS)).padStart(6, '0')
-  const details = timetable === null ? '' : `0${String(timetable).padStart(10, '0')}${count}`
+  const details = scheduleHash === null ? '' : `0${String(scheduleHash).padStart(10, '0')}${count}`
   return `${new Date(tick).toISOString()} ${attempts > 0 ? 'pending' : 'passed'} ${details}${token}`
 }
