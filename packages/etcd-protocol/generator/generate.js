@@ -71,9 +71,9 @@ const PBJS_OPTIONS =
   '--no-create --no-verify --no-convert --no-delimited --no-typeurl --no-service --no-comments'
 
 async function codecsOf(root) {
-  const folder = mkdtempSync(join(tmpdir(), 'coracle-schema-'))
+  const directory = mkdtempSync(join(tmpdir(), 'coracle-schema-'))
   try {
-    const file = join(folder, 'schema.json')
+    const file = join(directory, 'schema.json')
     writeFileSync(file, JSON.stringify(root.toJSON()))
     const generated = await promisify(pbjs.main)([...PBJS_OPTIONS.split(' '), file])
     // By default, pbjs registers codecs in a global protobufjs root. Use a private `$root` so that
@@ -85,7 +85,7 @@ async function codecsOf(root) {
     })
     return `// ${HEADER}.\n${code.trim()}\n\nexport const codecs = {\n${byName.join('')}};\n`
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 }
 

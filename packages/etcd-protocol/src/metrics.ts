@@ -27,7 +27,7 @@ export interface Family {
  * Matches the start of a metrics line, without its value or description. Examples: `# HELP name`,
  * `# TYPE name` and `name{label="a"}`. Lines with the same match are duplicates.
  */
-const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
+const LINE_KEY = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
 const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm
 
@@ -58,12 +58,12 @@ export function mergeMetrics(texts: readonly string[]): string {
   for (const text of texts) {
     let name = ''
     for (const line of text.split('\n')) {
-      const [subject, described] = SUBJECT.exec(line) ?? []
-      if (subject === undefined) continue
+      const [key, described] = LINE_KEY.exec(line) ?? []
+      if (key === undefined) continue
       name = described ?? name
       const lines = metrics.get(name) ?? new Map<string, string>()
       metrics.set(name, lines)
-      if (!lines.has(subject)) lines.set(subject, `${line}\n`)
+      if (!lines.has(key)) lines.set(key, `${line}\n`)
     }
   }
   return [...metrics.values()].flatMap((lines) => [...lines.values()]).join('')
