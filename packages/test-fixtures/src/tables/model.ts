@@ -30,7 +30,7 @@ export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; 
  * constraint is violated.
  */
 function run(
-  how: { readonly committed: Rows; readonly isStrict: boolean; readonly isNested?: boolean },
+  options: { readonly committed: Rows; readonly isStrict: boolean; readonly isNested?: boolean },
   start: State,
   steps: readonly Step[],
 ): { state: State; output: Output } {
@@ -64,11 +64,11 @@ function run(
       // The unique `badge` column can contain duplicates until the transaction commits. In that
       // case, return the row that had the value first.
       const rank = (key: number): number =>
-        how.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
+        options.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)
       output.push(holders.sort((a, b) => rank(a.key) - rank(b.key))[0] ?? null)
     } else if (step.type === 'nested') {
-      const nested = run({ ...how, isNested: true }, { rows, written }, step.steps)
+      const nested = run({ ...options, isNested: true }, { rows, written }, step.steps)
       ;[rows, written] = [new Map(nested.state.rows), [...nested.state.written]]
       output.push(nested.output)
     } else if (step.type === 'side-by-side') {
@@ -86,7 +86,10 @@ function run(
     const badge = rows.get(key)?.badge ?? null
     return badge !== null && [...rows].some(([other, row]) => other !== key && row.badge === badge)
   }
-  if ((how.isStrict || !how.isNested) && written.slice(start.written.length).some(isDuplicate))
+  if (
+    (options.isStrict || !options.isNested) &&
+    written.slice(start.written.length).some(isDuplicate)
+  )
     return { state: start, output: 'duplicate' }
   return { state: { rows, written }, output }
 }

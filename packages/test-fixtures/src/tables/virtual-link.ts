@@ -25,7 +25,7 @@ import type { VirtualCluster, World } from './virtual-cluster.ts'
  * - `refused`: existing connections are reset, and new connections are refused.
  * - `silent`: no traffic is delivered, so requests hang.
  */
-type Reach = 'open' | 'refused' | 'silent'
+type NetworkState = 'open' | 'refused' | 'silent'
 
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
@@ -34,7 +34,7 @@ const KEEPALIVE_MS = 20_000
  * The simulated local replica lags behind the cluster. On each access, it catches up with this
  * probability.
  */
-const CATCHING_UP = 0.02
+const CATCH_UP_PROBABILITY = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
 export class VirtualLink implements Carrier, Connection {
@@ -62,8 +62,8 @@ export class VirtualLink implements Carrier, Connection {
   readonly #world: World
   readonly #cluster: VirtualCluster
   readonly #streams = new Set<() => void>()
-  #reach: Reach = 'open'
-  #turn: number
+  #reach: NetworkState = 'open'
+  #memberIndex: number
   /**
    * The last revision applied by the simulated local replica. `running` identifies the cluster
    * instance, so that the revision can be reset after a restore.
@@ -73,19 +73,19 @@ export class VirtualLink implements Carrier, Connection {
   constructor(world: World, cluster: VirtualCluster, delayMs: number) {
     this.#world = world
     this.#cluster = cluster
-    this.#turn = world.random.whole(0, 8)
+    this.#memberIndex = world.random.whole(0, 8)
     this.delayMs = delayMs
     const steady = steadyEnvironment(world.clock, world.random)
     const environment: Environment = {
       ...steady,
       date: () => Math.floor(steady.now()) + this.skewMs,
-      schedule: (turn) => steady.schedule(() => this.isAlive && turn()),
-      every: (intervalMs, beat) => steady.every(intervalMs, () => this.isAlive && beat()),
+      schedule: (task) => steady.schedule(() => this.isAlive && task()),
+      every: (intervalMs, task) => steady.every(intervalMs, () => this.isAlive && task()),
     }
     this.client = clientOver(this, { environment })
   }
 
-  set reach(reach: Reach) {
+  set reach(reach: NetworkState) {
     this.#reach = reach
     if (reach === 'refused') for (const cancel of this.#streams) cancel()
   }
@@ -103,7 +103,8 @@ export class VirtualLink implements Carrier, Connection {
       this.#applied = { running, revision: member.revision ?? 0 }
       return this.#applied.revision
     }
-    if (this.#applied?.running !== running || this.#world.random.chance(CATCHING_UP)) apply()
+    if (this.#applied?.running !== running || this.#world.random.chance(CATCH_UP_PROBABILITY))
+      apply()
     const findRevision = (): number | null =>
       this.#cluster.running === running ? (this.#applied?.revision ?? 0) || null : null
     return {
@@ -113,7 +114,7 @@ export class VirtualLink implements Carrier, Connection {
       isCurrent: false,
       catchUp: async () => {
         const travel = (): Promise<boolean> =>
-          this.#travel().then(
+          this.#networkDelay().then(
             () => true,
             () => false,
           )
@@ -130,7 +131,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   abandon(): void {
-    this.#turn++
+    this.#memberIndex++
   }
 
   async close(): Promise<void> {}
@@ -141,7 +142,7 @@ export class VirtualLink implements Carrier, Connection {
 
   open(method: Method, metadata: Metadata): Stream {
     const { client } = this.findMember() as ClusterMember
-    const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
+    const opened = this.#networkDelay().then(() => client.raw.open(toPath(method), once(metadata)))
     // Runs an action once the stream is open. Errors are ignored here, because the caller receives
     // them from `next()`.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
@@ -158,7 +159,7 @@ export class VirtualLink implements Carrier, Connection {
         try {
           return await (await opened).next()
         } finally {
-          await this.#travel()
+          await this.#networkDelay()
         }
       },
       cancel,
@@ -184,7 +185,7 @@ export class VirtualLink implements Carrier, Connection {
       this.beforeCommit = null
       await beforeCommit()
     }
-    await this.#travel()
+    await this.#networkDelay()
     try {
       if (fault === null) return await deliver()
       if (fault === 'request late')
@@ -197,11 +198,11 @@ export class VirtualLink implements Carrier, Connection {
       // of the error, because the first delivery may have succeeded.
       return await deliver().catch(() => Promise.reject(LOST))
     } finally {
-      await this.#travel()
+      await this.#networkDelay()
     }
   }
 
-  async #travel(): Promise<void> {
+  async #networkDelay(): Promise<void> {
     const { clock, random } = this.#world
     await clock.sleep(this.delayMs * (1 + random.next() / 5))
     for (const since = clock.now; this.#reach === 'silent' && clock.now < since + KEEPALIVE_MS;)
@@ -213,7 +214,7 @@ export class VirtualLink implements Carrier, Connection {
   /** Returns the member that will receive the next request. */
   findMember(): ClusterMember | undefined {
     const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
-    return this.#reach === 'refused' ? undefined : members[this.#turn % members.length]
+    return this.#reach === 'refused' ? undefined : members[this.#memberIndex % members.length]
   }
 }
 

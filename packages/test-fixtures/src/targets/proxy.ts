@@ -40,7 +40,7 @@ export async function startProxy(port: number): Promise<Proxy> {
       to,
     )
 
-  const inspectAnswer = (chunk: Buffer): void => {
+  const inspectResponse = (chunk: Buffer): void => {
     proxy.answeredBytes += chunk.length
     if (fatal === null || !chunk.includes(fatal)) return
     fatal = null
@@ -54,7 +54,7 @@ export async function startProxy(port: number): Promise<Proxy> {
     const close = (): void => {
       for (const socket of both) sockets.delete(socket.destroy())
     }
-    Promise.all([pass(client, member, () => {}), pass(member, client, inspectAnswer)]).then(
+    Promise.all([pass(client, member, () => {}), pass(member, client, inspectResponse)]).then(
       close,
       close,
     )

@@ -73,7 +73,7 @@ export const TARGETS: readonly Target[] = [
   {
     name: 'nginx',
     canRun: isInstalled('nginx'),
-    start: (size = 3) => overNetwork(CORACLE, size, { startFront: startNginx }),
+    start: (size = 3) => overNetwork(CORACLE, size, { startReverseProxy: startNginx }),
   },
 ]
 
@@ -94,16 +94,18 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
   canRun: ETCD.canRun,
-  start: (size = 3) => overNetwork(CORACLE, size, { startFront: startGrpcProxies }),
+  start: (size = 3) => overNetwork(CORACLE, size, { startReverseProxy: startGrpcProxies }),
 }
 
 /** Starts a reverse proxy for the given member ports. */
-type Front = (
+type StartReverseProxy = (
   directory: string,
   upstreams: readonly number[],
 ) => Promise<AsyncDisposable & { readonly ports: readonly number[] }>
 
-async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): ReturnType<Front> {
+async function startGrpcProxies(
+  ...[directory, upstreams]: Parameters<StartReverseProxy>
+): ReturnType<StartReverseProxy> {
   const proxies = await Promise.all(upstreams.map((port) => startGrpcProxy(directory, port)))
   return {
     ports: proxies.map(({ port }) => port),
@@ -114,7 +116,7 @@ async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): R
 }
 
 /** A generous request timeout, so that tests pass on a heavily loaded machine. */
-const PATIENT = { timeoutMs: 30_000 }
+const LONG_TIMEOUT = { timeoutMs: 30_000 }
 
 function closedWithTest(client: EtcdClient): EtcdClient {
   onTestFinished(() => client.close())
@@ -128,14 +130,14 @@ async function inProcess(size = 3): Promise<Cluster> {
     await leader.stop()
     return () => leader.restart()
   }
-  const cutOff = cluster.members.map((member) => ({
+  const partitions = cluster.members.map((member) => ({
     name: `${member.name} is partitioned`,
     inject: () => cluster.partition([member]).then(() => () => cluster.heal()),
   }))
   return {
-    connect: (options) => closedWithTest(cluster.connect({ ...PATIENT, ...options })),
+    connect: (options) => closedWithTest(cluster.connect({ ...LONG_TIMEOUT, ...options })),
     proxies: [],
-    faults: [...cutOff, { name: 'the leader is killed', inject: killLeader }],
+    faults: [...partitions, { name: 'the leader is killed', inject: killLeader }],
     [Symbol.asyncDispose]: () => cluster.close(),
   }
 }
@@ -170,33 +172,41 @@ async function startProcesses(
 async function overNetwork(
   product: Product,
   size: number,
-  { startFront, links }: { startFront?: Front; links?: processes.Links } = {},
+  {
+    startReverseProxy,
+    links,
+  }: { startReverseProxy?: StartReverseProxy; links?: processes.Links } = {},
 ): Promise<Cluster> {
   const servers = await product.start({ size, flags: FLAGS }, links)
   const ports = servers.members.map(({ plan }) => plan.clientPort)
-  const front = await startFront?.(servers.directory, ports)
-  const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
+  const reverseProxy = await startReverseProxy?.(servers.directory, ports)
+  const proxies = await Promise.all((reverseProxy?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
   // Short connection timeouts speed up failover, but can fire spuriously. Use them only if the
   // client has another member to fail over to.
-  const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
-  const network = { endpoints, connectTimeoutMs: silenceMs, keepaliveTimeoutMs: silenceMs }
+  const connectionTimeoutMs = size > 1 ? 500 : LONG_TIMEOUT.timeoutMs
+  const network = {
+    endpoints,
+    connectTimeoutMs: connectionTimeoutMs,
+    keepaliveTimeoutMs: connectionTimeoutMs,
+  }
   const cluster: Cluster = {
-    connect: (options) => closedWithTest(etcdClient({ ...network, ...PATIENT, ...options })),
+    connect: (options) => closedWithTest(etcdClient({ ...network, ...LONG_TIMEOUT, ...options })),
     proxies,
     faults: [
       ...proxyFaults(proxies),
       { name: 'the leader is killed', inject: () => killLeaderOf(servers) },
       ...(links
-        ? [{ name: 'the leader is partitioned', inject: () => cutLeaderOff(servers, links) }]
+        ? [{ name: 'the leader is partitioned', inject: () => partitionLeader(servers, links) }]
         : []),
     ],
     async [Symbol.asyncDispose]() {
-      for (const part of [...proxies, front, servers, links]) await part?.[Symbol.asyncDispose]()
+      for (const part of [...proxies, reverseProxy, servers, links])
+        await part?.[Symbol.asyncDispose]()
     },
   }
   try {
-    for (const endpoint of endpoints) await untilItServes(endpoint)
+    for (const endpoint of endpoints) await waitUntilServing(endpoint)
   } catch (error) {
     await cluster[Symbol.asyncDispose]()
     throw error
@@ -233,7 +243,7 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
 }
 
 async function fetchStatus({ address }: processes.Member): ReturnType<EtcdClient['status']> {
-  await using client = etcdClient({ endpoints: address, ...PATIENT })
+  await using client = etcdClient({ endpoints: address, ...LONG_TIMEOUT })
   return await client.status()
 }
 
@@ -251,7 +261,10 @@ function findLeader(members: readonly processes.Member[]): Promise<processes.Mem
  * Partitions the leader from its peers but not from clients. Resolves once the peers elect a new
  * leader.
  */
-async function cutLeaderOff({ members }: processes.Cluster, links: processes.Links): Promise<Heal> {
+async function partitionLeader(
+  { members }: processes.Cluster,
+  links: processes.Links,
+): Promise<Heal> {
   const leader = await findLeader(members)
   const others = members.filter((member) => member !== leader)
   const heals = others.flatMap(({ plan }) => [
@@ -265,10 +278,10 @@ async function cutLeaderOff({ members }: processes.Cluster, links: processes.Lin
 async function killLeaderOf({ members }: processes.Cluster): Promise<Heal> {
   const leader = await findLeader(members)
   await leader.kill()
-  return () => leader.restart().then(() => untilItServes(leader.address))
+  return () => leader.restart().then(() => waitUntilServing(leader.address))
 }
 
-async function untilItServes(endpoints: string): Promise<void> {
-  await using client = etcdClient({ endpoints, ...PATIENT })
+async function waitUntilServing(endpoints: string): Promise<void> {
+  await using client = etcdClient({ endpoints, ...LONG_TIMEOUT })
   await client.get('any')
 }
