@@ -115,7 +115,7 @@ export interface Role {
 export interface Lease {
   readonly ID: Int64
   readonly TTL: Int64
-  /** 0 if equal to TTL. */
+  /** The remaining TTL in seconds. A value of 0 means that the full TTL remains. */
   readonly RemainingTTL: Int64
 }
 
@@ -759,7 +759,7 @@ export interface ErrorResponse {
 }
 
 export interface FollowRequest {
-  /** Whether the cluster rejects writes without the metadata `coracle-migration`. */
+  /** If true, the cluster accepts only writes that have the `coracle-migration` gRPC metadata. */
   readonly following: boolean
 }
 
@@ -771,23 +771,24 @@ export interface MigrationStateRequest {}
 
 export interface MigrationState {
   readonly header: ResponseHeader | null
-  /** none, copied, following, switched or finished. */
+  /** The migration phase: `none`, `copied`, `following`, `switched` or `finished`. */
   readonly phase: string
-  /** The number of transitions so far. */
+  /** The number of phase changes so far. */
   readonly epoch: Int64
-  /** The revision at the last transition. */
+  /** The cluster's revision at the last phase change. */
   readonly revision: Int64
-  /** The cluster ID of the source in hexadecimal, and the client URLs of its members. */
+  /** The source cluster's ID, in hexadecimal. */
   readonly source: string
+  /** The client URLs of the source cluster's members. */
   readonly source_urls: readonly string[]
 }
 
 export interface TransitionRequest {
-  /** following, switched or finished. */
+  /** The new phase: `following`, `switched` or `finished`. */
   readonly phase: string
-  /** The current epoch. */
+  /** The expected value of `MigrationState.epoch`. */
   readonly epoch: Int64
-  /** The current revision, or 0 for any. */
+  /** The expected cluster revision, or 0 to skip this check. */
   readonly revision: Int64
   readonly source: string
   readonly source_urls: readonly string[]
@@ -796,11 +797,11 @@ export interface TransitionRequest {
 export interface ReplayRequest {
   /** Leases to create or update before applying the events. */
   readonly granted: readonly LeaseGrantRequest[]
-  /** All events of consecutive revisions, as a watch of all keys delivers them. */
+  /** The watch events to apply, in order. No event or revision may be skipped. */
   readonly events: readonly Event[]
-  /** Leases to remove after the events, unless they have keys. */
+  /** Leases to revoke after applying the events. Leases that still have keys are skipped. */
   readonly ended: readonly LeaseRevokeRequest[]
-  /** The batch continues in the next message. */
+  /** True if the batch continues in the next message. */
   readonly fragment: boolean
 }
 
@@ -816,14 +817,14 @@ export interface LimitsResponse {
 }
 
 export interface PrefixRequest {
-  /** Empty for all keys. */
+  /** The key prefix. An empty prefix selects all keys. */
   readonly prefix: Uint8Array
   /** The maximum number of results. Defaults to 1000, which is also the upper limit. */
   readonly limit: number
 }
 
 export interface PrefixUsage {
-  /** A key, or a prefix that ends with the next `/`. */
+  /** A direct child of the requested prefix: either a key, or a longer prefix that ends in `/`. */
   readonly key: Uint8Array
   readonly keys: Int64
   readonly live_bytes: Int64
@@ -866,12 +867,12 @@ export interface KeyVersion {
 export interface VersionsResponse {
   /** Sorted newest first. */
   readonly versions: readonly KeyVersion[]
-  /** Use this revision to read a version that was written before it. */
+  /** The compaction revision. Versions with an earlier revision must be read at this revision. */
   readonly compact_revision: Int64
 }
 
 export interface InspectMemberRequest {
-  /** The member to inspect, or 0 for the local member. Forwarded over the peer URL. */
+  /** The member to inspect, or 0 for the local member. Other members are queried on their peer URLs. */
   readonly member_id: Int64
 }
 
@@ -891,13 +892,13 @@ export interface Silence {
 export interface ReportResponse {
   readonly status: StatusResponse | null
   readonly members: readonly Member[]
-  /** The Coracle version. The status contains the etcd API version. */
+  /** The Coracle version. The etcd API version is in `status.version`. */
   readonly version: string
   /** Upper bound on p99 log write latency over the last minute, or 0 if there were no writes. */
   readonly fsync_micros: Int64
   /** Leader changes since startup, newest first. */
   readonly leader_changes: readonly LeaderChange[]
-  /** Empty unless the member is the leader. */
+  /** Time since each peer last responded. Only the leader reports this field. */
   readonly silences: readonly Silence[]
   readonly leader_priority?: Int64 | null
   /** The member that is set. */
@@ -945,7 +946,7 @@ export interface ActivityResponse {
   readonly interval_ms: number
   /** Intervals from the last hour, newest first. */
   readonly intervals: readonly ActivityInterval[]
-  /** The time that `loads` and `slow_requests` cover. */
+  /** The length of the time window that `loads` and `slow_requests` cover. */
   readonly window_ms: number
   readonly loads: readonly ClientLoad[]
   readonly slow_requests: readonly SlowRequest[]
