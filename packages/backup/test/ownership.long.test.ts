@@ -188,7 +188,7 @@ test('a delayed heartbeat from the previous agent does not cause a conflict', as
   const { client, to, archive, timeline, header } = await newStopped()
   const old = (await readHeartbeat(archive, timeline, NEVER))!
   const isReplaced = async () =>
-    (await readHeartbeat(archive, timeline, NEVER))?.stagingAgent !== old.stagingAgent
+    (await readHeartbeat(archive, timeline, NEVER))?.agent !== old.agent
   await newAgent(client, { to, verifyIntervalMs: 200 })
   await until(isReplaced)
   await writeHeartbeat(archive, { timeline, header }, { ...old, time: old.time + 60_000 }, NEVER)
