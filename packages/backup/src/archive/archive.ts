@@ -1,6 +1,6 @@
 /**
- * Archive file format (persistent). Each file is a one-line JSON header followed by a body,
- * gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
+ * The storage format of archive files. Each file is a one-line JSON header followed by a body. The
+ * file is gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
  */
 import type { KeyObject } from 'node:crypto'
 import { pipeline } from 'node:stream'

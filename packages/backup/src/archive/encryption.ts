@@ -1,7 +1,10 @@
 /**
- * Encrypted file format (persistent): a signature, key ID and salt, followed by AES-256-GCM blocks.
- * A per-file key is derived using the salt and file name. Each nonce encodes the block number and a
- * final-block flag, so reordering and truncation are detected.
+ * The storage format of encrypted files: magic bytes, a key ID and a salt, followed by AES-256-GCM
+ * blocks.
+ *
+ * Each file has its own key, derived using the salt and the file name. Each block's nonce encodes
+ * the block number and whether it is the last block, so decryption detects reordering and
+ * truncation.
  */
 import {
   createCipheriv,

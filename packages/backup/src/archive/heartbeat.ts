@@ -63,8 +63,8 @@ export async function isShared(
 }
 
 /**
- * Records that two clusters wrote to this timeline. Uses a separate file, because the other cluster
- * would overwrite a flag in the heartbeat file.
+ * Writes a marker file to record that two clusters wrote to this timeline. A flag in the heartbeat
+ * file would not work, because the other cluster overwrites that file.
  */
 export async function markShared(
   archive: Archive,

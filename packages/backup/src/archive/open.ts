@@ -18,8 +18,8 @@ export interface ArchiveOptions {
    */
   readonly scratch?: string | undefined
   /**
-   * The `AWS_*` environment variables for an s3:// address. They must include an access key.
-   * Defaults to `process.env`, with a fallback to the AWS SDK's credential providers.
+   * The `AWS_*` environment variables to use for S3. If you set this option, it must include an
+   * access key. By default, credentials come from `process.env` or the AWS SDK's provider chain.
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
 }

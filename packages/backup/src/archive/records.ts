@@ -1,6 +1,6 @@
 /**
- * Change record format (persistent): a 4-byte payload length, a 1-byte type, two float64 timestamps
- * and the payload. All numbers are big-endian.
+ * The storage format of records in a change file. Each record has a 4-byte payload length, a 1-byte
+ * type, two float64 timestamps and the payload. All numbers are big-endian.
  */
 import { setImmediate } from 'node:timers/promises'
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
@@ -58,7 +58,8 @@ export async function encodeBatch(
 
 export function encodeState(note: StateRecord, times: Times): Uint8Array {
   const text = JSON.stringify(note, function (this: Record<string, Uint8Array>, field, value) {
-    // Read the original field, because `Buffer.toJSON` has already converted `value`.
+    // Use `this[field]` to get the raw bytes. `JSON.stringify` has already called `toJSON` on
+    // `value`.
     return BYTE_FIELDS.includes(field) ? Buffer.from(this[field] ?? []).toString('base64') : value
   })
   return toRecord(STATE, times, [Buffer.from(text)])

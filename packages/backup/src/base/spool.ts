@@ -8,9 +8,9 @@ import { readFully } from '@coracle/storage-file'
 const CHUNK_BYTES = 1 << 20
 
 /**
- * Spools a stream to a temporary file for random access. Uses the file system of `location`,
- * because the system temporary directory is often memory-backed. The file is unlinked immediately,
- * so a crash cannot leak it.
+ * Writes a stream to a temporary file, to allow random access. The file is created on the same file
+ * system as `location`, because the system temporary directory is often in memory. The file is
+ * unlinked immediately, so it is not left behind after a crash.
  *
  * @internal
  */

@@ -1,4 +1,4 @@
-/** The replication target: a migration's destination cluster or an archive. */
+/** The interface for a replication target, which is either a backup archive or another cluster. */
 import type { GrantedLease } from '@coracle/etcd-client'
 import type { Revision } from './revisions.ts'
 

@@ -103,8 +103,8 @@ export class Follower {
       await this.#serialised(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )
-      // Update the revision only after the batch is applied. A migration uses it to decide when
-      // cutover is safe.
+      // Advance the revision only after the batch is applied. A migration checks this revision to
+      // decide whether the target has caught up.
       this.#advance(this.#revision + revisions.length)
       assert(revisions.at(-1)?.number === this.#revision, 'a batch has no gaps')
     }

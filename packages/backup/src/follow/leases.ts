@@ -24,8 +24,8 @@ export class LeaseTracker {
    */
   readonly #needsRecheck = new Set<bigint>()
   /**
-   * Leases whose TTL the current poll is rechecking. They stay in this set until the target has
-   * applied the result.
+   * Leases whose TTL is being fetched again. A lease stays in this set until the target is updated,
+   * so that the check is repeated if the poll fails.
    */
   readonly #rechecking = new Set<bigint>()
 

@@ -13,7 +13,7 @@ export interface Revision {
   readonly bytes: number
 }
 
-/** The next required revision was compacted on the source. */
+/** Thrown when the source cluster has compacted the next revision to replicate. */
 export class CompactedError extends Error {
   override readonly name = 'CompactedError'
   readonly revision: number

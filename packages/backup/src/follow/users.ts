@@ -21,7 +21,8 @@ export async function fetchUsers(
     found.set(`user ${name}`, roles.toSorted().join())
   })
   const { roles: names } = await raw.call('etcdserverpb.Auth/RoleList', {}, { signal })
-  // Skip the root role: it has all permissions, and etcd versions list them differently.
+  // Skip the root role. It always has full access, and its permission list differs between etcd
+  // versions.
   const limited = names.filter((role) => role !== ROOT)
   await inParallel(limited, async (role) => {
     const { perm } = await raw.call('etcdserverpb.Auth/RoleGet', { role }, { signal })

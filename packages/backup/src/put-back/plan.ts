@@ -41,17 +41,22 @@ export interface PutBack {
    */
   readonly leased: number
   /**
-   * Prefixes of the affected `@coracle/tables` databases. Each is restored completely, which also
-   * reverts writes made after planning. Requests to a database block while it is being restored.
+   * Prefixes of the affected `@coracle/tables` databases. Each database is reset to its backed-up
+   * state, so writes made after planning are also reverted. Requests to a database block while it
+   * is being restored.
    */
   readonly databases: readonly string[]
   /**
-   * Applies the plan in one or more transactions. Resolves with the cluster's revision just before
-   * the first write. To undo the restore, restore to that revision once it is backed up.
+   * Applies the plan in one or more transactions. Returns `revisionBefore`, the cluster's revision
+   * just before the first write. To undo the operation, wait until that revision is backed up and
+   * then restore it.
    *
-   * Rejects with `CHANGED` if a key outside `databases` changed after planning, or with
-   * `UNFINISHED` if the plan may be partially applied. After `UNFINISHED` or a crash, create a new
-   * plan for the remaining changes. All other errors leave the data unchanged.
+   * Rejects with:
+   * - `CHANGED` if a key was modified after planning. Keys in `databases` are exempt.
+   * - `UNFINISHED` if the plan may be partially applied. Create and apply a new plan to finish the
+   *   restore. Do the same after a crash.
+   *
+   * All errors except `UNFINISHED` leave the data unchanged.
    */
   apply(options?: ApplyOptions): Promise<{ readonly revisionBefore: number }>
 }
@@ -62,9 +67,10 @@ type Saved = ReadonlyMap<string, Pick<KeyValue, 'value' | 'lease'>>
  * Plans an in-place restore of a key prefix without modifying the cluster. The backed-up values are
  * held in memory.
  *
- * Rejects with `PART_OF_DATABASE`, with `NOT_FOUND` if `state.mayBeStale` is set, with `AMBIGUOUS`
- * if the state comes from a clone of the cluster and no timeline was specified, or with a client
- * error.
+ * Rejects with a client error if a request fails, or with:
+ * - `PART_OF_DATABASE` if the restore would leave a database inconsistent.
+ * - `NOT_FOUND` if `state.mayBeStale` is true and `allowStale` is not set.
+ * - `AMBIGUOUS` if the backup was written by a clone of this cluster and no timeline was specified.
  *
  * @example
  * const plan = await planPutBack(etcd, state, { prefix: 'shop/' })

@@ -1,4 +1,4 @@
-/** Full backups. */
+/** Takes snapshots and uploads them as full backups. */
 import type { Header } from '../archive/archive.ts'
 import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
 import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'

@@ -78,7 +78,10 @@ export class Housekeeping {
     return this.#renew(true, signal)
   }
 
-  /** Schedules the removal of expired files. `previous` is the second-newest full backup. */
+  /**
+   * Schedules the deletion of expired files. The retention period is counted back from the given
+   * full backup.
+   */
   expire(previous: ArchiveFile): void {
     if (this.#context.keepMs === Infinity) return
     this.#expireFrom = previous

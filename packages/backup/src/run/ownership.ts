@@ -119,7 +119,8 @@ export class Ownership {
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
     const { archive } = this.#context
     const heartbeat = await readHeartbeat(archive, other, signal)
-    // Also check the files, because agents running release 0.4 write no heartbeats.
+    // Check the timestamps of the backup files as well, because release 0.4 does not write
+    // heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0
     let last: ArchiveFile | undefined
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file

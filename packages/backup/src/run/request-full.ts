@@ -13,8 +13,10 @@ export const FULL_REQUEST_KEY: Buffer = Buffer.from(`${BACKUP_KEYS.prefix}full`)
 const POLL_MS = 200
 
 /**
- * Requests a full backup from the cluster's active agent, and resolves with its revision once it is saved.
- * Rejects with `UNAVAILABLE` if no agent is running or the agent is failing; the request then remains pending.
+ * Requests a full backup and waits until it is saved. Returns the backup's revision.
+ *
+ * Rejects with `UNAVAILABLE` if no healthy backup agent is running. The request stays pending, and
+ * is handled when an agent becomes available.
  *
  * @example
  * const { revision } = await requestFullBackup(etcd)

@@ -16,7 +16,12 @@ import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
 import { fetchAuthFingerprint } from './users.ts'
 
-/** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
+/**
+ * The initial state of a backup session. Exactly one of these fields is set:
+ * - `chain`, if an intact backup can be resumed.
+ * - `damage`, if the existing backup is unusable and must be replaced.
+ * - `snapshot`, if the session starts with a new full backup.
+ */
 export interface StartPoint {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header

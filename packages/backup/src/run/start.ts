@@ -16,8 +16,9 @@ import { fetchStatus, StatusKey, untilSaved } from './status.ts'
 
 export interface RunningBackup extends AsyncDisposable {
   /**
-   * Resolves when the agent stops: with null after `close`, or with an `OTHER_CLUSTER` or
-   * `WRONG_KEY` error. All other failures are logged and retried indefinitely.
+   * Resolves when the agent stops. The value is null after `close`, or the fatal error that stopped
+   * the agent (`OTHER_CLUSTER` or `WRONG_KEY`). Other errors do not stop the agent, which logs them
+   * and retries indefinitely.
    */
   readonly stopped: Promise<BackupError | null>
   /**

@@ -79,7 +79,8 @@ async function* readRun(
 }
 
 async function* merge(runs: readonly AsyncIterator<string>[]): AsyncGenerator<string> {
-  // The next name from each run, in descending order.
+  // The smallest unread name from each sorted run. The array is in descending order, so `pop`
+  // returns the next name to yield.
   const heads: { readonly name: string; readonly run: AsyncIterator<string> }[] = []
   const advance = async (run: AsyncIterator<string>): Promise<void> => {
     const next = await run.next()
