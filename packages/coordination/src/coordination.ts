@@ -38,12 +38,13 @@ export interface Coordination {
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>
   }
   /**
-   * Campaigns for leadership and runs the callback each time this process is elected. Retries
-   * indefinitely during outages and while the database is full. If leadership is lost, waits for
-   * the callback to settle and campaigns again.
+   * Joins the leader election and runs the callback each time this process is elected. If
+   * leadership is lost, waits for the callback to settle and then rejoins the election. Retries
+   * indefinitely if the cluster is unavailable or full.
    *
-   * Resolves when the signal aborts or the callback returns while still leader. Rejects if the
-   * callback throws while still leader, or if the cluster rejects a request.
+   * If the callback returns or throws while this process is still the leader, the returned promise
+   * resolves or rejects accordingly. The promise also resolves when the signal aborts, and rejects
+   * if a request fails permanently.
    */
   readonly lead: {
     (name: string, callback: Holder<unknown>): Promise<void>

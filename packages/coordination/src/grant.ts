@@ -10,8 +10,9 @@ export interface Grant {
   /** A `txn` condition that is true if and only if the lock is still held. */
   readonly held: Condition
   /**
-   * Aborts when the lock is lost or released. If this process is paused, another process may
-   * acquire the lock before the signal aborts, so use `token` or `held` to protect data.
+   * Aborts when the lock is lost or released. The abort can arrive late: while this process is
+   * paused, another process may acquire the lock. To protect data, guard writes with `token` or
+   * `held`.
    */
   readonly signal: AbortSignal
   /** The holder's lock key. Deleting the key revokes the lock. */
