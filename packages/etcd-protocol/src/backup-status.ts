@@ -34,7 +34,10 @@ export interface BackupStatus {
   readonly timeline: string | null
   /** The timeline and revision from which this timeline branched. */
   readonly parent: { readonly timeline: string; readonly revision: number } | null
-  /** The archive location, or null after a restore. */
+  /**
+   * The directory or S3 URL of the backup archive. Null after a restore, until a backup agent
+   * starts.
+   */
   readonly to: string | null
   /** The latest revision that can be restored, or 0 if there is no backup. */
   readonly revision: number
