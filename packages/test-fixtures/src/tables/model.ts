@@ -5,7 +5,10 @@
 import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
 export type Rows = ReadonlyMap<number, Row>
-/** The values read by each step, or `duplicate` for a unique constraint violation. */
+/**
+ * A transaction's result: the values that each step read, or `duplicate` if it violated the unique
+ * constraint.
+ */
 export type Output = readonly unknown[] | 'duplicate'
 
 interface State {

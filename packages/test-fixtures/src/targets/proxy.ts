@@ -17,7 +17,10 @@ export interface Proxy extends AsyncDisposable {
    * delivers the buffered data.
    */
   blackHole(): () => void
-  /** Drops the next response that contains these bytes and closes its connection. */
+  /**
+   * Simulates a lost response. When a response next contains these bytes, the proxy closes the
+   * connection instead of forwarding it.
+   */
   dropAnswerWith(bytes: string): void
 }
 

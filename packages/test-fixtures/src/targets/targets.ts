@@ -258,8 +258,8 @@ function findLeader(members: readonly processes.Member[]): Promise<processes.Mem
 }
 
 /**
- * Partitions the leader from its peers but not from clients. Resolves once the peers elect a new
- * leader.
+ * Isolates the leader from the other members, and waits until they elect a new leader. Clients can
+ * still reach the old leader.
  */
 async function partitionLeader(
   { members }: processes.Cluster,
