@@ -230,7 +230,7 @@ test.for([
 })
 
 test.for(['agent running', 'agent stopped'])(
-  'deleting all keys does not break the backup chain (%s)',
+  'the backup continues after all keys are deleted (%s)',
   async (when) => {
     const { client, to, agent } = await newBackedUp()
     if (when === 'agent stopped') await agent.close()

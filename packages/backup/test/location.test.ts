@@ -52,7 +52,7 @@ test.each([
   ['s3://b/p\r', 'whitespace'],
   ['s3://b/p\nq', 'control character'],
   ['""', 'is empty'],
-])('the location %j is rejected: %s', async (location, reason) => {
+])('rejects the mistyped location %j (%s)', async (location, reason) => {
   await expect(open(location)).rejects.toThrow(reason)
   await expect(open(location)).rejects.not.toThrow('hush')
 })

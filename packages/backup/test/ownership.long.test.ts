@@ -61,7 +61,7 @@ test('a restore fails with AMBIGUOUS if an idle cluster and its clone share an a
   await expect(openBackup({ from, progress })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
 })
 
-test('after a crash, the restored cluster takes over the archive', async () => {
+test('a restored cluster reuses the archive after the original cluster crashes', async () => {
   const { client, to: from, agent } = await newBackedUp(FAST)
   const heartbeat = `${(await fetchStatus(client))!.timeline}/.heartbeat`
   intercept('writeAs', (name) => name === heartbeat && Promise.reject(new Error('crashed')))

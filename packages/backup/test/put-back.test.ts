@@ -126,7 +126,7 @@ test('unlocks the database if the restore fails before changing a row', async ()
   expect(await read('db/')).toEqual({ 'db/.catalog': CATALOG })
 })
 
-test('a restore stops without unlocking the database if a second restore takes over', async () => {
+test('the database stays locked when a second restore interrupts the first', async () => {
   const { client, plan } = await withSaved({ ...manyRows(), 'db/.catalog': CATALOG })
   await client.delete({ prefix: 'db/users/' })
   const count = () => void client.put('db/.catalog', CLOSED)
@@ -139,7 +139,7 @@ test('a restore stops without unlocking the database if a second restore takes o
   await expect(again.apply()).rejects.toThrow('Requests to the database db/ may block')
 })
 
-test('rejects a restore point at which another in-place restore was in progress', async () => {
+test('rejects a backup that was taken during another in-place restore', async () => {
   const { plan } = await withSaved({ 'db/.catalog': CLOSED })
   await expect(plan('db/')).rejects.toThrow('another in-place restore')
 })

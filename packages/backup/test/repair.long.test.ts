@@ -75,7 +75,7 @@ test('takes a new full backup if the archive is wiped while the cluster is idle'
   await expectRestorable(client, { from: to })
 })
 
-test('a full backup that moves to cold storage is replaced', async () => {
+test('takes a new full backup if the current backup moves to cold storage', async () => {
   const { client, to } = await newBackedUp(FAST)
   const full = (await listFiles(to)).find((name) => name.endsWith('.full'))
   intercept('open', (name) => name === full && Promise.reject(s3Error('InvalidObjectState')))

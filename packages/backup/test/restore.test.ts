@@ -142,7 +142,7 @@ test.for<[string, (path: string) => Promise<void>]>([
     async (path) =>
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],
-])('reports a %s file and the last intact restore point', async ([problem, corrupt]) => {
+])('a restore fails with DAMAGED if a change file is %s', async ([problem, corrupt]) => {
   const { client, from, revisions, middle } = await newArchive()
   await corrupt(join(from, middle))
   const message = expect.stringContaining(`${middle} is ${problem}`)
