@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { coordination } from '../src/index.ts'
 
 test.runIf(isInstalled('etcdctl')).each(['lock a', 'elect a go'])(
-  'a lock and `etcdctl %s` are mutually exclusive',
+  'shares locks with `etcdctl %s`',
   async (command) => {
     await using server = await startServer({ listen: ['127.0.0.1:0'] })
     const locks = coordination(server.client, { ttl: 600 })
